@@ -22,7 +22,7 @@ async function directory(): Promise<string> {
  * Starts a node, writes one key and deletes another, and returns the values and the logged deletions that it started
  * with.
  */
-async function run({ createNode, register }: Version, dataDir: string, name: string, expectedCodes: string[] = []) {
+async function run({ createNode, register }: Version, dataDir: string, name: string) {
   const warnings: unknown[] = []
   const warn = (message: string, fields?: { code?: unknown }): void => void warnings.push(fields?.code ?? message)
   const logger = { debug() {}, info() {}, warn, error: warn }
@@ -33,23 +33,31 @@ async function run({ createNode, register }: Version, dataDir: string, name: str
   for (const key of [name, `${name}/deleted`]) await kv.update(key, register, (state) => state.set(1))
   await kv.delete(`${name}/deleted`)
   await node.close()
-  expect(warnings).toEqual(expectedCodes)
+  expect(warnings).toEqual([])
   return { values, records }
 }
 
-/** Returns the directory of a large store after a clean stop, and a copy in which `late` is only in a change file. */
+/** Returns the directory of a large store after a clean stop, and as a crash would leave it after several patches. */
 async function largeStore() {
   const [stopped, crashed] = [await directory(), await directory()]
   const store = new KvStore()
   const dataDir = new DataDir({ path: stopped, name: 'a', store, snapshotIntervalMs: 5 })
-  await store.update('ballast', register, (state) => state.set('x'.repeat(100_000)))
-  await store.update('early', register, (state) => state.set(1))
+  const set = (key: string, value: string | number) => store.update(key, register, (state) => state.set(value))
+  const saved = (text: string) =>
+    expect.poll(() => readFile(join(stopped, 'store.snapshot'), 'latin1').catch(() => '')).toContain(text)
+  await set('ballast', 'x'.repeat(100_000))
+  for (const key of ['early', 'deleted']) await set(key, 1)
+  await set('changed', 'replaced value')
   await dataDir.open()
-  await expect.poll(() => readdir(stopped)).toContain('store.snapshot')
-  await store.update('late', register, (state) => state.set(1))
-  const head = join(stopped, (await readdir(stopped)).find((name) => name.startsWith('changes-'))!)
-  await expect.poll(() => readFile(head, 'latin1')).toContain('late')
-  await cp(stopped, crashed, { recursive: true, filter: (path) => !path.endsWith('in-use.json') })
+  await saved('early')
+  await store.delete('deleted')
+  await set('changed', 1)
+  await set('late', 1)
+  await saved('late')
+  await saved('replaced value')
+  // The spare copy is still being renamed.
+  const isSaved = (path: string): boolean => !path.endsWith('in-use.json') && !path.endsWith('.new')
+  await cp(stopped, crashed, { recursive: true, filter: isSaved })
   await store.close()
   await dataDir.close()
   return { stopped, crashed }
@@ -67,21 +75,15 @@ describe.each(RELEASES)('a dataDir of %s', (release) => {
     expect(await run(today, dataDir, 'again')).toEqual({ values: ['old', 'upgraded', 'rolled-back'], records: 3 })
   })
 
-  it('has all values of a large store after a clean stop and a rollback', async () => {
-    const { stopped } = await largeStore()
-    const released = await importReleased<Version>(release, 'node')
-    expect((await run(released, stopped, 'rolled-back')).values).toEqual(['early', 'late'])
-    expect((await run(today, stopped, 'again')).values).toEqual(['early', 'late', 'rolled-back'])
-  })
-
-  it('keeps and reports, but does not apply, the changes that a rollback after a crash has left out', async () => {
-    const { crashed } = await largeStore()
-    const released = await importReleased<Version>(release, 'node')
-    expect((await run(released, crashed, 'rolled-back')).values).toEqual(['early'])
-    const { values } = await run(today, crashed, 'again', ['HEARSAY_STORE_CHANGES_ORPHANED'])
-    expect(values).toEqual(['early', 'rolled-back'])
-    expect(await readdir(crashed)).toContainEqual(expect.stringMatching(/^changes-.*\.damaged$/))
-  })
+  it.each(['stopped', 'crashed'] as const)(
+    'has all values of a large store that has %s, after a rollback',
+    async (end) => {
+      const path = (await largeStore())[end]
+      const released = await importReleased<Version>(release, 'node')
+      expect((await run(released, path, 'rolled-back')).values.sort()).toEqual(['changed', 'early', 'late'])
+      expect((await run(today, path, 'again')).values.sort()).toEqual(['changed', 'early', 'late', 'rolled-back'])
+    },
+  )
 })
 
 it('keeps a log of addca39 whose tombstones are purged, also when DataDir is given a store of that release', async () => {

@@ -18,9 +18,10 @@ export {
   encodePair,
   encodeSnapshot,
   encodeSnapshotInSteps,
-  fullStateBytes,
   type KvPair,
+  LENGTH_BYTES,
   type Snapshot,
+  snapshotHeader,
 } from './replication/codec.ts'
 export { concatLogs, EMPTY_LOG, isValidLog } from './replication/deletion-log.ts'
 export { Entry } from './replication/entry.ts'
@@ -30,7 +31,7 @@ export type { ChangeNote } from './replication/pending-changes.ts'
 export { Reading } from './replication/reading.ts'
 export { PUBLISHED_PREFIX } from './replication/reserves.ts'
 export { LOG_PAIR } from './replication/stale-data.ts'
-export { type CapturedValues, isRemoval, type SavedStore, type SavedValues } from './store/saved-store.ts'
+export type { SavedStore, SavedValues } from './store/saved-store.ts'
 export { rejectionOf } from './store/subscribers.ts'
 export { Histogram } from './telemetry/metrics.ts'
 export { encodeValueAt } from './values/msgpack.ts'

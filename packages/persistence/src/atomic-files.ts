@@ -28,7 +28,7 @@ async function makeUnlessPresent(disk: Disk, path: string): Promise<void> {
 export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT'
 
 /** The suffix of temporary files (drafts) that are being written. */
-const DRAFT = '.new'
+export const DRAFT = '.new'
 
 /**
  * Replaces a file atomically: after a crash, either the old or the new file exists in full. Rejects with the file

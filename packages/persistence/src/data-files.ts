@@ -102,10 +102,7 @@ export class StoreFile {
     }
     this.#logged?.detach()
     if (!this.#isFailing) return
-    const what =
-      this.#written === this.#store.revision
-        ? 'the store was closed with changes outside its snapshot, which older releases do not read'
-        : 'the store was closed with unsaved changes, which survive only if other members have them'
+    const what = 'the store was closed with unsaved changes, which survive only if other members have them'
     logger?.warn(what, { file: this.#path, code: 'HEARSAY_STORE_UNSAVED' })
   }
 

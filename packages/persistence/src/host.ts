@@ -10,7 +10,11 @@ export interface Disk {
   readdir(path: string): Promise<string[]>
   rename(from: string, to: string): Promise<void>
   rm(path: string, options: { readonly force: true }): Promise<void>
-  stat(path: string): Promise<{ readonly size: number; readonly mtimeMs: number; isDirectory(): boolean }>
+  stat(
+    path: string,
+  ): Promise<{ readonly size: number; readonly mtimeMs: number; readonly nlink?: number; isDirectory(): boolean }>
+  /** Without it, or without `nlink` or `writev`, each save writes the whole store. */
+  link?: ((existingPath: string, newPath: string) => Promise<void>) | undefined
   readFile(path: string): Promise<Uint8Array>
   open(path: string, flags: 'r' | 'r+' | 'w' | 'wx'): Promise<OpenFile>
 }
@@ -20,6 +24,7 @@ export interface OpenFile {
   readFile(): Promise<Uint8Array>
   writeFile(content: string | Uint8Array): Promise<void>
   write(text: string, position: number): Promise<unknown>
+  writev?(buffers: Uint8Array[], position: number): Promise<{ readonly bytesWritten: number }>
   stat(): Promise<{ readonly mtimeMs: number }>
   sync(): Promise<void>
   close(): Promise<void>

@@ -27,7 +27,7 @@ import {
   type SaveRange,
 } from './log-files.ts'
 import { readWithin, setAside, TooLargeError, yieldToIo } from './read-files.ts'
-import { type PrepareSave, ValueFiles } from './value-files.ts'
+import { type PrepareSave, ValueFile } from './value-file.ts'
 
 /** Maximum number of deletion log files in `dataDir`. Beyond it, they are compacted into one. */
 const MAX_LOG_FILES = 512
@@ -64,7 +64,7 @@ export class LoggedSnapshot {
   readonly #store: SavedStore
   readonly #disk: Disk
   readonly #logger: ProblemLogger | undefined
-  readonly #values: ValueFiles
+  readonly #values: ValueFile
   /** The deletion log files that the current snapshot refers to. */
   #files: readonly LogFile[] = []
   /** The number of the last committed save. */
@@ -82,13 +82,13 @@ export class LoggedSnapshot {
     this.#store = store
     this.#disk = disk
     this.#logger = logger
-    this.#values = new ValueFiles(path, store, disk, logger)
+    this.#values = new ValueFile(path, store, disk)
   }
 
   /** Restores the log, and returns the values to restore. Rejects with the file system's error. */
-  async load(base: Snapshot | undefined): Promise<Snapshot | undefined> {
+  async load(snapshot: Snapshot | undefined): Promise<Snapshot | undefined> {
     const names = await this.#disk.readdir(this.#directory)
-    const snapshot = await this.#values.load(base, names)
+    this.#values.attach()
     const { log } = this.#store
     const committed = snapshot && committedNumber(snapshot)
     const wasEmpty = log.isEmpty
@@ -104,7 +104,7 @@ export class LoggedSnapshot {
     const pairs = snapshot.pairs.filter(({ deletionLog }) => deletionLog === undefined)
     // Write the log file number into the snapshot before the log changes, because a snapshot without one would accept
     // uncommitted log files after a crash. If this fails, the next save reports the error.
-    if (committed !== this.#last || !isComplete || this.#values.hasChangeFiles)
+    if (committed !== this.#last || !isComplete)
       await this.#commit(this.#values.rewrite({ pairs, takenAt })).catch(() => {})
     return { pairs, takenAt }
   }
@@ -117,9 +117,10 @@ export class LoggedSnapshot {
     await this.#commit(await this.#values.nextSave(isLast))
   }
 
-  /** Leaves all values in the snapshot, where older releases look for them. Rejects like {@link save}. */
+  /** Removes deleted values and the spare copy from the disk. If that fails, the saved values are still intact. */
   async compact(): Promise<void> {
-    if (this.#values.hasChangeFiles) await this.#commit(this.#values.compaction())
+    const compaction = this.#values.compaction()
+    if (compaction) await this.#commit(compaction).catch(() => {})
   }
 
   /** Stops following the store's changes. */

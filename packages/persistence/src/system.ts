@@ -1,7 +1,7 @@
 /** The Node.js implementation of the disk and process interfaces. */
 import { randomInt } from 'node:crypto'
 import { constants, readFileSync, readlinkSync } from 'node:fs'
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
 import { isAccessDenied } from '@hearsay/runtime/internal'
@@ -76,6 +76,6 @@ const openWithoutFsync: Disk['open'] = async (path, flags) => {
 export const nodeSystem: PersistenceSystem = {
   ...nodeClock,
   random: () => randomInt(2 ** 32) / 2 ** 32,
-  disk: { mkdir, open: 'permission' in process ? openWithoutFsync : open, readdir, readFile, rename, rm, stat },
+  disk: { link, mkdir, open: 'permission' in process ? openWithoutFsync : open, readdir, readFile, rename, rm, stat },
   processes: { self: ownProcess, isSurelyDead },
 }

@@ -27,20 +27,35 @@ export class MemoryDisk {
     stat: async (path) => ({
       size: path === '/data' ? 0 : this.#read(path).length,
       mtimeMs: 0,
+      nlink: 1,
       isDirectory: () => true,
     }),
     rm: async (path) => this.#change(() => this.files.delete(basename(path))),
     rename: async (from, to) =>
       this.#change(() => this.files.set(basename(to), this.#read(from)).delete(basename(from))),
-    open: async (path) => {
+    link: async (from, to) => {
+      if (this.files.has(basename(to))) throw failure('EEXIST')
+      this.#change(() => this.files.set(basename(to), this.#read(from)))
+    },
+    open: async (path, flags) => {
       const put = (bytes: Uint8Array): void => this.#change(() => this.files.set(basename(path), bytes))
-      put(new Uint8Array(0))
+      if (flags === 'w') put(new Uint8Array(0))
+      // Writes at most 2 kB at once, as the operating system may.
+      const writev: OpenFile['writev'] = async ([bytes], position) => {
+        const [before, part] = [this.#read(path), bytes!.subarray(0, 2000)]
+        const after = new Uint8Array(Math.max(before.length, position + part.length))
+        after.set(before)
+        after.set(part, position)
+        put(after)
+        this.writtenBytes += part.length
+        return { bytesWritten: part.length }
+      }
       const writeFile = async (content: Uint8Array): Promise<void> => {
         put(content.subarray(0, content.length >> 1))
         put(content)
         this.writtenBytes += content.length
       }
-      return { writeFile, sync: async () => {}, close: async () => {} } as OpenFile
+      return { writeFile, writev, sync: async () => {}, close: async () => {} } as OpenFile
     },
   }
 

@@ -1,8 +1,13 @@
-// A large store saves only its changed keys, and its directory still behaves like a full snapshot. The tests use an
+// A large store saves only its changed keys, and its file still reads like a full snapshot. The tests use an
 // in-memory disk that records each intermediate state. They compare with a plain map, and with `KvStore.snapshot`.
+import { link, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { counter, KvStore, register, type UnixMs, type ValueType } from '@hearsay/kv'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '@hearsay/kv/internal'
-import { describe, expect, it } from 'vitest'
+import fc from 'fast-check'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { DataDir } from '../src/index.ts'
 import { openStoreFile } from './manual-saves.ts'
 import type { Files } from './memory-disk.ts'
 
@@ -70,14 +75,14 @@ async function open(files?: Files, wallNow = NOW, failsAfter?: number) {
 
 type Member = Awaited<ReturnType<typeof open>>
 
-/** Adds `count` values of 4 kB, and saves. 17 of them make a store large. */
-async function enlarge(member: Member, count = 17): Promise<Member> {
-  for (let at = 0; at < count; at++) await member.set(`ballast-${at}`, 'x'.repeat(4000))
+/** Adds `count` values of 8 kB, and saves. 9 of them make a store large. */
+async function enlarge(member: Member, count = 9): Promise<Member> {
+  for (let at = 0; at < count; at++) await member.set(`ballast-${at}`, 'x'.repeat(8000))
   await member.save()
   return member
 }
 
-const changeFiles = (files: Files): string[] => [...files.keys()].filter((name) => name.startsWith('changes-')).sort()
+const drafts = (files: Files): string[] => [...files.keys()].filter((name) => name.endsWith('.new'))
 
 /** The time and the values of an encoded snapshot. */
 function contentOf(bytes: Uint8Array | undefined) {
@@ -88,11 +93,9 @@ function contentOf(bytes: Uint8Array | undefined) {
   return { takenAt, values: values.sort() }
 }
 
-/** Checks that a start after a crash leaves the snapshot that a full save would have written. */
-async function expectLikeSnapshot({ disk, store, time }: Member): Promise<void> {
-  const next = await open(disk.files, time.wallNow)
-  expect(contentOf(next.disk.files.get(SNAPSHOT))).toEqual(contentOf(store.snapshot()))
-  expect([next.warnings, changeFiles(next.disk.files)]).toEqual([[], []])
+/** Checks that the file has the content that a full save would have written. */
+function expectLikeSnapshot({ disk, store }: Member): void {
+  expect(contentOf(disk.files.get(SNAPSHOT))).toEqual(contentOf(store.snapshot()))
 }
 
 describe('the bytes written by a save', () => {
@@ -102,7 +105,7 @@ describe('the bytes written by a save', () => {
       await member.set('key', 1)
       return member.save()
     }
-    const small = await written(17)
+    const small = await written(9)
     expect(await written(200)).toBe(small)
     expect(small).toBeLessThan(400)
   })
@@ -111,11 +114,14 @@ describe('the bytes written by a save', () => {
     const member = await enlarge(await open())
     let bytes = 0
     for (let round = 0; round < 50; round++) {
-      await member.set('ballast-0', String(round).padEnd(4000))
+      await member.set('ballast-0', String(round).padEnd(8000))
       bytes += await member.save()
-      expect([...member.disk.files.values()].reduce((sum, { length }) => sum + length, 0)).toBeLessThan(1.7 * 17 * 4000)
+      expect([...member.disk.files.values()].reduce((sum, { length }) => sum + length, 0)).toBeLessThan(
+        2 * 1.7 * 9 * 8000,
+      )
     }
-    expect(bytes).toBeLessThan(3.5 * 50 * 4000)
+    // Each change is written to both copies, and so is a whole snapshot when the changes reach half of its size.
+    expect(bytes).toBeLessThan((2 + 4) * 50 * 8000)
   })
 
   it('are exactly the snapshot if the store is small', async () => {
@@ -129,10 +135,10 @@ describe('the bytes written by a save', () => {
   })
 })
 
-/** A member with a snapshot, two sealed files and a head. Each holds a key of its own. */
+/** A member whose snapshot has been patched three times. */
 async function withChanges(): Promise<Member> {
   const member = await enlarge(await open())
-  for (const [key, size] of Object.entries({ first: 5000, second: 5000, key: 1 })) {
+  for (const [key, size] of Object.entries({ first: 5000, 'ballast-1': 5000, key: 1 })) {
     member.pass(1000)
     await member.set(key, 'y'.repeat(size))
     await member.save()
@@ -147,13 +153,12 @@ async function overgrown(): Promise<Member> {
   return member
 }
 
-describe.each<[string, () => Promise<Member>, string, 'save' | 'close', number]>([
-  ['makes the store large', async () => enlarge(await open(), 16), 'x'.repeat(9000), 'save', 1],
-  ['extends the head', withChanges, 'small', 'save', 3],
-  ['seals a file', withChanges, 'x'.repeat(5000), 'save', 4],
-  ['replaces the changes with a snapshot', overgrown, 'small', 'save', 1],
-  ['is the last', withChanges, 'small', 'close', 0],
-])('a save that %s', (_, prepare, value, action, fileCount) => {
+describe.each<[string, () => Promise<Member>, string, 'save' | 'close']>([
+  ['makes the store large', async () => enlarge(await open(), 8), 'x'.repeat(19_000), 'save'],
+  ['patches the snapshot', withChanges, 'x'.repeat(5000), 'save'],
+  ['replaces a patched snapshot', overgrown, 'small', 'save'],
+  ['is the last', withChanges, 'small', 'close'],
+])('a save that %s', (_, prepare, value, action) => {
   const stateOf = (member: Member, values = member.values()) => ({
     values,
     log: member.store.savedStore().log.sums().join(),
@@ -174,16 +179,12 @@ describe.each<[string, () => Promise<Member>, string, 'save' | 'close', number]>
     const { member, before, after } = await changed()
     member.disk.crashes.length = 0
     await member[action]()
-    expect(changeFiles(member.disk.files)).toHaveLength(fileCount)
+    expect(drafts(member.disk.files)).toEqual(action === 'save' ? ['store.snapshot.spare.new'] : [])
     let expected = before
     for (const files of member.disk.crashes) {
       const next = await open(files, member.time.wallNow)
       if (next.values().has('other')) expected = after
-      expect([
-        stateOf(next),
-        next.warnings,
-        changeFiles(next.disk.files).filter((name) => name.endsWith('.log')),
-      ]).toEqual([expected, [], []])
+      expect([stateOf(next), next.warnings]).toEqual([expected, []])
       // A draft is never read, so writing one makes no new crash point.
       for (const again of next.disk.crashes.filter((state) => !state.has(`${SNAPSHOT}.new`))) {
         const last = await open(again, member.time.wallNow)
@@ -205,9 +206,9 @@ describe.each<[string, () => Promise<Member>, string, 'save' | 'close', number]>
       expect([stateOf(next), next.warnings]).toEqual([isUnsaved ? before : after, []])
       if (action === 'close') continue
       await member.save()
-      await expectLikeSnapshot(member)
+      expectLikeSnapshot(member)
       await member.close()
-      expect(changeFiles(member.disk.files)).toEqual([])
+      expect(drafts(member.disk.files)).toEqual([])
     }
   })
 })
@@ -219,18 +220,18 @@ describe('changes that were saved before a crash', () => {
     for (const key of ['deleted', 'retyped']) await member.set(key, 1)
     await store.update('expiring', register, (state) => state.set(1, { ttlMs: 1000 }))
     await enlarge(member)
-    const base = member.disk.files.get(SNAPSHOT)
+    const before = member.disk.writtenBytes
     for (const key of ['deleted', 'retyped']) await member.delete(key)
     for (let step = 0; step < 4; step++) {
       await member.set('key', step)
       await member.save()
-      await expectLikeSnapshot(member)
+      expectLikeSnapshot(member)
       member.pass(HOUR_MS)
     }
     await store.update('retyped', counter, (state) => state.add(7))
     await member.save()
-    await expectLikeSnapshot(member)
-    expect(member.disk.files.get(SNAPSHOT)).toBe(base)
+    expectLikeSnapshot(member)
+    expect(member.disk.writtenBytes - before).toBeLessThan(8000)
     const saved = decodeSnapshot((await open(member.disk.files)).disk.files.get(SNAPSHOT)!).pairs
     expect(saved.filter(({ key }) => ['deleted', 'expiring', 'retyped'].includes(key))).toMatchObject([
       { key: 'retyped', codecId: counter.codecId },
@@ -242,7 +243,7 @@ describe('changes that were saved before a crash', () => {
     member.time.wallNow -= HOUR_MS
     await member.set('other', 1)
     await member.save()
-    await expectLikeSnapshot(member)
+    expectLikeSnapshot(member)
   })
 
   it('keep unmerged pairs with their age, even if their key is written, until they are merged', async () => {
@@ -260,7 +261,7 @@ describe('changes that were saved before a crash', () => {
       ]) {
         await change()
         await member.save()
-        await expectLikeSnapshot(member)
+        expectLikeSnapshot(member)
       }
       expect(member.store.get('custom', highest)).toBe(6)
     }
@@ -280,22 +281,35 @@ describe('changes that were saved before a crash', () => {
     expect((await open(member.disk.files)).values()).toEqual(member.model)
   })
 
-  it('survive a start that cannot write, and reach the snapshot when it stops', async () => {
-    const member = await withChanges()
-    const next = await open(member.disk.files, NOW + HOUR_MS, 0)
-    expect([next.values(), changeFiles(next.disk.files).length]).toEqual([member.model, 3])
-    await next.close()
-    expect(contentOf(next.disk.files.get(SNAPSHOT))).toEqual(contentOf(member.store.snapshot()))
+  it('equal a full snapshot after each of many random saves', async () => {
+    const step = fc.array(fc.tuple(fc.nat(11), fc.option(fc.nat(3000))), { maxLength: 5 })
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (saves) => {
+        const member = await enlarge(await open())
+        for (const edits of saves) {
+          member.pass(100_000)
+          await member.set('count', member.time.now)
+          for (const [at, size] of edits)
+            await (size === null
+              ? member.delete(`ballast-${at}`)
+              : member.set(`ballast-${at}`, 'y'.repeat(9000 + size)))
+          await member.save()
+          expectLikeSnapshot(member)
+        }
+      }),
+      { numRuns: 10 },
+    )
   })
 })
 
-it('a clean stop leaves all values in the snapshot, without making an idle store look recent', async () => {
+it('a clean stop removes replaced values from the disk, without making an idle store look recent', async () => {
   const member = await withChanges()
   const expected = contentOf(member.store.snapshot())
   member.pass(HOUR_MS)
   await member.close()
   expect([...member.disk.files.keys()]).toEqual([SNAPSHOT])
   expect(contentOf(member.disk.files.get(SNAPSHOT))).toEqual(expected)
+  expect(member.disk.files.get(SNAPSHOT)!.length).toBeLessThan(member.store.snapshot().length + 100)
 })
 
 it('a save replaces a snapshot that was removed while the member ran', async () => {
@@ -303,7 +317,7 @@ it('a save replaces a snapshot that was removed while the member ran', async () 
   member.disk.files.delete(SNAPSHOT)
   await member.set('other', 1)
   await member.save()
-  await expectLikeSnapshot(member)
+  expectLikeSnapshot(member)
 })
 
 it('values that a store had before its file was opened are saved without a further change', async () => {
@@ -326,44 +340,32 @@ it('restored values of an undeclared type are saved without a further change', a
   expect(store.get('custom', highest)).toBe(5)
 })
 
-describe.each<[string, (whole: Uint8Array) => Uint8Array | undefined]>([
-  ['is empty', () => new Uint8Array(0)],
-  ['is truncated', (whole) => whole.subarray(0, -1)],
-  ['has one wrong bit', (whole) => whole.map((byte, at) => (at === 30 ? byte ^ 1 : byte))],
-  ['is missing', () => undefined],
-])('a file that %s', (_, damage) => {
-  function damaged({ disk }: Member, name: string) {
-    const files = new Map(disk.files)
-    const content = damage(files.get(name)!)
-    if (content) files.set(name, content)
-    else files.delete(name)
-    return { files, content }
+it.each(['ENOTSUP', 'missing'])('each save writes the whole store once if hard links are %s', async (code) => {
+  const member = await open()
+  member.disk.disk.link =
+    code === 'missing' ? undefined : () => Promise.reject(Object.assign(new Error(code), { code }))
+  await enlarge(member)
+  await member.set('key', 1)
+  expect([await member.save(), member.warnings]).toEqual([member.disk.files.get(SNAPSHOT)!.length, []])
+  expectLikeSnapshot(member)
+})
+
+it('a hard link to the snapshot, as backup tools make, keeps its content', async () => {
+  const path = await mkdtemp(join(tmpdir(), 'hearsay-'))
+  onTestFinished(() => rm(path, { recursive: true }))
+  const store = new KvStore({ logger: false })
+  const dataDir = new DataDir({ path, name: 'a', store, snapshotIntervalMs: 1 })
+  await dataDir.open()
+  const save = async (key: string, value: string): Promise<void> => {
+    await store.update(key, register, (state) => state.set(value))
+    await expect.poll(() => readFile(join(path, SNAPSHOT), 'latin1'), { interval: 5 }).toContain(value)
   }
-
-  it.each([
-    [0, 'key', 2000],
-    [1, 'first', 0],
-    [2, 'second', 1000],
-  ])(
-    'is reported once and kept, and loses only its own keys: change file %i',
-    async (number, lostKey, savedAfterMs) => {
-      const member = await withChanges()
-      const name = changeFiles(member.disk.files)[number]!
-      const { files, content } = damaged(member, name)
-      const next = await open(files)
-      member.model.delete(lostKey)
-      expect([next.values(), next.codes()]).toEqual([member.model, ['HEARSAY_STORE_CHANGES_DAMAGED']])
-      expect(next.disk.files.get(`${name}.damaged`)).toBe(content)
-      expect(contentOf(next.disk.files.get(SNAPSHOT)).takenAt).toBe(NOW + savedAfterMs)
-      const later = await open(next.disk.files)
-      expect([later.values(), later.warnings]).toEqual([member.model, []])
-    },
-  )
-
-  it('is reported, and the changes are kept, if it is the snapshot', async () => {
-    const member = await withChanges()
-    const next = await open(damaged(member, SNAPSHOT).files)
-    expect(next.codes()).toContain('HEARSAY_STORE_CHANGES_ORPHANED')
-    expect(changeFiles(next.disk.files)).toEqual(changeFiles(member.disk.files).map((name) => `${name}.damaged`))
-  })
+  await save('ballast', 'x'.repeat(100_000))
+  await save('key', 'patched')
+  await link(join(path, SNAPSHOT), join(path, 'backup'))
+  const before = await readFile(join(path, 'backup'))
+  for (const value of ['first', 'second', 'third']) await save('key', value)
+  store.close()
+  await dataDir.close()
+  expect((await readFile(join(path, 'backup'))).equals(before)).toBe(true)
 })

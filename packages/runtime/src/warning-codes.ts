@@ -526,18 +526,6 @@ export type WarningCode =
    */
   | 'HEARSAY_STATE_TOO_LARGE'
   /**
-   * A `changes-*.log` in `dataDir` is missing, or was corrupt and has been renamed. Its keys have their earlier values,
-   * and other running members still have the latest. Fix: check the disk, and copy or restore `dataDir` only as a
-   * whole.
-   */
-  | 'HEARSAY_STORE_CHANGES_DAMAGED'
-  /**
-   * `changes-*.log` files in `dataDir` do not belong to `store.snapshot`, and have been renamed. The snapshot was lost,
-   * restored alone, or rewritten by an older release after a crash. Other running members still have the values. Fix:
-   * stop a member cleanly before a rollback, and copy or restore `dataDir` only as a whole.
-   */
-  | 'HEARSAY_STORE_CHANGES_ORPHANED'
-  /**
    * `store.snapshot` in `dataDir` was corrupt and has been renamed. Other running members still have the values. Fix:
    * check the disk.
    */
@@ -633,8 +621,6 @@ export const lossCodes: ReadonlySet<WarningCode> = new Set<WarningCode>([
   'HEARSAY_SOCKET_IO_GAP',
   'HEARSAY_SOCKET_IO_NOT_SENT',
   'HEARSAY_SOCKET_IO_UNREACHED',
-  'HEARSAY_STORE_CHANGES_DAMAGED',
-  'HEARSAY_STORE_CHANGES_ORPHANED',
   'HEARSAY_STORE_DAMAGED',
   'HEARSAY_STORE_NOT_TRANSFERRED',
   'HEARSAY_STORE_UNSAVED',

@@ -10,9 +10,8 @@ import { createNode, register } from '@hearsay/node'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
 
-/** The files that commit a save: the snapshot, and for a large store the first change file. */
-const COMMIT = /(\.snapshot|-0\.log)$/
-const MOMENTS = [/\.log\.new$/, /\.log$/, /(\.snapshot|-0\.log)\.new$/, COMMIT]
+const COMMIT = /\.snapshot$/
+const MOMENTS = [/\.log\.new$/, /\.log$/, /\.snapshot(\.spare)?\.new$/, /\.link\.new$/, COMMIT]
 /** Number of completed saves before the kill, so that each process saves something. */
 const SAVES = 3
 

@@ -369,15 +369,22 @@ export function encodeSnapshot(pairs: readonly EncodedPair[], takenAt: UnixMs): 
   }
 }
 
+/** Encodes the bytes of a snapshot that precede its full state. */
+export function snapshotHeader(takenAt: UnixMs, stateBytes: number): Uint8Array {
+  const view = new DataView(new ArrayBuffer(HEADER_BYTES))
+  view.setUint32(0, MAGIC)
+  view.setUint8(4, VERSION)
+  view.setBigUint64(5, BigInt(Math.floor(takenAt)))
+  view.setUint32(13, stateBytes)
+  return new Uint8Array(view.buffer)
+}
+
 /** Like {@link encodeSnapshot}, but yields between steps. */
 export function* encodeSnapshotInSteps(pairs: readonly EncodedPair[], takenAt: UnixMs): Generator<void, Uint8Array> {
   const stateBytes = fullStateBytes(pairs)
   const bytes = new Uint8Array(HEADER_BYTES + stateBytes + CHECKSUM_BYTES)
   const view = new DataView(bytes.buffer)
-  view.setUint32(0, MAGIC)
-  view.setUint8(4, VERSION)
-  view.setBigUint64(5, BigInt(Math.floor(takenAt)))
-  view.setUint32(13, stateBytes)
+  bytes.set(snapshotHeader(takenAt, stateBytes))
   let offset = HEADER_BYTES
   let checksum = crc32(bytes.subarray(0, offset))
   for (let end = 0; end < pairs.length; ) {

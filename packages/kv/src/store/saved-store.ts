@@ -1,5 +1,5 @@
 /** Access to a store for `@hearsay/persistence`, which saves the deletion log apart from the values. */
-import { asUnixMs, type KvSystem, type UnixMs } from '../contract/system.ts'
+import type { KvSystem, UnixMs } from '../contract/system.ts'
 import { type EncodedPair, encodePair, type KvPair, type Snapshot, STEP_BYTES } from '../replication/codec.ts'
 import type { DeletionLog } from '../replication/deletion-log.ts'
 import type { Entry } from '../replication/entry.ts'
@@ -26,22 +26,19 @@ export interface SavedValues {
   unmergedRevision(): number
   /** Captures the pairs of a snapshot, without the deletion log. */
   captureAll(): CapturedValues
-  /** Captures one pair for each key. That of a key which a snapshot would omit satisfies {@link isRemoval}. */
+  /** Captures the pairs of those keys that have an entry. */
   capture(keys: Iterable<string>): CapturedValues
 }
 
 /** Values as of one moment. Entries are immutable, so later changes to the store do not affect them. */
 export interface CapturedValues {
   readonly takenAt: UnixMs
-  /** Encodes the pairs in steps. A value that cannot be encoded is reported as a `type-failed` event. */
-  encode(): Generator<unknown, EncodedPair[]>
+  /**
+   * Encodes the pairs in steps. `key` is omitted for a restored pair that has not been merged. A value that cannot be
+   * encoded is reported as a `type-failed` event.
+   */
+  readonly encode: (onPair: (pair: EncodedPair, key?: string) => void) => Generator<unknown, void>
 }
-
-/** Whether a captured pair stands for an absent key. No value type has an empty codec id. */
-export const isRemoval = ({ codecId }: KvPair): boolean => codecId === ''
-
-const removalOf = (key: string): Uint8Array =>
-  encodePair({ key, codecId: '', value: new Uint8Array(0), deleted: false, updateTimeMs: asUnixMs(0) })
 
 export function savedValues(machine: KvMachine, subscribers: Subscribers, system: KvSystem): SavedValues {
   function encodeEntry(entry: Entry): EncodedPair | undefined {
@@ -53,53 +50,36 @@ export function savedValues(machine: KvMachine, subscribers: Subscribers, system
       return undefined
     }
   }
+  const captured = (entries: readonly Entry[], unmerged: readonly KvPair[]): CapturedValues => ({
+    takenAt: system.wallNow(),
+    *encode(onPair) {
+      let stepBytes = 0
+      const endsStep = ({ length }: EncodedPair): boolean => {
+        stepBytes = stepBytes >= STEP_BYTES ? length : stepBytes + length
+        return stepBytes >= STEP_BYTES
+      }
+      for (const entry of entries) {
+        if (entry.sentBytes >= STEP_BYTES) yield* entry.encodeInSteps()
+        const pair = encodeEntry(entry)
+        if (pair === undefined) continue
+        onPair(pair, entry.key)
+        if (endsStep(pair)) yield
+      }
+      for (const saved of unmerged) {
+        const pair = encodePair(saved)
+        onPair(pair)
+        if (endsStep(pair)) yield
+      }
+    },
+  })
   return {
     keyListeners: machine.keyListeners,
     unmergedRevision: () => machine.unmerged.revision,
-    captureAll() {
-      const entries = [...machine.entries()]
-      const unmerged = machine.unmerged.all
-      return {
-        takenAt: system.wallNow(),
-        *encode() {
-          const pairs = yield* encodeEach(entries, encodeEntry, (entry) => entry)
-          return pairs.concat(yield* encodeEach(unmerged, encodePair, () => undefined))
-        },
-      }
-    },
-    capture(keys) {
-      const found = Array.from(keys, (key) => ({ key, entry: machine.entry(key) }))
-      return {
-        takenAt: system.wallNow(),
-        encode: () =>
-          encodeEach(
-            found,
-            ({ key, entry }) => (entry && encodeEntry(entry)) ?? removalOf(key),
-            ({ entry }) => entry,
-          ),
-      }
-    },
+    captureAll: () => captured([...machine.entries()], machine.unmerged.all),
+    capture: (keys) =>
+      captured(
+        [...keys].flatMap((key) => machine.entry(key) ?? []),
+        [],
+      ),
   }
-}
-
-/** Encodes items, and yields after every {@link STEP_BYTES} and within large entries. */
-function* encodeEach<Item>(
-  items: readonly Item[],
-  encode: (item: Item) => EncodedPair | undefined,
-  entryOf: (item: Item) => Entry | undefined,
-): Generator<unknown, EncodedPair[]> {
-  const pairs: EncodedPair[] = []
-  let stepBytes = 0
-  for (const item of items) {
-    const entry = entryOf(item)
-    if (entry && entry.sentBytes >= STEP_BYTES) yield* entry.encodeInSteps()
-    const pair = encode(item)
-    if (pair === undefined) continue
-    pairs.push(pair)
-    stepBytes += pair.length
-    if (stepBytes < STEP_BYTES) continue
-    stepBytes = 0
-    yield
-  }
-  return pairs
 }

@@ -75,6 +75,11 @@ async function start(dataDir: string, seed: string | undefined): Promise<string>
         writtenBytes += content.length
         return write(content)
       }
+      const writev = file.writev!.bind(file)
+      file.writev = (buffers, position) => {
+        for (const { length } of buffers) writtenBytes += length
+        return writev(buffers, position)
+      }
       return file
     },
     rename: async (from, to) => {

@@ -14,6 +14,11 @@ export const countingDisk: typeof nodeSystem.disk = {
       totalBytes += content.length
       return write(content)
     }
+    const writev = file.writev!.bind(file)
+    file.writev = (buffers, position) => {
+      for (const { length } of buffers) totalBytes += length
+      return writev(buffers, position)
+    }
     return file
   },
 }
