@@ -2,6 +2,7 @@
 // built from git history.
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../packages/kv/src/index.ts'
+import { MixedCluster } from './mixed-cluster.ts'
 import { importReleased, RELEASES } from './sources.ts'
 
 type Kv = typeof today
@@ -107,4 +108,39 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     member.store.restore(old.store.snapshot())
     expect(Object.fromEntries(member.store.get('map', today.lastWriterMap) ?? [])).toEqual({ a: 1, 42: 2 })
   })
+})
+
+it('a counter keeps its total through a compaction after a member of ac46a89 has relayed preserved increments', async () => {
+  const { counter } = today
+  const cluster = new MixedCluster()
+  const [a, b, c] = [
+    await cluster.start('a', 'today'),
+    await cluster.start('b', 'ac46a89'),
+    await cluster.start('c', 'today'),
+  ]
+  const add = (amount: number) => cluster.finish(c.kv.update('hits', counter, (count) => count.add(amount)))
+  const compact = () => cluster.finish(a.kv.update('hits', counter, (count) => count.clear().add(count.value)))
+  const links = [
+    [a, b],
+    [b, c],
+    [a, c],
+  ].map(([one, other]) => [one!.address, other!.address] as const)
+  await add(11)
+  await cluster.wait(2000)
+  for (const link of [links[0]!, links[2]!]) cluster.network.cut(...link, 'both')
+  await add(100)
+  await cluster.wait(2000)
+  cluster.network.cut(...links[1]!, 'both')
+  await add(1000)
+  await cluster.wait(60_000)
+  await compact()
+  await cluster.wait(400_000)
+  for (const [one, other] of links) {
+    cluster.network.heal(one, other)
+    cluster.network.heal(other, one)
+    await cluster.wait(90_000)
+  }
+  await compact()
+  await cluster.wait(60_000)
+  expect([a, c].map(({ kv }) => kv.get('hits', counter)?.value)).toEqual([1111, 1111])
 })

@@ -120,9 +120,7 @@ export function clearedLine(
   { stampMs, deletions }: MergeContext,
 ): [string, Count] | undefined {
   const keptOf = countIdOf('kept', name)
-  const seen = keptOf
-    ? (counts.get(lineName('reached', keptOf)) ?? (deletions && reachedFromLog(keptOf, count, deletions.find)))
-    : count
+  const seen = keptOf ? reachedOf(counts, keptOf, count, deletions?.find) : count
   const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
   if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
   // The reset time becomes the epoch of the next `kept` entry, so it must exceed both the old epoch and a key deletion
@@ -142,16 +140,18 @@ function clearedFromLog(id: CountId, like: Count, find: FindRemoval): Count | un
 }
 
 /**
- * Recomputes the `reached` entry of a `kept` one, after an earlier release has purged it or a key deletion has dropped
- * it. Returns `undefined` if the log lacks the `clear` that `kept` derives from.
+ * Returns the totals that a `kept` entry derives from, or `undefined` if they are unknown. The `reached` entry can be
+ * missing or outdated, because an earlier release purges it and relays `kept` alone, and a key deletion drops it.
  */
-function reachedFromLog(id: CountId, kept: Count, find: FindRemoval): Count | undefined {
-  const cleared = clearedFromLog(id, kept, find)
-  if (cleared === undefined || cleared.resetAtMs < kept.epochMs) return undefined
+function reachedOf(counts: CountTable, id: CountId, kept: Count, find: FindRemoval | undefined): Count | undefined {
+  const reached = counts.get(lineName('reached', id))
+  const cleared = counts.get(lineName('cleared', id)) ?? (find && clearedFromLog(id, kept, find))
+  if (cleared === undefined || cleared.resetAtMs < kept.epochMs) return reached
+  const known = reached ?? cleared
   return {
-    ...cleared,
-    added: Math.max(cleared.added, kept.added - cleared.subtracted),
-    subtracted: Math.max(cleared.subtracted, kept.subtracted - cleared.added),
+    ...known,
+    added: Math.max(known.added, kept.added - cleared.subtracted),
+    subtracted: Math.max(known.subtracted, kept.subtracted - cleared.added),
   }
 }
 
