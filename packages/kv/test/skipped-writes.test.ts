@@ -189,6 +189,22 @@ describe('an old snapshot of a custom type', () => {
     expect(codes).toEqual([])
   })
 
+  it('is dropped if its key was deleted after the save, although the deletion has been purged', async () => {
+    const stores = new Stores()
+    const a = stores.start('a', { types })
+    await a.mergeIn('k', growOnlySet, ['old'])
+    const snapshot = a.snapshot()
+    await stores.system.advance(1000)
+    await a.delete('k')
+    await stores.system.advance(11 * MINUTE_MS)
+    await a.mergeIn('k', growOnlySet, ['new'])
+    const back = stores.start('b', { types })
+    back.restore(snapshot)
+    back.delegate().mergeRemoteState(a.delegate().localState(true), true, { from: 'a', channel: 'stream' })
+    await stores.system.advance(1000)
+    expect([back.get('k'), back.hints()]).toEqual([['new'], []])
+  })
+
   describe('with removable entries', () => {
     const { removals: _, ...unlogged } = lastWriterMap
     const names = (store: KvStore) => unlogged.names(store.get('k', unlogged)!).toSorted()
@@ -218,6 +234,15 @@ describe('an old snapshot of a custom type', () => {
       const { stores, codes, a, b } = await restarted('b', (map) => map.set('y', 1))
       await stores.exchange(a, b)
       expect([names(a), codes]).toEqual([['base', 'x', 'y'], ['HEARSAY_DELETIONS_UNKNOWN']])
+    })
+
+    it('keeps a removal that only the later snapshot has', async () => {
+      const { stores, a, b } = await restarted('b', (map) => map.delete('x'))
+      for (let round = 0; round < 2; round++) {
+        await stores.exchange(a, b)
+        await stores.system.advance(20_000)
+      }
+      expect([names(a), names(b)]).toEqual([['base'], ['base']])
     })
 
     it('revives nothing that the peer removed before its own stop', async () => {

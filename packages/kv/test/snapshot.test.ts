@@ -231,6 +231,7 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
   it('is withheld with a warning if it has an entry whose tombstone a peer may have purged', async () => {
     const { system, make, b, bytes, tell } = await old()
     await system.advance(2 * TOMBSTONES_MS)
+    await b.update('k', lastWriterMap, (map) => map.set('new', 'again'))
     const warnings: unknown[] = []
     const back = make({ logger: { warn: (_: string, fields: unknown) => warnings.push(fields) } })
     back.restore(bytes)

@@ -52,6 +52,11 @@ export class Replica {
   /** The changes that wait for the notify interval to end at `notifyAt`. */
   readonly pendingChanges: PendingChanges = new PendingChanges(Number.POSITIVE_INFINITY)
   notifyAt: number | undefined
+  /**
+   * Monotonic time until which merges keep old tombstones of the types that the deletion log does not cover. A member
+   * that has restored an earlier snapshot has yet to learn of those removals.
+   */
+  keepsTombstonesUntil: number = Number.NEGATIVE_INFINITY
   isStopped = false
   /** The monotonic time of the input being handled. `wallNow` and `effects` also belong to that input. */
   now = 0
@@ -188,13 +193,19 @@ export class Replica {
     return { outcome, change: incoming.deleted ? change : watcherChange }
   }
 
+  /** The age from which a merge drops tombstones, or 0 if it keeps them. */
+  mergeTimeoutOf({ type, logs, isSoftState }: TypeRules): number {
+    const isKept = this.now < this.keepsTombstonesUntil && logs !== 'parts' && !isSoftState
+    return isKept ? 0 : this.tombstoneTimeoutOf(type)
+  }
+
   /** Computes the merged entry without storing it. Propagates errors from the value type. */
   #mergeEntry(key: string, current: Entry | undefined, given: Incoming): Merge | NoMerge {
     const { type, known } = given
     const rules = rulesOf(type)
     const times = rules.timesOf(this.clock.times)
     const incoming = current === undefined ? this.deletions.applyBefore(key, given, this.wallNow) : given
-    const merged = mergeEntry(key, current, incoming, times, this.tombstoneTimeoutOf(type))
+    const merged = mergeEntry(key, current, incoming, times, this.mergeTimeoutOf(rules))
     if (known === undefined || rules.usesMergeContext) return merged
     // A custom type may ignore the merge context. If a logged deletion would remove its edit, merge again with a later
     // timestamp.
@@ -205,7 +216,7 @@ export class Replica {
     const afterMs = coveredAt(merged)
     if (afterMs === undefined) return merged
     const later = { ...incoming, known: { ...known, afterMs: Math.max(afterMs, known.afterMs) } }
-    const again = mergeEntry(key, current, later, times, this.tombstoneTimeoutOf(type))
+    const again = mergeEntry(key, current, later, times, this.mergeTimeoutOf(rules))
     // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed
     // concurrently.
     return rules.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'

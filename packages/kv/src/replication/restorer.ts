@@ -38,6 +38,7 @@ export class Restorer {
     const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
     const merged = this.unmerged.add(values, takenAt, now, wallNow, (codecId) => types.get(codecId)?.logs === 'parts')
     for (const pair of merged) this.#restore(pair)
+    if (this.unmerged.hasHints) this.#replica.keepsTombstonesUntil = now + this.#graceMs + this.#replica.retentionMs
     if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
   }
 
@@ -49,7 +50,7 @@ export class Restorer {
   /** Merges the hints of a key, or all hints. */
   useHints(key?: string): void {
     const { types, now, retentionMs } = this.#replica
-    for (const pair of this.unmerged.takeHints(key)) {
+    for (const pair of this.#takeHints(key)) {
       if (!this.#replica.entry(pair.key) && !types.get(pair.codecId)?.isSoftState)
         this.#usedHints.set(pair.key, { savedAtMs: pair.savedAtMs, until: now + retentionMs })
       this.#restore(pair)
@@ -70,7 +71,7 @@ export class Restorer {
    */
   peerHas({ key, savedAtMs: theirsAtMs = END_OF_TIME }: KvPair): void {
     const { types, effects } = this.#replica
-    for (const pair of this.unmerged.takeHints(key)) {
+    for (const pair of this.#takeHints(key)) {
       const rules = types.get(pair.codecId)
       // A sticky deletion this old would remove whatever has been written since its purge.
       if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
@@ -80,6 +81,17 @@ export class Restorer {
       else this.#restore(pair)
       if (mayRevive) effects.push({ kind: isWithheld ? 'hint-withheld' : 'hint-merged', key })
     }
+  }
+
+  /** Drops the hints that were saved before a logged deletion of their key, unless the log itself corrects them. */
+  #takeHints(key: string | undefined): readonly SavedPair[] {
+    const { types, staleData, wallNow } = this.#replica
+    return this.unmerged.takeHints(key).filter((pair) => {
+      const rules = types.get(pair.codecId)
+      return (
+        rules?.logs !== 'nothing' || staleData.deletionsOf(pair.key, rules.type, wallNow).keyDeletedAt <= pair.savedAtMs
+      )
+    })
   }
 
   /** Whether a pair would add to the stored value of its key, and an edit could have removed what it adds. */
@@ -125,7 +137,7 @@ export class Restorer {
 
   /** Merges a pair as if a peer had sent it, except that deleted keys are also created. */
   #mergeEntry(pair: SavedPair, rules: TypeRules, current: Entry | undefined): Merge | NoMerge {
-    const { deletions, clock, wallNow, tombstoneTimeoutOf } = this.#replica
+    const { deletions, clock, wallNow } = this.#replica
     const { key, deleted, updateTimeMs: deletedAt } = pair
     const { type } = rules
     const isDeletedKey = current === undefined && deleted
@@ -141,7 +153,7 @@ export class Restorer {
       deletedAt,
     } as const
     const incoming = current === undefined ? deletions.applyBefore(key, given, wallNow) : given
-    const merged = mergeEntry(key, current, incoming, rules.timesOf(clock.times), tombstoneTimeoutOf(type))
+    const merged = mergeEntry(key, current, incoming, rules.timesOf(clock.times), this.#replica.mergeTimeoutOf(rules))
     if (current !== undefined || typeof merged === 'string' || !rules.isDeletionSticky) return merged
     return deletions.applyAfter(isDeletedKey ? asDeleted(merged, deletedAt) : merged, wallNow)
   }

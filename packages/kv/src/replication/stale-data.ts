@@ -72,11 +72,11 @@ export class StaleData {
    * old enough to be in effect already. Propagates errors from the value type.
    */
   record(key: string, { type, state, deletedAt }: Correction, current: Entry | undefined, wallNow: UnixMs): boolean {
-    const { logs } = rulesOf(type)
-    if (logs === 'nothing') return false
+    const { logs, isSoftState } = rulesOf(type)
+    if (isSoftState && logs === 'nothing') return false
     if (deletedAt > (current?.deletedAt ?? NEVER))
       this.log.add(key, { part: WHOLE_KEY, upTo: deletedAt, atMs: deletedAt }, wallNow)
-    if (logs === 'keys') return false
+    if (logs !== 'parts') return false
     const before = current?.type === type ? current.state : type.empty()
     let hasEffectiveRemoval = false
     for (const removal of type.removals?.(state, before) ?? []) {

@@ -43,7 +43,10 @@ export interface OrderingRules {
 
 export interface TypeRules extends OrderingRules {
   readonly type: AnyValueType
-  /** The removals that the deletion log records: none, those of whole keys, or also those of parts of a value. */
+  /**
+   * The removals that the deletion log applies to values: none, those of whole keys, or also those of parts. With
+   * `nothing`, a key's deletion is still recorded unless `isSoftState`, to tell that a saved value is obsolete.
+   */
   readonly logs: 'nothing' | 'keys' | 'parts'
   /** Whether edits are known to be stamped after the deletions in their `MergeContext`. */
   readonly usesMergeContext: boolean
