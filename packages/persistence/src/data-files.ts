@@ -11,6 +11,7 @@ import { makeDirectory, replaceFile, textOf } from './atomic-files.ts'
 import type { Disk, PersistenceSystem } from './host.ts'
 import { LoggedSnapshot } from './logged-snapshot.ts'
 import { isCorruptSnapshot, MAX_STORE_FILE_BYTES, readWithin, setAside, TooLargeError } from './read-files.ts'
+import { decodeSlowCopy } from './snapshot-patches.ts'
 import { nodeSystem } from './system.ts'
 
 interface StoreSettings {
@@ -32,6 +33,16 @@ const CLOSING_RETRIES = 2
  */
 const savedStoreOf = (store: KvStore): SavedStore | undefined =>
   store.savedStore?.() ?? Reflect.get(store, Symbol.for('hearsay.savedStore.1'))
+
+function decodeStoreFile(bytes: Uint8Array): Snapshot {
+  try {
+    return decodeSnapshot(bytes)
+  } catch (error) {
+    const copy = decodeSlowCopy(bytes)
+    if (copy) return copy
+    throw error
+  }
+}
 
 /**
  * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without
@@ -137,7 +148,7 @@ export class StoreFile {
   async #read(): Promise<{ readonly bytes: Uint8Array; readonly snapshot: Snapshot } | undefined> {
     try {
       const bytes = await readWithin(this.#disk, this.#path, MAX_STORE_FILE_BYTES)
-      return bytes && { bytes, snapshot: decodeSnapshot(bytes) }
+      return bytes && { bytes, snapshot: decodeStoreFile(bytes) }
     } catch (error) {
       if (!isCorruptSnapshot(error)) throw error
       const file = await setAside(this.#disk, this.#path)

@@ -16,6 +16,7 @@ import {
   type Snapshot,
 } from '@hearsay/kv/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
+import { codeOf } from '@hearsay/runtime/internal'
 import { replaceFile } from './atomic-files.ts'
 import type { Disk } from './host.ts'
 import {
@@ -38,6 +39,8 @@ const MAX_LOG_FILE_BYTES = 8 * 1024 * 1024
  * files.
  */
 const TAIL_BYTES = 32 * 1024
+
+const FULL_DISK_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT']
 
 const COMMIT_KEY = `${LOG_PAIR.key}/`
 
@@ -114,7 +117,12 @@ export class LoggedSnapshot {
    * has the changes.
    */
   async save(isLast: boolean): Promise<void> {
-    await this.#commit(await this.#values.nextSave(isLast))
+    try {
+      await this.#commit(await this.#values.nextSave(isLast))
+    } catch (error) {
+      if (!FULL_DISK_CODES.includes(codeOf(error)) || !(await this.#values.freeSpare())) throw error
+      await this.save(isLast)
+    }
   }
 
   /** Removes deleted values and the spare copy from the disk. If that fails, the saved values are still intact. */

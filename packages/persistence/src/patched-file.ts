@@ -38,11 +38,9 @@ export class PatchedFile {
   /** Replaces the whole file, like {@link replaceFile}. With `isPatchedNext`, also tries to create the spare. */
   async replace(content: Uint8Array, isPatchedNext: boolean): Promise<void> {
     const disk = this.#disk
-    this.#expected = undefined
     this.#pending = []
     // Comes first, because the draft may need the space.
-    if (this.#hasSpare) for (const path of [this.#spare, this.#link]) await disk.rm(path, { force: true })
-    this.#hasSpare = false
+    await this.removeSpare()
     await replaceFile(disk, this.#path, content)
     if (!isPatchedNext || !disk.link) return
     this.#hasSpare = true
@@ -57,6 +55,12 @@ export class PatchedFile {
     } catch {
       // The file is saved, and the next save replaces it as a whole again.
     }
+  }
+
+  async removeSpare(): Promise<void> {
+    this.#expected = undefined
+    if (this.#hasSpare) for (const path of [this.#spare, this.#link]) await this.#disk.rm(path, { force: true })
+    this.#hasSpare = false
   }
 
   /** Whether both copies are as they were written, and no backup shares the spare through a hard link. */

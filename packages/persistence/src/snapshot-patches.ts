@@ -1,15 +1,32 @@
 /**
  * Turns a snapshot into the next one without encoding it again. A changed key's pair is appended, and its earlier pair
  * loses its key, which makes every release skip it.
+ *
+ * A program that copies the file slowly can see later patches in the part that it has yet to read. So each patch ends
+ * with a seal, the checksum of the pairs as they were appended, by which such a copy is still read.
  */
 import { crc32 } from 'node:zlib'
 import type { UnixMs } from '@hearsay/kv'
-import { type EncodedPair, encodeFullState, LENGTH_BYTES, snapshotHeader } from '@hearsay/kv/internal'
+import {
+  decodePair,
+  type EncodedPair,
+  encodeFullState,
+  type KvPair,
+  LENGTH_BYTES,
+  type Snapshot,
+  snapshotHeader,
+} from '@hearsay/kv/internal'
+import { followedByZeros } from './crc-shift.ts'
 import type { Patch } from './patched-file.ts'
 
-/** The protobuf tags of a pair's key, and of a field that no reader knows. */
+/** The protobuf tags of a pair's key, and of fields that no release knows: 14, 13, and the 32-bit field 12. */
 const KEY_TAG = 0x0a
-const UNKNOWN_TAG = 0x72
+const REPLACED_TAG = 0x72
+const REMOVED_TAG = 0x6a
+const SEAL_TAG = 0x65
+const CHECKSUM_BYTES = 4
+const TIME_OFFSET = 5
+const HEADER_BYTES = snapshotHeader(0 as UnixMs, 0).length
 
 export class SnapshotLayout {
   /** The position of each key's pair. */
@@ -19,6 +36,8 @@ export class SnapshotLayout {
   /** The position of the checksum. */
   #end: number
   #checksum = 0
+  /** The checksum of the pairs after the head, each with its key. */
+  #seal = 0
   #initialBytes = 0
   #hasUnusualPair = false
 
@@ -35,11 +54,17 @@ export class SnapshotLayout {
     this.#end += LENGTH_BYTES + pair.length
   }
 
-  /** Completes the layout with the snapshot of the recorded pairs. */
-  finish(snapshot: Uint8Array): void {
+  /** Completes the layout with the snapshot of the recorded pairs, and returns that snapshot with a seal. */
+  finish(snapshot: Uint8Array, logPair: Uint8Array, takenAt: UnixMs): Uint8Array {
     this.#head = snapshot.slice(0, this.#head.length)
     this.#checksum = new DataView(snapshot.buffer, snapshot.byteOffset).getUint32(this.#end)
+    this.#seal = crc32(snapshot.subarray(this.#head.length, this.#end))
     this.#initialBytes = this.#end
+    const patches = this.patch(new Map(), logPair, takenAt)
+    const sealed = new Uint8Array(this.#end + CHECKSUM_BYTES)
+    sealed.set(snapshot)
+    for (const { position, bytes } of patches) sealed.set(bytes, position)
+    return sealed
   }
 
   /** Whether a patch can hold `logPair`, and the snapshot has grown by less than half. */
@@ -60,47 +85,66 @@ export class SnapshotLayout {
     const pairs: EncodedPair[] = []
     for (const [key, pair] of changes) {
       const position = this.#positions.get(key)
-      if (position !== undefined) overwrite(position, Uint8Array.of(KEY_TAG), Uint8Array.of(UNKNOWN_TAG))
+      const tag = pair === undefined ? REMOVED_TAG : REPLACED_TAG
+      if (position !== undefined) overwrite(position, Uint8Array.of(KEY_TAG), Uint8Array.of(tag))
       this.#positions.delete(key)
       if (pair === undefined) continue
       this.add(pair, key)
       pairs.push(pair)
     }
+    const changed = encodeFullState(pairs)
+    // An empty array may reach zlib as a null pointer, for which it returns 0.
+    const seal = sealOf(changed.length > 0 ? crc32(changed, this.#seal) : this.#seal)
+    const appended = Buffer.concat([changed, seal])
+    this.#seal = crc32(appended, this.#seal)
+    this.#end += seal.length
     const head = headOf(logPair, takenAt, this.#end - this.#head.length)
     overwrite(0, this.#head, head)
     this.#head = head
-    const appended = encodeFullState(pairs)
-    // An empty array may reach zlib as a null pointer, for which it returns 0.
-    if (appended.length > 0) this.#checksum = crc32(appended, this.#checksum >>> 0)
-    const checksum = Buffer.alloc(4)
-    checksum.writeUInt32BE(this.#checksum >>> 0)
-    return [...patches, { position: oldEnd, bytes: Buffer.concat([appended, checksum]) }]
+    this.#checksum = crc32(appended, this.#checksum >>> 0)
+    return [...patches, { position: oldEnd, bytes: Buffer.concat([appended, uint32(this.#checksum)]) }]
   }
+}
+
+/** Decodes a copy that was made while the file was being patched. Returns `undefined` if its seal does not match. */
+export function decodeSlowCopy(content: Uint8Array): Snapshot | undefined {
+  const bytes = Buffer.from(content)
+  const sealAt = bytes.length - CHECKSUM_BYTES - sealOf(0).length
+  if (sealAt < HEADER_BYTES + LENGTH_BYTES) return undefined
+  const endOf = (at: number): number => at + LENGTH_BYTES + bytes.readUInt32BE(at)
+  const headEnd = endOf(HEADER_BYTES)
+  const logPair = decodePair(bytes.subarray(HEADER_BYTES + LENGTH_BYTES, headEnd))
+  const entries = new Map<string, KvPair>()
+  const unmerged: KvPair[] = []
+  for (let at = headEnd; at < sealAt; at = endOf(at)) {
+    const tag = bytes[at + LENGTH_BYTES]
+    if (tag === SEAL_TAG) continue
+    if (tag === REPLACED_TAG || tag === REMOVED_TAG) bytes[at + LENGTH_BYTES] = KEY_TAG
+    const pair = decodePair(bytes.subarray(at + LENGTH_BYTES, endOf(at)))
+    if (pair === undefined) return undefined
+    if (pair.savedAtMs) unmerged.push(pair)
+    else if (tag === REMOVED_TAG) entries.delete(pair.key)
+    else entries.set(pair.key, pair)
+  }
+  const takenAt = Number(bytes.readBigUInt64BE(TIME_OFFSET)) as UnixMs
+  const isSealed = bytes.subarray(sealAt, -CHECKSUM_BYTES).equals(sealOf(crc32(bytes.subarray(headEnd, sealAt))))
+  const isOfThisFormat = bytes.subarray(0, TIME_OFFSET).equals(snapshotHeader(takenAt, 0).subarray(0, TIME_OFFSET))
+  return isSealed && isOfThisFormat && logPair?.deletionLog
+    ? { takenAt, pairs: [logPair, ...entries.values(), ...unmerged] }
+    : undefined
+}
+
+/** Encodes a seal as a pair without a key, with its length. */
+const sealOf = (checksum: number): Uint8Array =>
+  encodeFullState([Buffer.concat([Uint8Array.of(SEAL_TAG), uint32(checksum)])])
+
+function uint32(value: number): Uint8Array {
+  const bytes = Buffer.alloc(CHECKSUM_BYTES)
+  bytes.writeUInt32BE(value)
+  return bytes
 }
 
 function headOf(logPair: Uint8Array, takenAt: UnixMs, followingBytes: number): Uint8Array {
   const first = encodeFullState([logPair])
   return Buffer.concat([snapshotHeader(takenAt, first.length + followingBytes), first])
-}
-
-/** The generator polynomial of CRC-32, and the polynomial x⁸. The highest bit is the constant term. */
-const GENERATOR = 0xedb88320
-const ONE_BYTE = 0x00800000
-
-/** Multiplies a CRC remainder by x to the power of `8 * byteCount`, by repeated squaring. */
-function followedByZeros(remainder: number, byteCount: number): number {
-  let result = remainder
-  for (let power = ONE_BYTE, rest = byteCount; rest > 0; rest >>>= 1, power = multiply(power, power))
-    if (rest & 1) result = multiply(result, power)
-  return result
-}
-
-/** Multiplies two polynomials modulo the generator. */
-function multiply(a: number, b: number): number {
-  let product = 0
-  for (let terms = a, shifted = b; terms !== 0; terms <<= 1) {
-    if (terms & 0x80000000) product ^= shifted
-    shifted = (shifted >>> 1) ^ (shifted & 1 ? GENERATOR : 0)
-  }
-  return product
 }

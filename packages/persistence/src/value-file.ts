@@ -43,6 +43,7 @@ export class ValueFile {
   #saved: Saved | undefined
   /** The time of the last save. */
   #takenAt: UnixMs | undefined
+  #isSpareFreed = false
   /** The keys that changed since the last capture, up to the limit. */
   readonly #changedKeys = new Set<string>()
   readonly #onKey = (key: string): void => {
@@ -79,6 +80,14 @@ export class ValueFile {
         : this.#prepareSnapshot(logPair, !isLast)
   }
 
+  /** Gives up the spare copy for the life of the process, to free its space. Resolves with whether there was one. */
+  async freeSpare(): Promise<boolean> {
+    if (!this.#file.hasSpare) return false
+    this.#isSpareFreed = true
+    await this.#file.removeSpare()
+    return true
+  }
+
   /** Returns a save that only removes replaced pairs and the spare copy, and therefore keeps the values' age. */
   compaction(): PrepareSave | undefined {
     return this.#file.hasSpare ? (logPair) => this.#prepareSnapshot(logPair, false, this.#takenAt) : undefined
@@ -111,10 +120,10 @@ export class ValueFile {
         }),
       )
       const bytes = await this.#run(encodeSnapshotInSteps(pairs, takenAt))
-      layout.finish(bytes)
       // A store that changes too much for patches would pay for the spare copy in every save.
-      const isPatchedNext = mayPatchNext && bytes.length >= LARGE_STORE_BYTES && isFew(changedCount, bytes.length)
-      await this.#file.replace(bytes, isPatchedNext)
+      const isPatchedNext =
+        mayPatchNext && !this.#isSpareFreed && bytes.length >= LARGE_STORE_BYTES && isFew(changedCount, bytes.length)
+      await this.#file.replace(isPatchedNext ? layout.finish(bytes, logPair, takenAt) : bytes, isPatchedNext)
       this.#saved = isPatchedNext ? { layout, sizeBytes: bytes.length, unmergedRevision } : undefined
       this.#takenAt = takenAt
     }

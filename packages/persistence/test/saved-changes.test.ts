@@ -350,6 +350,47 @@ it.each(['ENOTSUP', 'missing'])('each save writes the whole store once if hard l
   expectLikeSnapshot(member)
 })
 
+describe('a copy of the snapshot that is read while later saves patch it', () => {
+  async function slowCopy(readBytes: number) {
+    const member = await withChanges()
+    const [before, expected] = [member.disk.files.get(SNAPSHOT)!, new Map(member.model)]
+    for (const key of ['ballast-0', 'ballast-5', 'key']) {
+      await member.set(key, 2)
+      await member.save()
+    }
+    const copy = member.disk.files.get(SNAPSHOT)!.slice(0, before.length)
+    copy.set(before.subarray(0, readBytes))
+    return { copy, expected }
+  }
+
+  it.each([0, 10_000])('has the values of its start, if %i bytes were read before', async (readBytes) => {
+    const { copy, expected } = await slowCopy(readBytes)
+    const next = await open(new Map([[SNAPSHOT, copy]]))
+    expect([next.values(), next.warnings]).toEqual([expected, []])
+  })
+
+  it('is still reported if it has a wrong bit', async () => {
+    const { copy } = await slowCopy(10_000)
+    copy[20_000]! ^= 1
+    expect((await open(new Map([[SNAPSHOT, copy]]))).codes()).toEqual(['HEARSAY_STORE_DAMAGED'])
+  })
+})
+
+it('a full disk makes a save give up the spare copy, without a warning', async () => {
+  const member = await withChanges()
+  const { open: openFile } = member.disk.disk
+  member.disk.disk.open = (path, flags) =>
+    member.disk.files.has('store.snapshot.spare.new')
+      ? Promise.reject(Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }))
+      : openFile(path, flags)
+  for (const key of ['first', 'key']) {
+    await member.delete(key)
+    await member.save()
+    expectLikeSnapshot(member)
+  }
+  expect([member.warnings, drafts(member.disk.files)]).toEqual([[], []])
+})
+
 it('a hard link to the snapshot, as backup tools make, keeps its content', async () => {
   const path = await mkdtemp(join(tmpdir(), 'hearsay-'))
   onTestFinished(() => rm(path, { recursive: true }))
