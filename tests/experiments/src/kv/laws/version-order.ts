@@ -9,7 +9,7 @@ export const versionOrder = kvLaw(
   (_, check) => {
     const versions = new Map<StoreView, Map<string, number>>()
     return {
-      changed({ store, key, reading: { version } }) {
+      changed({ store, key, version }) {
         const own = versions.get(store) ?? new Map<string, number>()
         versions.set(store, own)
         const before = own.get(key) ?? 0
