@@ -258,7 +258,11 @@ class ClusterNode implements HearsayNode {
     diagnostics['hearsay:start'].publish({ node: this })
     // Hold incoming messages until the next event loop turn, so that the application can add its listeners and handlers
     // first.
-    this.#system.afterIo(() => this.#messages.messaging.release())
+    this.#system.afterIo(() => this.#messages.release())
+  }
+
+  #unreachedSeeds(): string[] {
+    return this.joined ? [] : this.seeds().flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : []))
   }
 
   get address(): string {
@@ -479,8 +483,7 @@ class ClusterNode implements HearsayNode {
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
       confirmContact: (limit: AbortSignal) => this.#messages.confirmContact(limit),
-      unreachedSeeds: () =>
-        this.joined ? [] : this.seeds().flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : [])),
+      unreachedSeeds: () => this.#unreachedSeeds(),
       isNameInUse: this.#seeds.isNameInUse,
       serf: this.serf,
     }
@@ -503,7 +506,7 @@ class ClusterNode implements HearsayNode {
     this.#delays?.close()
     await this.#rings.close()
     await this.kv.close()
-    this.#messages.close()
+    this.#messages.close(this.#unreachedSeeds())
     await this.#memberlist.close()
     await this.#dataDir?.close()
     this.#listeners.close()

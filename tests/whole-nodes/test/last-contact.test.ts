@@ -45,6 +45,18 @@ describe('a member of a pair whose peer restarts', () => {
   })
 })
 
+it('a job that has joined one member of a separated pair is warned before its broadcast resolves', async () => {
+  const { cluster, first, second } = await setUp(2)
+  cluster.isolate(second, [first])
+  cluster.network.cut(second.node.address, '10.0.0.3:7946', 'both')
+  while (first.node.member(second.node.name)?.status === 'alive') await cluster.wait(100)
+  const job = await cluster.start('job', first)
+  await cluster.finish(job.node.announce())
+  expect(job.warnings).toEqual([])
+  await cluster.finish(job.node.broadcast(1, { to: 'all' }))
+  expect(job.warnings).toEqual(['HEARSAY_MESSAGES_UNACKNOWLEDGED'])
+})
+
 describe('a subscriber that joins during an outage', () => {
   it('gets a gap from a publisher that recovers and leaves at once', async () => {
     const { cluster, first, second, others, leave } = await setUp(3)
@@ -153,7 +165,8 @@ describe('a member that hands over its store', () => {
     await cluster.wait(5)
     cluster.world.schedule(ms, () => second.process.pause(3000))
     await leave(first)
-    expect(first.warnings).toEqual([])
+    // Depending on the phase of a timer, a new connection is answered just before the old one, and replaces it.
+    expect(first.warnings.filter((code) => code !== 'HEARSAY_CONNECTION_REPLACED')).toEqual([])
   })
 
   it.each([2, 4].flatMap((size) => [0, 100, 300].map((ms) => ({ size, ms }))))(

@@ -74,6 +74,8 @@ export interface AnnouncementsHost {
   receiveNotice(from: string, notice: DepartureNotice): void
   /** Members that may be running beyond a partition, and that a recent joiner has never listed. */
   missingHalf(): readonly string[]
+  /** Reports the part of a peer's {@link missingHalf} that this member does not know. */
+  neverListed(members: readonly string[]): void
 }
 
 /** When a member was first seen, whether or not it is still alive. */
@@ -135,7 +137,8 @@ export class Announcements {
       if (this.#host.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
       const names = this.#liveNames().filter((name) => !asked.has(name))
       if (names.length + owners.size === 0) {
-        if (result.reached.length > 0) this.#announcedAtMs = Math.min(this.#announcedAtMs, this.#host.system.now())
+        if (result.reached.length > 0 || result.missed.length === 0)
+          this.#announcedAtMs = Math.min(this.#announcedAtMs, this.#host.system.now())
         return result
       }
       if (names.length === 0) {
@@ -300,10 +303,12 @@ export class Announcements {
 
   /** Whether a broadcast that skipped this member is a loss, and not just concurrent with its join. */
   #isLoss(skippedAtMs: number): boolean {
-    const sinceMs = Math.max(this.#joinedAtMs, this.#host.messaging.releasedAtMs)
+    const { releasedAtMs } = this.#host.messaging
+    const sinceMs = Number.isFinite(releasedAtMs) ? releasedAtMs : this.#joinedAtMs
     // mutant: doubt-late-discovery
     const isLate = this.#host.system.now() > sinceMs + SETTLING_MS
-    return skippedAtMs >= (isLate ? sinceMs : this.#announcedAtMs)
+    const lossFromMs = isLate ? sinceMs : this.#announcedAtMs // mutant: doubt-lone-broadcast
+    return skippedAtMs >= lossFromMs
   }
 
   /** Announces this member to another, and adds that member to `owners` unless it has no presence entries. */
@@ -317,6 +322,7 @@ export class Announcements {
     })
     // Falls back to push/pull for a Go program or an older release, which does not support announcements.
     if (reply === undefined) return exchange()
+    this.#host.neverListed(decodeNames(reply.missing).filter((member) => !this.wasMember(member)))
     if (reply.hasPresence !== false) owners.set(name, reply.hasPresence)
     if (!reply.knowsYou) return (await exchange()) && (await ask()).knowsYou
     const hasUnknownMembers = (): boolean =>

@@ -109,7 +109,9 @@ export class Continuity {
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
   /** When this member lost its last connection, and until when it asks the members that it meets what it has missed. */
-  #alone: { readonly sinceMs: number; asksUntilMs: number } | undefined
+  #alone: { readonly sinceMs: number; asksUntilMs: number; readonly isUnknown: boolean } | undefined
+  /** Whether the application started before this member knew any other, so that no sender knew of it. */
+  #hasStartedAlone = false
   /** The members that were suspected soon after this one started, before any connection. They may not know of it. */
   readonly #unmet = new Set<string>()
   /** The pings of {@link #checkMajority} that are in flight, which the closes of one partition share. */
@@ -144,6 +146,13 @@ export class Continuity {
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
+  /** Called when the start-up ends. Without a peer, this member may be cut off from a cluster that is sending. */
+  started(): void {
+    this.#hasStartedAlone = this.#host.memberlist.members().length === 1
+    if (this.#hasStartedAlone)
+      this.#alone = { sinceMs: this.#host.messaging.releasedAtMs, asksUntilMs: Infinity, isUnknown: true }
+  }
+
   /**
    * Called when a connection opens. If the member is also live, any record that its process has stopped is retracted.
    */
@@ -174,7 +183,8 @@ export class Continuity {
     const { system, tell } = this.#host
     if (!this.#isCatchingUp) return
     const alone = this.#alone!
-    if (await tell(member, { aloneMs: system.now() - alone.sinceMs }, this.#closed.signal))
+    const { isUnknown } = alone
+    if (await tell(member, { aloneMs: system.now() - alone.sinceMs, isUnknown }, this.#closed.signal))
       alone.asksUntilMs = Math.min(alone.asksUntilMs, system.now() + REUNION_MS)
   }
 
@@ -196,8 +206,11 @@ export class Continuity {
     if (hasSent && memberlist.member(member)?.status === 'dead')
       this.#reportUnlessRefuted(this.#crashed(member, process), process)
     remember(this.#closes, member, { run, atMs: closedAtMs })
-    if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
-      this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }
+    if (!this.#liveMembers().some((other) => messaging.isConnected(other))) {
+      const earlier = this.#isCatchingUp ? this.#alone : undefined
+      const isUnknown = earlier?.isUnknown === true && earlier.asksUntilMs === Infinity
+      this.#alone = { sinceMs: earlier?.sinceMs ?? closedAtMs, asksUntilMs: Infinity, isUnknown }
+    }
     // A member that was already suspect may have been sending into a broken network.
     const wasSuspect = memberlist.member(member)?.status === 'suspect'
     // mutant: doubt-suspect
@@ -338,12 +351,13 @@ export class Continuity {
   }
 
   /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
-  receive(from: string, { departures, owed, isComplete, senders, aloneMs, absent }: DepartureNotice): void {
+  receive(from: string, { departures, owed, isComplete, senders, aloneMs, isUnknown, absent }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure, from)
     this.witness.rememberSenders(decodeDepartures(senders, system.now()))
     for (const member of decodeNames(absent)) if (!memberlist.member(member)) this.witness.inherit(member)
     if (typeof aloneMs === 'number') this.witness.reportSenders(from, system.now() - aloneMs)
+    if (typeof aloneMs === 'number' && isUnknown === true) this.#reportStopped(from, system.now() - aloneMs)
     const run = messaging.process(from)?.run
     if (run === undefined) return
     if (isComplete === true) this.#ending(from, run).isComplete = true
@@ -352,6 +366,19 @@ export class Continuity {
     for (const member of decodeNames(owed))
       if (member === memberlist.name) this.#raiseNow(from, run)
       else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
+  }
+
+  /**
+   * Reports every process that has stopped since a time. Any of them may have published to a topic whose only
+   * subscriber it did not know, and so has sent nothing here.
+   */
+  #reportStopped(to: string, sinceMs: number): void {
+    const closed = Array.from(
+      this.#closes,
+      ([member, { run, atMs }]): Departure => ({ member, run, cause: 'closed', atMs }),
+    )
+    const undecided = closed.filter(({ member, atMs }) => atMs >= sinceMs && this.#isLive(member))
+    this.witness.report(to, [...this.witness.departedSince(sinceMs), ...undecided])
   }
 
   /** `lacking` lists the members that have not acknowledged messages whose calls have resolved. */
@@ -539,7 +566,7 @@ export class Continuity {
     if (cause === 'missed') return this.#raise(member, run, atMs, witness)
     if (cause === 'absent') return this.senderGone(member, run, atMs, witness)
     // A crash is observed with a delay, so one just after start-up may predate this process.
-    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS) return
+    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !this.#hasStartedAlone) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined

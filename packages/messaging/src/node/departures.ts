@@ -84,6 +84,8 @@ export interface DepartureNotice {
   readonly senders?: readonly EncodedDeparture[]
   /** Sent by a member that lost its last connection this long ago. Requests the senders that have stopped since. */
   readonly aloneMs?: number
+  /** Whether `aloneMs` counts from the member's start, so that nobody knew of it. Requests every stopped process. */
+  readonly isUnknown?: boolean
   /** Sent to a joiner of a small cluster, which may become its last witness: the members that are dead. */
   readonly absent?: readonly string[]
 }

@@ -165,6 +165,7 @@ export class MessagingFacade {
       senderGone: (member, run) => this.continuity.senderGone(member, run),
       skipped: (member) => gap(member, false),
       missingHalf: () => this.#undelivered.missingHalf,
+      neverListed: (members) => this.#undelivered.neverListed(members),
       receiveNotice: (from, notice) => this.continuity.receive(from, notice),
     })
     this.continuity = new Continuity({
@@ -200,11 +201,21 @@ export class MessagingFacade {
     await Promise.all([this.#refreshed, this.#undelivered.confirmContact(signal)])
   }
 
-  /** Reports the messages that can no longer be delivered, and closes all connections. */
-  close(): void {
+  /** Ends the start-up: delivers the messages that were held. */
+  release(): void {
+    this.messaging.release()
+    this.continuity.started() // mutant: catch-up-after-lone-start
+  }
+
+  /**
+   * Reports the messages that can no longer be delivered, and closes all connections. `unreachedSeeds` are those of a
+   * member that has never joined.
+   */
+  close(unreachedSeeds: readonly string[] = []): void {
     this.presences.close()
     this.#absence.close()
-    this.continuity.close(this.#undelivered.close(this.continuity.witness.unreported(this.#undelivered.isSender)))
+    const unreported = this.continuity.witness.unreported(this.#undelivered.isSender)
+    this.continuity.close(this.#undelivered.close(unreported, unreachedSeeds))
     this.messaging.close()
   }
 

@@ -55,6 +55,8 @@ export class Undelivered {
   /** When that joiner has stayed long enough to count as a replacement. */
   #replacedAtMs = Number.POSITIVE_INFINITY
   #skipped: readonly string[] = []
+  /** Like `#skipped`, but learned from an announcement, and not reported yet. */
+  #neverListed: readonly string[] = []
   readonly #closed = new AbortController()
   readonly #reachability: Reachability
   /** Only senders test their reachability. */
@@ -116,6 +118,7 @@ export class Undelivered {
   /** Called for each broadcast and topic message, even if no call waits for it. */
   addressed(hasRecipients = true): void {
     if (!this.#isAging) void this.#age()
+    if (this.#neverListed.length > 0) this.#warnOfUnlisted()
     this.#cutOffFrom ??= this.#findCutOff()
     if (this.#cutOffFrom.length === 0) {
       if (!hasRecipients) this.#unsentAtMs = this.#host.system.now()
@@ -140,6 +143,19 @@ export class Undelivered {
   /** Records members that were cut off before this one joined. All witnesses may crash before they return. */
   skipped(members: readonly string[]): void {
     this.#skipped = members // mutant: warn-skipped-half
+  }
+
+  /** Like {@link skipped}, for a member that has yet to send. It may crash before it can report them in a leave. */
+  neverListed(members: readonly string[]): void {
+    if (members.length === 0) return
+    this.#neverListed = members
+    this.#host.system.arm(UNNOTICED_MS, () => (this.#neverListed = []))
+  }
+
+  #warnOfUnlisted(): void {
+    const unlisted = this.#neverListed.filter((member) => !this.#host.memberlist.member(member))
+    this.#neverListed = []
+    if (unlisted.length > 0) this.#host.reports.unacknowledged(new Map(unlisted.map((member) => [member, 1])))
   }
 
   /** Whether this member has ever broadcast or published. */
@@ -259,9 +275,9 @@ export class Undelivered {
 
   /**
    * Warns of the messages that closing discards, and returns the members that lack them. `unreported` may lack those of
-   * other senders, and no member is left to tell them.
+   * other senders, and no member is left to tell them. `unreachedSeeds` stand for a cluster that was never joined.
    */
-  close(unreported: readonly string[]): string[] {
+  close(unreported: readonly string[], unreachedSeeds: readonly string[]): string[] {
     this.#closed.abort()
     const counts = this.#counts()
     for (const member of [
@@ -270,8 +286,11 @@ export class Undelivered {
       ...unreported.filter((each) => !this.#host.messaging.isMemberlistOnly(each)),
     ])
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
+    const lacking = Array.from(counts.keys())
+    // mutant: warn-never-joined
+    if (this.#hasAddressed) for (const seed of unreachedSeeds) counts.set(seed, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
-    return Array.from(counts.keys())
+    return lacking
   }
 
   /** Returns the number of messages that each member may lack. */

@@ -184,6 +184,11 @@ export class Witness {
     this.report(member, stopped)
   }
 
+  /** Returns the latest departures since a time, as reports for a member that may never have known those processes. */
+  departedSince(sinceMs: number): Departure[] {
+    return this.#log.flatMap((each) => (each.atMs < sinceMs ? [] : [{ ...each, cause: 'left' as const }]))
+  }
+
   /** Removes the departure of a process that turned out to be running. */
   retract(member: string, run: string): void {
     const isOther = (departure: Departure): boolean => departure.member !== member || departure.run !== run

@@ -2,6 +2,7 @@
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import { type Churn, churnCase, lateLossCase, longPartitionCase } from './churn.ts'
 import { edgeCases, healCase, movedCase, witnessCases } from './edge-cases.ts'
+import { type LoneStart, loneStartCase } from './lone-start.ts'
 import { type Moves, movesCase } from './moves.ts'
 
 export interface Outage {
@@ -56,6 +57,7 @@ export interface OutageCase {
   /** If set, the ending is that of its sender, and is delayed from the message. */
   readonly churn?: Churn
   readonly moves?: Moves
+  readonly loneStart?: LoneStart
   /** A single message just after the outage, from the last member or from a job that has joined at its end. */
   readonly afterHeal?: {
     readonly sender: 'member' | 'job'
@@ -99,6 +101,7 @@ export const SLOW_BYTES_PER_MS = 62.5
 export const MAX_NODES = 20
 /** The seeds whose outages have a complication. */
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
+const LONE_START_SEEDS = { first: 1501, last: 1600 }
 const MOVES_SEEDS = { first: 1701, last: 1950 }
 const MOVED_SEEDS = { first: 1951, last: 2000 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
@@ -124,6 +127,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   if (seed >= FIRST_CHURN_SEED) return { ...common, ...(seed % 50 === 48 ? lateLossCase : churnCase)(between) }
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
+  if (seed >= LONE_START_SEEDS.first && seed <= LONE_START_SEEDS.last) return { ...common, ...loneStartCase(between) }
   if (seed >= MOVES_SEEDS.first && seed <= MOVES_SEEDS.last) return { ...common, ...movesCase(between) }
   if (seed >= MOVED_SEEDS.first && seed <= MOVED_SEEDS.last)
     return { ...common, isBalanced: false, ...movedCase(between) }

@@ -102,6 +102,27 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'converges',
   },
   {
+    name: 'lone start trusted',
+    wrong: 'a member that was ready before its join gets no gap for a sender that has stopped meanwhile',
+    at: 'catch-up-after-lone-start',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'broadcast before the join ignored',
+    wrong: 'a member that was ready before its join discards the report of a skipped broadcast',
+    at: 'doubt-lone-broadcast',
+    change: code('this.#joinedAtMs'),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'sender that never joined not warned',
+    wrong: 'a job that has reached no seed publishes and leaves without a warning',
+    at: 'warn-never-joined',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
     name: 'crash of a suspect trusted',
     wrong: 'a sender that crashes while its packets are dropped causes no gap',
     at: 'doubt-suspect',

@@ -7,6 +7,7 @@ import { type Job, type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
 import { GoMember } from './go-member.ts'
 import { judge, judgeChurn, judgeMoves, type OutageViolation } from './invariants.ts'
+import { runLoneStart } from './lone-start.ts'
 import { runMoves } from './moves.ts'
 import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
@@ -64,7 +65,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     network.cut(host.address, SILENT_SEED)
     const seeds = seed === undefined ? [] : [seed]
     // `requireJoin` prolongs the start, during which the member would connect to its peers.
-    const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin
+    const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin && name !== 'loner'
     const options =
       each.dnsLagMs > 0 && isLast
         ? { join: [`${SEED_NAME}:7946`, ...(each.lateJoin === 'silent-seed' ? [SILENT_SEED] : [])] }
@@ -165,6 +166,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     const addressOf = (name: string): string => hostOf(name).address
     const stage = { world, proxies, replicas, goMembers, addressOf, move, start, trace }
     if (each.churn) return judgeChurn(await runChurn(each, each.churn, stage), each)
+    if (each.loneStart) return judgeChurn(await runLoneStart(each, each.loneStart, stage), each)
     if (each.moves) return judgeMoves(await runMoves(each.moves, stage))
 
     trace('OUTAGE BEGINS')
