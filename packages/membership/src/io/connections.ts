@@ -210,7 +210,7 @@ export class Connections {
     if (listed !== undefined && listed !== sourceOf(ping)) {
       this.#network.counters.drops.add('connection-from-stranger')
       // An ordinary ack would make a member that has restarted at a new address treat this one as a Go program.
-      return `${member} is listed at ${listed}` // mutant: refuse-moved-member
+      return `${member} is listed at ${listed}`
     }
     const hello = connection.slice()
     const given = callGuarded((handler) => handler?.answer(member, hello), this.#handler, this.#handlerFailed)

@@ -49,8 +49,6 @@ export interface Change {
   readonly key: string
   readonly origin: 'local' | 'remote' | 'expiry' | 'snapshot'
   readonly change: Contents
-  readonly version: number
-  /** The key when the change is reported, which is after the whole batch that it arrived in. */
   readonly reading: Reading
 }
 

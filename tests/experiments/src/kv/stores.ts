@@ -76,12 +76,11 @@ export class SimStore implements StoreView {
     // Each pending wait listens for the store to close, and a run has many of them.
     setMaxListeners(0, this.store.closing)
     this.store.on('purged', (key) => loudly(() => observer.purged(this, key)))
-    this.store.on('change', ({ key, codecId, change, version, origin }) =>
+    this.store.on('change', ({ key, codecId, change, origin }) =>
       loudly(() => {
         const type = this.store.type(codecId)
         const reading = this.read(key)
-        if (type && reading)
-          observer.changed({ store: this, key, origin, change: readState(type, change), version, reading })
+        if (type && reading) observer.changed({ store: this, key, origin, change: readState(type, change), reading })
       }),
     )
   }

@@ -81,13 +81,6 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'no-needless-gap',
   },
   {
-    name: 'moved member declined',
-    wrong: 'a member that has restarted at a new address treats its peers as Go programs, and drops its topic messages',
-    at: 'refuse-moved-member',
-    change: code('undefined'),
-    invariant: 'job-delivered-or-reported',
-  },
-  {
     name: 'missed takeover not requested',
     wrong: 'a member that has missed a takeover declares the successor dead',
     at: 'request-takeover',

@@ -30,7 +30,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'outages --seed SEED', seeds: [2302, 2324], reason: 'Go members accepted the verdicts of a minority' },
   { command: 'outages --seed SEED', seeds: [2449, 2460], reason: 'a job skipped a suspect member without a warning' },
   { command: 'outages --seed SEED', seeds: [1722, 1787], reason: 'a member missed a takeover, and declared a death' },
-  { command: kv, seeds: [589], reason: 'the model read the version after a batch with two changes of a key' },
+  { command: kv, seeds: [589], reason: 'the model expected two changes of one input to report different versions' },
   { command: kv, seeds: [136], reason: 'the model expected an expiry to be replicated' },
   { command: clocks, seeds: [784], reason: 'the model took a change and its reversal for a repeated notification' },
   { command: 'outages --seed SEED', seeds: [34], reason: 'a single replica left while its store was in transit' },

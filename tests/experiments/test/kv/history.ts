@@ -92,8 +92,8 @@ export class KvHistory {
   /** Sets a store's value, and notifies the invariant. */
   changed(store: FakeStore, next: Reading, more: Partial<Change> = {}): this {
     store.entries.set('k', next)
-    this.history.changed({ store, key: 'k', origin: 'remote', change: next, version: next.version, reading: next })
-    this.law.changed?.({ store, key: 'k', origin: 'remote', change: next, version: next.version, reading: next, ...more })
+    this.history.changed({ store, key: 'k', origin: 'remote', change: next, reading: next })
+    this.law.changed?.({ store, key: 'k', origin: 'remote', change: next, reading: next, ...more })
     return this
   }
 
