@@ -189,7 +189,7 @@ describe('an old snapshot of a custom type', () => {
     expect(codes).toEqual([])
   })
 
-  it('is dropped if its key was deleted after the save, although the deletion has been purged', async () => {
+  it('is withheld if its key was deleted after the save, although the deletion has been purged', async () => {
     const stores = new Stores()
     const a = stores.start('a', { types })
     await a.mergeIn('k', growOnlySet, ['old'])
@@ -202,7 +202,29 @@ describe('an old snapshot of a custom type', () => {
     back.restore(snapshot)
     back.delegate().mergeRemoteState(a.delegate().localState(true), true, { from: 'a', channel: 'stream' })
     await stores.system.advance(1000)
-    expect([back.get('k'), back.hints()]).toEqual([['new'], []])
+    expect([back.get('k'), back.withheld().map(({ value }) => value)]).toEqual([['new'], [['old']]])
+  })
+
+  it('is merged if it was written after a deletion by a clock that was ahead', async () => {
+    const stores = new Stores()
+    const { system } = stores
+    let aheadMs = 30 * MINUTE_MS
+    const wallNow = () => system.wallNow() + aheadMs
+    const skewed = new Proxy(system, {
+      get: (_, name) => (name === 'wallNow' ? wallNow : Reflect.get(system, name)?.bind(system)),
+    })
+    const a = stores.start('a', { types, system: skewed })
+    await a.mergeIn('k', growOnlySet, ['old'])
+    await a.delete('k')
+    await system.advance(11 * MINUTE_MS)
+    aheadMs = 0
+    await a.mergeIn('k', growOnlySet, ['new'])
+    const snapshot = a.snapshot()
+    await system.advance(6 * MINUTE_MS)
+    const back = stores.start('b', { types })
+    back.restore(snapshot)
+    back.useHints()
+    expect(back.get('k')).toEqual(['new'])
   })
 
   describe('with removable entries', () => {

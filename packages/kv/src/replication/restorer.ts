@@ -23,6 +23,8 @@ export class Restorer {
   readonly #graceMs: number
   /** The keys whose hints were merged, until the monotonic time from which a later removal may have been purged. */
   readonly #usedHints = new Map<string, { readonly savedAtMs: UnixMs; readonly until: number }>()
+  /** For hints, the deletions of their keys that were logged when they were saved, and which they therefore follow. */
+  readonly #earlierDeletions = new Map<string, number>()
 
   constructor(replica: Replica, graceMs: number = DEFAULT_HINT_GRACE_MS) {
     this.#replica = replica
@@ -38,6 +40,9 @@ export class Restorer {
     const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
     const merged = this.unmerged.add(values, takenAt, now, wallNow, (codecId) => types.get(codecId)?.logs === 'parts')
     for (const pair of merged) this.#restore(pair)
+    for (const pair of this.unmerged.hints)
+      if (pair.savedAtMs === takenAt && this.#deletedAtOf(pair) > takenAt)
+        this.#earlierDeletions.set(pair.key, this.#deletedAtOf(pair))
     if (this.unmerged.hasHints) this.#replica.keepsTombstonesUntil = now + this.#graceMs + this.#replica.retentionMs
     if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
   }
@@ -76,22 +81,36 @@ export class Restorer {
       // A sticky deletion this old would remove whatever has been written since its purge.
       if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
       const mayRevive = rules !== undefined && this.#mayRevive(pair, rules)
-      const isWithheld = mayRevive && theirsAtMs > pair.savedAtMs
-      if (isWithheld) this.unmerged.withhold(pair)
-      else this.#restore(pair)
-      if (mayRevive) effects.push({ kind: isWithheld ? 'hint-withheld' : 'hint-merged', key })
+      if (mayRevive && theirsAtMs > pair.savedAtMs) this.#withhold(pair)
+      else {
+        this.#restore(pair)
+        if (mayRevive) effects.push({ kind: 'hint-merged', key })
+      }
     }
   }
 
-  /** Drops the hints that were saved before a logged deletion of their key, unless the log itself corrects them. */
+  /**
+   * Withholds the hints whose key has been deleted since the save, unless the log itself corrects them. The two times
+   * come from different clocks, so they do not justify dropping a value.
+   */
   #takeHints(key: string | undefined): readonly SavedPair[] {
-    const { types, staleData, wallNow } = this.#replica
-    return this.unmerged.takeHints(key).filter((pair) => {
-      const rules = types.get(pair.codecId)
-      return (
-        rules?.logs !== 'nothing' || staleData.deletionsOf(pair.key, rules.type, wallNow).keyDeletedAt <= pair.savedAtMs
-      )
-    })
+    const taken: SavedPair[] = []
+    for (const pair of this.unmerged.takeHints(key)) {
+      const deletedAtMs = this.#deletedAtOf(pair)
+      const isDeleted = deletedAtMs > Math.max(pair.savedAtMs, this.#earlierDeletions.get(pair.key) ?? 0)
+      if (isDeleted && this.#replica.types.get(pair.codecId)?.logs === 'nothing') this.#withhold(pair)
+      else taken.push(pair)
+    }
+    return taken
+  }
+
+  #deletedAtOf({ key }: KvPair): number {
+    return this.#replica.staleData.keyDeletedAt(key, this.#replica.wallNow)
+  }
+
+  #withhold(pair: SavedPair): void {
+    this.unmerged.withhold(pair)
+    this.#replica.effects.push({ kind: 'hint-withheld', key: pair.key })
   }
 
   /** Whether a pair would add to the stored value of its key, and an edit could have removed what it adds. */

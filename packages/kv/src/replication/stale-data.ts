@@ -108,9 +108,14 @@ export class StaleData {
     return due === undefined ? undefined : { ...correction, state: due }
   }
 
+  /** Returns the time of the logged deletion of a whole key, or {@link NEVER}. */
+  keyDeletedAt(key: string, wallNow: UnixMs): UnixMs {
+    return asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
+  }
+
   /** Returns the logged deletions of a key, so that a local edit can get a later timestamp. */
   deletionsOf(key: string, type: AnyValueType, wallNow: UnixMs): KnownDeletions {
-    const keyDeletedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
+    const keyDeletedAt = this.keyDeletedAt(key, wallNow)
     return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow), latestMs: this.log.latestMs }
   }
 

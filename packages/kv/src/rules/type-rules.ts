@@ -45,7 +45,7 @@ export interface TypeRules extends OrderingRules {
   readonly type: AnyValueType
   /**
    * The removals that the deletion log applies to values: none, those of whole keys, or also those of parts. With
-   * `nothing`, a key's deletion is still recorded unless `isSoftState`, to tell that a saved value is obsolete.
+   * `nothing`, a key's deletion is still recorded unless `isSoftState`, to withhold an earlier saved value.
    */
   readonly logs: 'nothing' | 'keys' | 'parts'
   /** Whether edits are known to be stamped after the deletions in their `MergeContext`. */
