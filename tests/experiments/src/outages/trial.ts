@@ -74,7 +74,9 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
       const replica = new Replica(world, host, name, trace)
       replica.subscribesLate =
         complication?.subscribeAfterMs !== undefined || each.churn?.receiver === 'late subscriber'
-      replica.announces = !outage?.startsAtJoin && (name !== 'joiner' || each.churn?.receiver !== 'joiner')
+      // A job that announces itself learns of missing members, and its warning would excuse the receivers.
+      const isUnannounced = name === 'job' ? each.churn && each.seed % 100 === 50 : each.churn?.receiver === name
+      replica.announces = !outage?.startsAtJoin && !isUnannounced
       try {
         await replica.start(proxies, options)
         return replica
