@@ -14,7 +14,7 @@ import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
-import { type DepartureNotice, decodeNames, REFUTATION_MS, remember, TAKEOVER_MS } from './departures.ts'
+import { type DepartureNotice, decodeNames, REFUTATION_MS, remember, takeoverMs } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before replying that the member is unknown. */
 const GOSSIP_WAIT_MS = 1000
@@ -85,6 +85,8 @@ interface Sighting {
   skippedAtMs: number | undefined
   /** The time of the last broadcast before the member's latest rejoin, possibly as a new process. */
   beforeReturnMs?: number | undefined
+  /** When the member left, until it rejoins. No broadcast is retained for it meanwhile. */
+  leftAtMs?: number | undefined
 }
 
 export class Announcements {
@@ -257,9 +259,11 @@ export class Announcements {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     if (type === 'fail' || type === 'leave') this.#notifiedLive.delete(name)
+    const now = this.#host.system.now()
+    const first = this.#firstSeen.get(name)
+    if (type === 'leave' && first) first.leftAtMs = now
     if (type !== 'join') return
     this.#notifiedLive.add(name)
-    const now = this.#host.system.now()
     if (!isSelf) this.#joinedAtMs = Math.min(this.#joinedAtMs, now)
     if (this.wasMember(name)) return this.#rejoined(name)
     this.#firstSeen.set(name, { atMs: now, skippedAtMs: this.#broadcastAtMs })
@@ -272,7 +276,13 @@ export class Announcements {
   #rejoined(name: string): void {
     const { messaging } = this.#host
     const first = this.#firstSeen.get(name)
-    if (first === undefined || messaging.isConnected(name) || this.#broadcastAtMs === undefined) return
+    if (first === undefined) return
+    const { leftAtMs = Number.POSITIVE_INFINITY } = first
+    first.leftAtMs = undefined
+    if (this.#broadcastAtMs === undefined) return
+    // A successor can connect before its name has moved to its address, so no later handshake may show a restart.
+    if (this.#broadcastAtMs >= leftAtMs) return this.#notifySkipped(name, this.#broadcastAtMs)
+    if (messaging.isConnected(name)) return
     first.beforeReturnMs = this.#broadcastAtMs
     // Connects, because the handshake shows whether the member has restarted.
     if (messaging.process(name)) messaging.open(name)
@@ -334,7 +344,7 @@ export class Announcements {
     // A member that restarts at a new address is listed as left for a moment, and must not be skipped meanwhile.
     const isMoving = (other: string): boolean => {
       const member = memberlist.member(other)
-      return member?.status === 'left' && system.now() - member.statusSinceMs < TAKEOVER_MS
+      return member?.status === 'left' && system.now() - member.statusSinceMs < takeoverMs(memberlist)
     }
     while (Array.isArray(reply.members) && reply.members.some(isMoving) && !signal?.aborted && !messaging.isClosed)
       await pause(system, SUCCESSOR_POLL_MS, signal)

@@ -16,7 +16,7 @@ import {
   decodeNames,
   REFUTATION_MS,
   remember,
-  TAKEOVER_MS,
+  takeoverMs,
 } from './departures.ts'
 import { Witness, type WitnessHost } from './witness.ts'
 
@@ -524,7 +524,7 @@ export class Continuity {
       this.#sawEnd({ member, run, cause: 'closed', atMs }) && !this.#isCloseDoubted(member, process)
     const address = memberlist.member(member)?.address
     // mutant: await-successor
-    if (isCrash()) await pause(system, TAKEOVER_MS, this.#closed.signal, false)
+    if (isCrash()) await pause(system, takeoverMs(memberlist), this.#closed.signal, false)
     const hasMoved = (memberlist.member(member)?.address ?? address) !== address
     if (!hasMoved || !isCrash()) this.senderGone(member, run)
   }

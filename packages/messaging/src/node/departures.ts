@@ -15,8 +15,9 @@ export const MAX_REMEMBERED_DEPARTURES = 4096
  * member dead.
  */
 export const REFUTATION_MS = 2000
-/** How long after a takeover's leave message the successor is listed: a probe timeout, and some rounds of gossip. */
-export const TAKEOVER_MS = 2000
+/** How long after a takeover's leave message the successor is listed: a probe, and some rounds of gossip. */
+export const takeoverMs = ({ probeIntervalMs }: { readonly probeIntervalMs: number }): number =>
+  Math.max(probeIntervalMs, 1000) + 1000
 
 /**
  * The reason for notifying a member:
