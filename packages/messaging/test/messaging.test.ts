@@ -126,7 +126,8 @@ describe('messages', () => {
       const link = members.links.at(-1)!
       link[end].stalled = true
       const sent = a.send('b', text(end))
-      await new Promise((resolve) => setTimeout(resolve, 5))
+      // Counts turns, because on a busy machine a timer can fire before the batch has been written and read.
+      for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve))
       link[end].destroy()
       await sent
     }

@@ -3,11 +3,12 @@
  * its session. A stopped sender causes a gap, unless it confirmed complete delivery, or this member was responsive and
  * its connection unbroken until the sender's last sign of life, and nobody reports undelivered messages.
  */
-import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
+import { startedAtMs } from '@hearsay/membership/internal'
 import { pause } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
-import type { MessagingSystem } from '../system.ts'
+import type { SystemWithWallClock } from '../system.ts'
 import { noticeKindOf, runOf } from '../wire/handshake.ts'
 import {
   type Departure,
@@ -47,13 +48,16 @@ const PARTITION_ONSET_MS = 10_000
 /** Members without a connection that are pinged to find out which side of a partition is the larger one. */
 const PINGED_VOTERS = 32
 
+/** A member that joins this soon after its start has not been part of another cluster. */
+const NEW_PROCESS_MS = 3000
+
 /** How long a report of unacknowledged messages counts. A sender repeats it about twice a second. */
 const BACKLOG_VALID_MS = 5000
 
 export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
   readonly memberlist: Memberlist
   readonly messaging: Messaging
-  readonly system: MessagingSystem
+  readonly system: SystemWithWallClock
   gap(member: string): void
 }
 
@@ -109,9 +113,9 @@ export class Continuity {
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
   /** When this member lost its last connection, and until when it asks the members that it meets what it has missed. */
-  #alone: { readonly sinceMs: number; asksUntilMs: number; readonly isUnknown: boolean } | undefined
-  /** Whether the application started before this member knew any other, so that no sender knew of it. */
-  #hasStartedAlone = false
+  #alone: { readonly sinceMs: number; asksUntilMs: number } | undefined
+  /** Set if the application started before this member knew any other, so that no sender knew of it. */
+  #loneStart: { asksUntilMs: number; readonly met: Map<string, true> } | undefined
   /** The members that were suspected soon after this one started, before any connection. They may not know of it. */
   readonly #unmet = new Set<string>()
   /** The pings of {@link #checkMajority} that are in flight, which the closes of one partition share. */
@@ -148,9 +152,25 @@ export class Continuity {
 
   /** Called when the start-up ends. Without a peer, this member may be cut off from a cluster that is sending. */
   started(): void {
-    this.#hasStartedAlone = this.#host.memberlist.members().length === 1
-    if (this.#hasStartedAlone)
-      this.#alone = { sinceMs: this.#host.messaging.releasedAtMs, asksUntilMs: Infinity, isUnknown: true }
+    if (this.#host.memberlist.members().length === 1) this.#loneStart = { asksUntilMs: Infinity, met: new Map() }
+  }
+
+  /** After a start without peers, asks a member that has been running apart which processes have stopped meanwhile. */
+  async #meetStranger({ name, incarnation }: Member): Promise<void> {
+    const { messaging, system, tell } = this.#host
+    const { signal } = this.#closed
+    const lone = this.#loneStart
+    if (lone === undefined || system.now() > lone.asksUntilMs || lone.met.has(name)) return
+    remember(lone.met, name, true)
+    const startMs = startedAtMs(incarnation)
+    if (startMs === undefined || Math.abs(system.wallNow() - startMs) <= NEW_PROCESS_MS) return
+    while (this.#isLive(name) && !signal.aborted && system.now() <= lone.asksUntilMs) {
+      if (await tell(name, { aloneMs: system.now() - messaging.releasedAtMs, isUnknown: true }, signal)) {
+        lone.asksUntilMs = Math.min(lone.asksUntilMs, system.now() + REUNION_MS)
+        return
+      }
+      await pause(system, REFUTATION_MS, signal, false)
+    }
   }
 
   /**
@@ -183,8 +203,7 @@ export class Continuity {
     const { system, tell } = this.#host
     if (!this.#isCatchingUp) return
     const alone = this.#alone!
-    const { isUnknown } = alone
-    if (await tell(member, { aloneMs: system.now() - alone.sinceMs, isUnknown }, this.#closed.signal))
+    if (await tell(member, { aloneMs: system.now() - alone.sinceMs }, this.#closed.signal))
       alone.asksUntilMs = Math.min(alone.asksUntilMs, system.now() + REUNION_MS)
   }
 
@@ -206,11 +225,8 @@ export class Continuity {
     if (hasSent && memberlist.member(member)?.status === 'dead')
       this.#reportUnlessRefuted(this.#crashed(member, process), process)
     remember(this.#closes, member, { run, atMs: closedAtMs })
-    if (!this.#liveMembers().some((other) => messaging.isConnected(other))) {
-      const earlier = this.#isCatchingUp ? this.#alone : undefined
-      const isUnknown = earlier?.isUnknown === true && earlier.asksUntilMs === Infinity
-      this.#alone = { sinceMs: earlier?.sinceMs ?? closedAtMs, asksUntilMs: Infinity, isUnknown }
-    }
+    if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
+      this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }
     // A member that was already suspect may have been sending into a broken network.
     const wasSuspect = memberlist.member(member)?.status === 'suspect'
     // mutant: doubt-suspect
@@ -388,8 +404,10 @@ export class Continuity {
     for (const { disarm } of this.#silent.values()) disarm()
   }
 
-  #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
+  #memberChanged({ type, member }: MemberEvent): void {
+    const { name, isSelf } = member
     if (isSelf || this.#closed.signal.aborted) return
+    if (type === 'join') void this.#meetStranger(member)
     void this.#meetLate(type, name) // mutant: ask-unmet-members
     if (type === 'join') this.#joined(name)
     else if (type === 'suspect') this.witness.suspected(name)
@@ -566,7 +584,7 @@ export class Continuity {
     if (cause === 'missed') return this.#raise(member, run, atMs, witness)
     if (cause === 'absent') return this.senderGone(member, run, atMs, witness)
     // A crash is observed with a delay, so one just after start-up may predate this process.
-    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !this.#hasStartedAlone) return
+    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !this.#loneStart) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined
