@@ -57,6 +57,24 @@ it('a job that has joined one member of a separated pair is warned before its br
   expect(job.warnings).toEqual(['HEARSAY_MESSAGES_UNACKNOWLEDGED'])
 })
 
+it('a joiner gets a gap for a broadcast that skipped it, although packets recover long before connections', async () => {
+  const { cluster, sidecar, first, second } = await setUp(3)
+  sidecar.stop('refused', false)
+  const joiner = await cluster.start('joiner', second)
+  const gaps: string[] = []
+  joiner.node.on('gap', ({ member }) => gaps.push(member))
+  await cluster.wait(2500)
+  const sent = first.node.broadcast(1, { to: 'all' })
+  await cluster.wait(10)
+  sidecar.stop('refused', true)
+  await cluster.finish(sent)
+  await cluster.wait(40_000)
+  expect(first.node.member('joiner')?.status).toBe('alive')
+  sidecar.start()
+  await cluster.wait(15_000)
+  expect(gaps).toEqual(['first'])
+})
+
 describe('a subscriber that joins during an outage', () => {
   it('gets a gap from a publisher that recovers and leaves at once', async () => {
     const { cluster, first, second, others, leave } = await setUp(3)

@@ -250,6 +250,8 @@ export class Announcements {
       .catch(() => undefined)
     const first = this.#firstSeen.get(name)
     if (reply && first) first.skippedAtMs = undefined
+    else if (first && first.atMs >= this.#returnedAtMs - CATCH_UP_BEFORE_MS)
+      this.#notifySkipped(name, first.skippedAtMs)
     if (run === undefined || messaging.isClosed) return false
     if (reply && messaging.process(name)?.run === run) return reply.hasPresence !== undefined
     if (left && (reply || memberlist.member(name)?.status === 'left')) left.set(name, run)
@@ -295,8 +297,16 @@ export class Announcements {
    */
   #notifySkipped(name: string, atMs: number | undefined): void {
     if (atMs === undefined) return
-    const announcement = { digest: digestOf(this.#liveNames()), skippedAgoMs: this.#host.system.now() - atMs }
-    this.#request(name, announcement, undefined).catch(() => {})
+    const { memberlist, messaging, system } = this.#host
+    const announcement = { digest: digestOf(this.#liveNames()), skippedAgoMs: system.now() - atMs }
+    // Packets can bring a join while connections still fail, so the notice is repeated until it is answered.
+    this.#request(name, announcement, undefined).catch((error: MessagingError) => {
+      if (isUnsupported(error) || messaging.isClosed) return
+      system.arm(REFUTATION_MS, () => {
+        const member = memberlist.member(name)
+        if (member && isLive(member) && !messaging.isClosed) this.#notifySkipped(name, atMs)
+      })
+    })
   }
 
   /**
