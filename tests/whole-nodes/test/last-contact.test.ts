@@ -183,8 +183,7 @@ describe('a member that hands over its store', () => {
     await cluster.wait(5)
     cluster.world.schedule(ms, () => second.process.pause(3000))
     await leave(first)
-    // Depending on the phase of a timer, a new connection is answered just before the old one, and replaces it.
-    expect(first.warnings.filter((code) => code !== 'HEARSAY_CONNECTION_REPLACED')).toEqual([])
+    expect(first.warnings).toEqual([])
   })
 
   it.each([2, 4].flatMap((size) => [0, 100, 300].map((ms) => ({ size, ms }))))(
