@@ -3,7 +3,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
+import { getPriority, setPriority, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -49,6 +49,20 @@ export function programOf(name: string, { debian = [], conda = [] }: Source): st
 
 /** Creates a temporary folder, which is removed after the last test. */
 export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'server-'))
+
+/**
+ * Gives this process, and the servers that it starts, precedence over other suites. Has no effect without the privilege
+ * to do so. Returns a function that restores the priority.
+ */
+export function raisePriority(): () => void {
+  const usual = getPriority()
+  try {
+    setPriority(-15)
+  } catch {
+    return () => {}
+  }
+  return () => setPriority(usual)
+}
 
 /** How a server is started. */
 export interface ServerCommand {

@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
-import { describe, it, type TestContext, vi } from 'vitest'
+import { beforeAll, describe, it, type TestContext, vi } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
 import { watchLog } from '../src/etcd-watch-log.ts'
-import type { ServerProcess } from '../src/processes.ts'
+import { raisePriority, type ServerProcess } from '../src/processes.ts'
 import {
   type EtcdCluster,
   type EtcdVersion,
@@ -43,6 +43,9 @@ const faults: Readonly<Record<string, Fault>> = {
 }
 
 for (const version of etcdVersions) etcdProgram(version)
+
+// Beside compilers, a round of votes can take longer than the election timeout, and etcd then elects no leader at all.
+beforeAll(raisePriority)
 
 /** A cluster, with the endpoints of all members and the victim first. */
 async function setUp(version: EtcdVersion, fault: Fault, { onTestFinished }: TestContext) {
