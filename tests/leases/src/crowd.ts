@@ -1,5 +1,6 @@
 /** Measures many waiters for one lease, each with its own store, as separate processes would have. */
 import { createLeases, type LeaseStore } from '@hearsay/lease'
+import { raisePriority } from './processes.ts'
 
 const MEMBERS = 101
 /**
@@ -49,12 +50,15 @@ export async function crowd(
   const stores = Array.from({ length: MEMBERS }, () => open())
   const watches = stores.slice(1).map(whenWatching)
   const members = stores.map((store) => createLeases({ store, durationMs, logger: false }))
+  // The holder shares this process with a hundred clients, and must still renew its lease in time.
+  const restorePriority = raisePriority()
   try {
     let held = await members[0]!.hold('crowd')
     const waiting = members.slice(1).map((member) => member.hold('crowd'))
     for (const one of waiting) one.catch(() => {})
     // The store is quiet too while the members are still connecting.
-    await Promise.all(watches)
+    const hasExpired = await Promise.race([Promise.all(watches).then(() => false), ...waiting])
+    if (hasExpired) throw new Error('the holder lost its lease while the other members were connecting')
     await settled(count)
     const [before, started] = [await count(), performance.now()]
     await pause(observeMs)
@@ -78,6 +82,7 @@ export async function crowd(
       bestHandOverMs: Math.min(...handOversMs),
     }
   } finally {
+    restorePriority()
     await Promise.all(members.map((member) => member.close()))
   }
 }
