@@ -97,3 +97,20 @@ it('a moved member gets a gap for the broadcasts that skip it while a peer appli
   await cluster.wait(5000)
   expect(gaps).toContain('late')
 })
+
+it.each([300, 1000])('a join %i ms after a crash causes no gap when the crashed member then moves', async (ms) => {
+  const { cluster, a, b, c } = await trio()
+  const heard = [await cluster.listen(a, 'news'), await cluster.listen(b, 'news')]
+  await cluster.publish(c, 'news', 'before')
+  await cluster.wait(12_000)
+  cluster.crash('c')
+  cluster.move('c')
+  await cluster.wait(ms)
+  const joiner = await cluster.start('joiner', a)
+  const gaps: string[] = []
+  joiner.node.on('gap', ({ member }) => gaps.push(member))
+  await cluster.wait(2000)
+  await cluster.start('c', a)
+  await cluster.wait(25_000)
+  expect([gaps, ...heard]).toEqual([[], ['before'], ['before']])
+})

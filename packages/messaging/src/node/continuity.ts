@@ -524,27 +524,33 @@ export class Continuity {
     const atMs = this.#host.system.now()
     // The leave message is a sign of life, so the process could send while this member could not receive.
     const wasCutOff = closedAtMs !== undefined || (this.#wasPausedAt(atMs) && this.#host.messaging.isConnected(member))
+    const departure: Departure = { member, run, cause: 'left', atMs }
     // mutant: doubt-leave
-    if (wasCutOff && !this.#hasLeft) void this.#doubtLeave(member, process)
-    this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
+    if (wasCutOff && !this.#hasLeft) void this.#doubtLeave(departure, process)
+    else this.witness.departed(departure, hasSent)
   }
 
   /**
-   * Raises the gap for a leave that followed a close. A successor at a new address sends a leave on behalf of its
-   * crashed predecessor, so after a close that looks like a crash, this first waits for such a successor.
+   * Raises the gap for a leave that followed a close, and reports the leave. A successor at a new address sends a leave
+   * on behalf of its crashed predecessor, so after a close that looks like a crash, this first waits for a successor.
    */
-  async #doubtLeave(member: string, process: RemoteProcess): Promise<void> {
+  async #doubtLeave(departure: Departure, process: RemoteProcess): Promise<void> {
     const { memberlist, system } = this.#host
-    const { run, closedAtMs: atMs } = process
-    // A successor first pings the old address, so a leave right after the close is the process's own.
-    if (atMs === undefined || system.now() - atMs <= LAST_PACKETS_MS) return this.senderGone(member, run)
+    const { member, run } = departure
+    const { closedAtMs: atMs = departure.atMs, hasSent } = process
     const isCrash = (): boolean =>
       this.#sawEnd({ member, run, cause: 'closed', atMs }) && !this.#isCloseDoubted(member, process)
-    const address = memberlist.member(member)?.address
+    // A successor first pings the old address, so a leave right after the close is the process's own.
     // mutant: await-successor
-    if (isCrash()) await pause(system, takeoverMs(memberlist), this.#closed.signal, false)
-    const hasMoved = (memberlist.member(member)?.address ?? address) !== address
-    if (!hasMoved || !isCrash()) this.senderGone(member, run)
+    if (departure.atMs - atMs > LAST_PACKETS_MS && isCrash()) {
+      const address = memberlist.member(member)?.address
+      // A crashed process has sent nothing to the members that started after its close.
+      this.witness.departed({ ...departure, atMs }, hasSent)
+      await pause(system, takeoverMs(memberlist), this.#closed.signal, false)
+      if ((memberlist.member(member)?.address ?? address) !== address && isCrash()) return
+    }
+    this.senderGone(member, run)
+    this.witness.departed(departure, hasSent)
   }
 
   /** Whether the connection of a crashed process closed while the local network worked. */
