@@ -159,6 +159,11 @@ export class Memberlist {
     )
   }
 
+  /** @internal Whether a connection has been accepted that may come from a joining member. */
+  get mayBeJoined(): boolean {
+    return this.#network.streams.transfers.hasPendingRequest
+  }
+
   /** @internal Sets the callback for {@link sendNotice}. The bytes are borrowed, and the callback must not throw. */
   onNotice(callback: (from: string, notice: Uint8Array) => void): void {
     this.#network.onNotice = (from, to, notice) => {

@@ -61,6 +61,31 @@ it.each([0, 2000, 11_000])(
   },
 )
 
+it.each([5, 100, 800])(
+  'a lone replica transfers its store to a joiner whose request arrives %i ms after its connection',
+  async (ms) => {
+    const { cluster, old, leave, keyCount } = await filled()
+    const sidecar = new Sidecar()
+    sidecar.bytesPerMs = 150 / ms
+    const joining = cluster.spawn('new', old, { sidecar })
+    await cluster.wait(4)
+    expect(old.node.members()).toHaveLength(1)
+    sidecar.bytesPerMs = Number.POSITIVE_INFINITY
+    await leave()
+    expect([await keyCount(joining), old.warnings]).toEqual([KEYS, []])
+  },
+)
+
+it('a connection that sends nothing delays the leave of a lone replica by at most two seconds', async () => {
+  const { cluster, old, leave } = await filled()
+  const { transport } = new Host(cluster.world, cluster.network, '10.0.1.1:7946').spawn().options
+  await cluster.finish(transport.listen({ onPacket() {}, onStream() {}, onDrop() {} }))
+  await cluster.finish(transport.dial(old.node.address, { timeoutMs: 1000 }))
+  await cluster.wait(10)
+  expect(await leave()).toBeLessThan(2100)
+  expect(old.warnings).toEqual([])
+})
+
 it('a replica transfers its store to a joiner that appears while it waits for a handler', async () => {
   const { cluster, old, leave, keyCount } = await filled()
   old.node.handle('slow', () => new Promise<void>((resolve) => old.process.options.system.arm(1000, resolve)))

@@ -40,6 +40,7 @@ interface Transfer {
 
 /** The parts of a memberlist that the handover uses. */
 interface HandoverMembers {
+  readonly mayBeJoined: boolean
   stateTransfers(): readonly Transfer[]
   exchangeWith(name: string): Promise<boolean>
   members(): readonly { readonly name: string; readonly status: string }[]
@@ -188,6 +189,8 @@ export class StoreHandover {
       const unproven = isHeld ? [] : holders.filter((name) => this.#reconfirmed?.has(name) === false)
       if (unproven.length > 0) dueAtMs = Math.max(dueAtMs, Math.min(now + POLL_MS, startedAtMs + RECONFIRM_MS))
       awaited.push(...unproven)
+      // The only member that could take over the store may have connected without having sent its request yet.
+      const isAwaitingJoin = !isHeld && !isAnnounced && now - startedAtMs < QUIET_MS && this.#members.mayBeJoined
       // What is still in flight then is most likely a repeated push/pull.
       if (isAnnounced && isHeld && awaited.length === 0) return false
       if (now - comparedAtMs >= COMPARE_EVERY_MS) {
@@ -203,7 +206,7 @@ export class StoreHandover {
       const isExchanging = this.#exchanges.some(({ isAnswered }) => isAnswered === undefined)
       if (isAnnounced && isExchanging && !isHeld) dueAtMs = Math.max(dueAtMs, startedAtMs + RECONFIRM_MS)
       const isWaiting = awaited.length > 0 || (isExchanging && (!isHeld || now - startedAtMs < QUIET_MS))
-      return isTransferring || (isWaiting && now < dueAtMs)
+      return isTransferring || isAwaitingJoin || (isWaiting && now < dueAtMs)
     })
   }
 

@@ -82,6 +82,11 @@ export class StateTransfers {
     }
   }
 
+  /** Whether an accepted stream may turn out to be a push/pull, because its request has not been answered yet. */
+  get hasPendingRequest(): boolean {
+    return Array.from(this.open).some(({ isInbound, sentBytes }) => isInbound && sentBytes === 0)
+  }
+
   /** `mayBeLive` returns false if the peer of a transfer has certainly died or left. */
   statuses(now: number, timeoutMs: number, mayBeLive: (transfer: StateTransfer) => boolean): StateTransferStatus[] {
     return Array.from(this.open)
