@@ -26,6 +26,8 @@ const REMOVED_TAG = 0x6a
 const SEAL_TAG = 0x65
 const CHECKSUM_BYTES = 4
 const TIME_OFFSET = 5
+/** How much of a snapshot is copied in one turn of the event loop. */
+const STEP_BYTES = 1024 * 1024
 const HEADER_BYTES = snapshotHeader(0 as UnixMs, 0).length
 
 export class SnapshotLayout {
@@ -54,15 +56,19 @@ export class SnapshotLayout {
     this.#end += LENGTH_BYTES + pair.length
   }
 
-  /** Completes the layout with the snapshot of the recorded pairs, and returns that snapshot with a seal. */
-  finish(snapshot: Uint8Array, logPair: Uint8Array, takenAt: UnixMs): Uint8Array {
+  /** Completes the layout with the snapshot of the recorded pairs, in steps, and returns that snapshot with a seal. */
+  *finish(snapshot: Uint8Array, logPair: Uint8Array, takenAt: UnixMs): Generator<void, Uint8Array> {
+    const sealed = new Uint8Array(snapshot.length + sealOf(0).length)
     this.#head = snapshot.slice(0, this.#head.length)
     this.#checksum = new DataView(snapshot.buffer, snapshot.byteOffset).getUint32(this.#end)
-    this.#seal = crc32(snapshot.subarray(this.#head.length, this.#end))
     this.#initialBytes = this.#end
+    for (let at = this.#head.length; at < this.#end; at += STEP_BYTES) {
+      yield
+      const part = snapshot.subarray(at, Math.min(at + STEP_BYTES, this.#end))
+      sealed.set(part, at)
+      this.#seal = crc32(part, this.#seal)
+    }
     const patches = this.patch(new Map(), logPair, takenAt)
-    const sealed = new Uint8Array(this.#end + CHECKSUM_BYTES)
-    sealed.set(snapshot)
     for (const { position, bytes } of patches) sealed.set(bytes, position)
     return sealed
   }

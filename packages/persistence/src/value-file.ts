@@ -123,7 +123,8 @@ export class ValueFile {
       // A store that changes too much for patches would pay for the spare copy in every save.
       const isPatchedNext =
         mayPatchNext && !this.#isSpareFreed && bytes.length >= LARGE_STORE_BYTES && isFew(changedCount, bytes.length)
-      await this.#file.replace(isPatchedNext ? layout.finish(bytes, logPair, takenAt) : bytes, isPatchedNext)
+      const content = isPatchedNext ? await this.#run(layout.finish(bytes, logPair, takenAt)) : bytes
+      await this.#file.replace(content, isPatchedNext)
       this.#saved = isPatchedNext ? { layout, sizeBytes: bytes.length, unmergedRevision } : undefined
       this.#takenAt = takenAt
     }
