@@ -20,8 +20,11 @@ const pacedFigures = {
   turn: { title: 'longest turn', unit: 'ns', target: { max: 50e6 } },
 }
 
-/** `settleS` covers two saves of what was prepared, and `windowS` one push/pull interval. */
-const fullTimes = { warmUpMs: 500, roundMs: 80, rounds: 5, settleS: 11, windowS: 30 }
+/**
+ * `settleS` covers two saves of what was prepared and the first small save, which creates the spare copy. `windowS`
+ * covers one push/pull interval.
+ */
+const fullTimes = { warmUpMs: 500, roundMs: 80, rounds: 5, settleS: 22, windowS: 30 }
 const quickTimes = { warmUpMs: 1, roundMs: 5, rounds: 1, settleS: 0, windowS: 1 }
 
 /** Measures all collections, or those named in `only`, and prints or writes the table. */
@@ -96,8 +99,12 @@ async function repeatedRows(sides, titles, { warmUpMs, roundMs, rounds }) {
 }
 
 async function pacedRows(sides, operation, figures, { settleS, windowS }) {
-  await askBoth(sides, `pace ${settleS}`)
-  const [small, large] = await askBoth(sides, `pace ${windowS}`)
+  const settling = await askBoth(sides, `pace ${settleS}`)
+  // Turns also count while settling, which is when whole snapshots are written.
+  const [small, large] = (await askBoth(sides, `pace ${windowS}`)).map((side, at) => ({
+    ...side,
+    turn: Math.max(side.turn, settling[at].turn),
+  }))
   return figures.map((figure) => {
     const { title, unit, target } = pacedFigures[figure]
     return { operation: `${operation}: ${title}`, unit, target, small: small[figure], large: large[figure] }
