@@ -101,6 +101,19 @@ describe('anti-entropy', () => {
     }
   })
 
+  it('repairs the values of more types than fit in one comparison', async () => {
+    const network = new PeerNetwork()
+    const types = Array.from({ length: 600 }, (_, at) => ({ ...mapType, codecId: `type ${at}` }))
+    const [a, b] = [network.add('a', { types }), network.add('b', { types })]
+    await network.system.advance(10_000)
+    network.cut('a', 'b')
+    for (const type of types) await a.update(type.codecId, type, (map) => map.set('x', 1))
+    await network.system.advance(600_000)
+    network.heal()
+    await network.system.advance(120_000)
+    expect(b.keys()).toHaveLength(types.length)
+  })
+
   it('stops retrying keys on which two stores cannot converge, and counts them as disagreements', async () => {
     const network = new PeerNetwork()
     const [odd, even] = [lastWriterMap<number>(), { ...mapType, codecId: 'even' }]

@@ -204,6 +204,7 @@ export class AntiEntropy {
   readonly #disagreements = new Map<string, number>()
   /** How often each key was deferred to the next comparison with a member. */
   readonly #postponed = new Map<string, number>()
+  #typeTurn = 0
   #settlesAgainAt = 0
   #reviewAt = Number.POSITIVE_INFINITY
   #reviewCount = 0
@@ -459,7 +460,9 @@ export class AntiEntropy {
   }
 
   #endPass(member: string): void {
-    this.#effects.push({ kind: this.#incomplete.delete(member) ? 'incomplete' : 'in-sync', member })
+    // One pass proves nothing about the types that did not fit.
+    const isIncomplete = this.#incomplete.delete(member) || this.#probedCodecs.length >= MAX_COMPARED_TYPES
+    this.#effects.push({ kind: isIncomplete ? 'incomplete' : 'in-sync', member })
   }
 
   #doWork(): void {
@@ -479,7 +482,7 @@ export class AntiEntropy {
       case undefined: {
         this.#effects.push({ kind: 'started', member })
         const totals = new Map<number, number>()
-        for (const [codec, sums] of yield* this.#sums())
+        for (const [codec, sums] of this.#nextTypes(yield* this.#sums()))
           totals.set(codec, addDigests(totalOf(sums), this.#probedCodecs.includes(codec) ? 1 : 0))
         if (this.#store.log) totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
@@ -512,9 +515,18 @@ export class AntiEntropy {
   *#sums(): Generator<void, ReadonlyMap<number, BucketSums>> {
     const { digests } = this.#store
     yield* digests.update()
+    return new Map(this.#store.types().map(({ codecId }) => [digestOf(codecId), digests.of(codecId)]))
+  }
+
+  /** Selects the types of one comparison. If they do not all fit, they take turns, and those of a leave come first. */
+  #nextTypes(sums: ReadonlyMap<number, BucketSums>): (readonly [number, BucketSums])[] {
     // One slot is reserved for the deletion log.
-    const types = this.#store.types().slice(0, MAX_COMPARED_TYPES - 1)
-    return new Map(types.map(({ codecId }) => [digestOf(codecId), digests.of(codecId)]))
+    const count = MAX_COMPARED_TYPES - 1
+    const all = [...sums]
+    if (all.length <= count) return all
+    const first = (count * this.#typeTurn++) % all.length
+    const rank = (codec: number): number => (this.#probedCodecs.includes(codec) ? 0 : 1)
+    return [...all.slice(first), ...all.slice(0, first)].sort(([a], [b]) => rank(a) - rank(b)).slice(0, count)
   }
 
   *#answerBuckets(member: string, { types }: BucketsMessage): Generator<void, void> {
