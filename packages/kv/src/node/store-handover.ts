@@ -190,6 +190,7 @@ export class StoreHandover {
       if (unproven.length > 0) dueAtMs = Math.max(dueAtMs, Math.min(now + POLL_MS, startedAtMs + RECONFIRM_MS))
       awaited.push(...unproven)
       // The only member that could take over the store may have connected without having sent its request yet.
+      // mutant: await-request
       const isAwaitingJoin = !isHeld && !isAnnounced && now - startedAtMs < QUIET_MS && this.#members.mayBeJoined
       // What is still in flight then is most likely a repeated push/pull.
       if (isAnnounced && isHeld && awaited.length === 0) return false

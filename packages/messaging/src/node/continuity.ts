@@ -545,7 +545,8 @@ export class Continuity {
     if (departure.atMs - atMs > LAST_PACKETS_MS && isCrash()) {
       const address = memberlist.member(member)?.address
       // A crashed process has sent nothing to the members that started after its close.
-      this.witness.departed({ ...departure, atMs }, hasSent)
+      const stoppedAtMs = atMs // mutant: date-takeover
+      this.witness.departed({ ...departure, atMs: stoppedAtMs }, hasSent)
       await pause(system, takeoverMs(memberlist), this.#closed.signal, false)
       if ((memberlist.member(member)?.address ?? address) !== address && isCrash()) return
     }

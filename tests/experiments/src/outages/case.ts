@@ -3,7 +3,7 @@ import { randomFrom, seedOf } from '../statistics/random.ts'
 import { type Churn, churnCase, lateLossCase, longPartitionCase } from './churn.ts'
 import { edgeCases, healCase, movedCase, witnessCases } from './edge-cases.ts'
 import { type LoneStart, loneStartCase } from './lone-start.ts'
-import { type Moves, movesCase } from './moves.ts'
+import { joinAndMoveCase, type Moves, movesCase } from './moves.ts'
 
 export interface Outage {
   /** With the `tcp` transport, a fault of TCP affects packets too, which corresponds to `both`. */
@@ -94,6 +94,8 @@ export interface OutageCase {
   readonly passingPackets?: 'none' | 'deaths'
   /** Limits the connections to {@link SLOW_BYTES_PER_MS}, and fills the store with this many values first. */
   readonly slowValueCount: number
+  /** If set, a proxy delays the successor's request, and the old replica leaves before it has seen the successor. */
+  readonly requestLagMs?: number
 }
 
 /** 0.5 Mbit/s. A tenth of a realistic rate keeps the store, and so the cost of a run, small. */
@@ -102,6 +104,8 @@ export const MAX_NODES = 20
 /** The seeds whose outages have a complication. */
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const LONE_START_SEEDS = { first: 1501, last: 1600 }
+const LATE_REQUEST_SEEDS = { first: 1601, last: 1620 }
+const JOIN_AND_MOVE_SEEDS = { first: 1621, last: 1650 }
 const MOVES_SEEDS = { first: 1701, last: 1950 }
 const MOVED_SEEDS = { first: 1951, last: 2000 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
@@ -128,6 +132,12 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
   if (seed >= LONE_START_SEEDS.first && seed <= LONE_START_SEEDS.last) return { ...common, ...loneStartCase(between) }
+  if (seed >= LATE_REQUEST_SEEDS.first && seed <= LATE_REQUEST_SEEDS.last) {
+    const transfer = { slowValueCount: between(1, 100), requestLagMs: between(100, 1500), endingAfterMs: 50 }
+    return { ...common, ...transfer, size: 1, isBalanced: false, outage: undefined, ending: 'replace' }
+  }
+  if (seed >= JOIN_AND_MOVE_SEEDS.first && seed <= JOIN_AND_MOVE_SEEDS.last)
+    return { ...common, ...joinAndMoveCase(between) }
   if (seed >= MOVES_SEEDS.first && seed <= MOVES_SEEDS.last) return { ...common, ...movesCase(between) }
   if (seed >= MOVED_SEEDS.first && seed <= MOVED_SEEDS.last)
     return { ...common, isBalanced: false, ...movedCase(between) }

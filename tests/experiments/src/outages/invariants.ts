@@ -194,7 +194,7 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome, { outage }: Outa
 }
 
 /** Checks the two main invariants for processes whose network never fails. Only their predecessors may be dead. */
-export function judgeMoves({ running, unaware }: MovesOutcome): OutageViolation[] {
+export function judgeMoves({ running, undisturbed, unaware }: MovesOutcome): OutageViolation[] {
   const violations: OutageViolation[] = []
   const add = (checker: OutageViolation['checker'], atMs: number, what: string): void =>
     void violations.push({ checker, atMs, node: undefined, what })
@@ -213,6 +213,8 @@ export function judgeMoves({ running, unaware }: MovesOutcome): OutageViolation[
         `${observer.name} got neither the ${lost.channel} message ${lost.id} nor a gap`,
       )
   }
+  for (const { name, gaps } of undisturbed)
+    for (const { from, atMs } of gaps) add('no-needless-gap', atMs, `${name} got a gap from ${from}`)
   for (const [observer, successor, atMs] of unaware)
     add('converges', atMs, `${observer} does not list ${successor} at its new address`)
   return violations

@@ -9,6 +9,8 @@ export interface Moves {
   readonly downtimesMs: readonly number[]
   /** Whether the last successor joins through another successor, if one is running. */
   readonly isChained: boolean
+  /** If set, a new member starts this long after the crash. */
+  readonly joinAfterMs?: number
 }
 
 type MovesCase = Omit<OutageCase, 'seed' | 'maxDelayMs' | 'slowValueCount' | 'dnsLagMs'>
@@ -22,6 +24,8 @@ const ACCEPTANCE_MS = 5000
 export interface MovesOutcome {
   /** The processes that are running at the end. */
   readonly running: readonly Replica[]
+  /** The members that must not get a gap. */
+  readonly undisturbed: readonly Replica[]
   /** The members that did not list a successor in time. */
   readonly unaware: readonly (readonly [observer: string, successor: string, atMs: number])[]
 }
@@ -35,8 +39,18 @@ export function movesCase(between: (min: number, max: number) => number): MovesC
   return { size, isBalanced: false, senderCount: 0, outage: undefined, ending: 'crash', endingAfterMs: 0, moves }
 }
 
+/**
+ * A new member starts between a sender's crash and its restart. It may get a gap, because it has no proof that the
+ * sender had already stopped. The older members do have that proof.
+ */
+export function joinAndMoveCase(between: (min: number, max: number) => number): MovesCase {
+  const joinAfterMs = between(100, 1500)
+  const moves = { downtimesMs: [joinAfterMs + between(500, 3000)], isChained: false, joinAfterMs }
+  return { ...movesCase(between), senderCount: 1, moves }
+}
+
 /** Every process sends from its start. */
-export async function runMoves({ downtimesMs, isChained }: Moves, stage: Stage): Promise<MovesOutcome> {
+export async function runMoves({ downtimesMs, isChained, joinAfterMs }: Moves, stage: Stage): Promise<MovesOutcome> {
   const { world, replicas, move, start } = stage
   const running = replicas.slice(0, -downtimesMs.length)
   for (const survivor of running) survivor.work()
@@ -49,6 +63,11 @@ export async function runMoves({ downtimesMs, isChained }: Moves, stage: Stage):
     successor.work()
     await successor.send('topic')
   })
+  const undisturbed = joinAfterMs === undefined ? [] : [...running]
+  if (joinAfterMs !== undefined) {
+    await advance(world, joinAfterMs)
+    await finish(world, 'a start', start('joiner'))
+  }
   await finish(world, 'the restarts', Promise.all(restarts))
   await advance(world, ACCEPTANCE_MS)
   const unaware = running.flatMap(({ name: observer, node }) =>
@@ -59,5 +78,5 @@ export async function runMoves({ downtimesMs, isChained }: Moves, stage: Stage):
   await advance(world, TRAFFIC_MS)
   for (const replica of running) replica.rest()
   await advance(world, SETTLING_MS)
-  return { running, unaware }
+  return { running, undisturbed, unaware }
 }

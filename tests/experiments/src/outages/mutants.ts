@@ -67,6 +67,20 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'store-survives',
   },
   {
+    name: 'accepted connection ignored',
+    wrong: 'a single replica leaves while the request of its successor is on its way',
+    at: 'await-request',
+    change: code('false'),
+    invariant: 'store-survives',
+  },
+  {
+    name: 'takeover dated at its leave',
+    wrong: 'a member that joined after a crash spreads a gap when the crashed member moves',
+    at: 'date-takeover',
+    change: code('departure.atMs'),
+    invariant: 'no-needless-gap',
+  },
+  {
     name: 'unconfirmed leave trusted',
     wrong: 'a leave that follows a broken connection causes no gap',
     at: 'doubt-leave',

@@ -26,6 +26,8 @@ interface Fault extends Outage {
 export class Proxies {
   /** The bandwidth of each direction of a connection. */
   bytesPerMs = Number.POSITIVE_INFINITY
+  /** How long the first bytes of each new connection are held back. */
+  firstByteLagMs = 0
   passingPackets: OutageCase['passingPackets']
   readonly #world: World
   readonly #streams = new Set<ProxiedStream>()
@@ -94,6 +96,7 @@ export class Proxies {
       world: this.#world,
       arm,
       bytesPerMs: this.bytesPerMs,
+      firstByteLagMs: this.firstByteLagMs,
       mode: () => this.#modeOf('tcp', dialer, acceptor),
       resetsOnWrite: () => this.#fault?.resetsOnWrite === true,
       hidesCloses: () => this.#fault?.hidesCloses === true,
@@ -107,6 +110,7 @@ export class Proxies {
 interface Path {
   readonly world: World
   readonly bytesPerMs: number
+  readonly firstByteLagMs: number
   /** Sets a timer that ends with the process. */
   arm(delayMs: number, callback: () => void): void
   mode(): Outage['mode'] | undefined
@@ -130,6 +134,15 @@ class ProxiedStream implements TransportStream {
     this.remote = inner.remote
     this.#inner = inner
     this.#path = path
+    if (path.firstByteLagMs > 0) this.#holdFor(path.firstByteLagMs)
+  }
+
+  #holdFor(durationMs: number): void {
+    this.#isTransmitting = true
+    this.#path.world.schedule(durationMs, () => {
+      this.#isTransmitting = false
+      this.flush()
+    })
   }
 
   receive(handler: StreamHandler): void {
@@ -174,7 +187,7 @@ class ProxiedStream implements TransportStream {
 
   /** Passes on as much as the state of the path allows. */
   flush(): void {
-    const { world, bytesPerMs, mode } = this.#path
+    const { bytesPerMs, mode } = this.#path
     if (mode() === 'refuse' && this.#path.resetsOnWrite())
       return this.#queue.length > 0 ? this.#resetOwnEnd() : undefined
     if (this.#isReset) return this.#inner.destroy()
@@ -183,12 +196,7 @@ class ProxiedStream implements TransportStream {
       const item = this.#queue.shift()!
       if (item === 'end') return this.#inner.end()
       this.#inner.write(item)
-      if (!Number.isFinite(bytesPerMs)) continue
-      this.#isTransmitting = true
-      world.schedule(item.length / bytesPerMs, () => {
-        this.#isTransmitting = false
-        this.flush()
-      })
+      if (Number.isFinite(bytesPerMs)) this.#holdFor(item.length / bytesPerMs)
     }
   }
 }

@@ -122,10 +122,11 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   }
 
   async function end(replica: Replica): Promise<void> {
+    proxies.firstByteLagMs = each.requestLagMs ?? 0
     const starting = ending === 'replace' ? start('successor') : undefined
     await sleep(endingAfterMs)
     // An orchestrator stops the old replica once it sees the new one, which may still be fetching the store.
-    while (starting && replica.node.member('successor') === undefined) await sleep(100)
+    while (starting && !each.requestLagMs && replica.node.member('successor') === undefined) await sleep(100)
     if (complication && ending === 'leave' && complication.subscribeAfterMs === undefined) await replica.fill(1)
     if (ending === 'crash' && outage?.startsAtJoin) await replica.publishAndCrash()
     else if (ending === 'crash') replica.crash()
