@@ -66,7 +66,7 @@ export async function runMoves({ downtimesMs, isChained, joinAfterMs }: Moves, s
   const undisturbed = joinAfterMs === undefined ? [] : [...running]
   if (joinAfterMs !== undefined) {
     await advance(world, joinAfterMs)
-    await finish(world, 'a start', start('joiner'))
+    await finish(world, 'a start', start('joiner', replicas[0]!.address))
   }
   await finish(world, 'the restarts', Promise.all(restarts))
   await advance(world, ACCEPTANCE_MS)
