@@ -58,7 +58,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /**
    * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
-   * that value and does not expire; `update` then only renews the timestamp, unless the value was read while it ran.
+   * that value and does not expire; `update` then only renews the timestamp, unless its function has read the value.
    * Throws VALUE_INVALID.
    */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
@@ -71,7 +71,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
     const part = storedName(name)
     const written = this.parts.get(part)
     if (!written?.isSameAs(next)) return withEntry(this, name, next)
-    return noteRewrite<LastWriterMap<T>>(this, written.readAtCall, (map) =>
+    return noteRewrite<LastWriterMap<T>>(this, written, (map) =>
       map.parts.get(part) === written ? withParts(map, [[part, written.rewrite()]]) : map,
     )
   }

@@ -36,14 +36,14 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire; `update` then only renews the timestamp, unless the value was read while it ran. Throws
+   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Throws
    * VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
     const next = Written.edit(value, options)
     const { written } = this
     if (!written?.isSameAs(next)) return editResult(this, new Register(next))
-    return noteRewrite<Register<T>>(this, written.readAtCall, (state) =>
+    return noteRewrite<Register<T>>(this, written, (state) =>
       state.written === written ? new Register(written.rewrite()) : state,
     )
   }
