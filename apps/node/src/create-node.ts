@@ -17,6 +17,7 @@ import {
 import {
   alertmanagerRelay,
   hasTags,
+  startedAtMs,
   type TaggedMember,
   type TaggedMemberEvent,
   TaggedMembers,
@@ -189,6 +190,7 @@ class ClusterNode implements HearsayNode {
         if (type !== 'join' && type !== 'fail' && type !== 'leave') return
         store.peersChanged()
         this.kv.replicator?.departures.memberChanged(type, member.name)
+        if (type === 'join' && !member.isSelf) this.kv.peerStarted(startedAtMs(member.incarnation) ?? Infinity)
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)

@@ -22,6 +22,7 @@ describe('setting the value that is already stored', () => {
     'typed key': (store, value) => store.key(defineKey<string>('k')).set(value),
     map: (store, value) => store.update('k', lastWriterMap, (map) => map.set('flag', value).set('other', 1)),
     'async update': (store, value) => store.update('k', register, async (state) => state.set(await value)),
+    'typed update without a parameter': (store, value) => store.key(defineKey<string>('k')).update(() => value),
   } satisfies Record<string, (store: KvStore, value: string) => Promise<{ changed: boolean }>>
   const read = (store: KvStore) => Object(store.get('k')).value ?? store.get('k', lastWriterMap)!.get('flag')
 
@@ -84,6 +85,18 @@ describe('setting the value that is already stored', () => {
       'a typed update with a schema',
       (store) => store.key(defineKey('k', { value: anySchema })).update((value) => value),
     ],
+    [
+      'a typed update with a default parameter',
+      (store) => store.key(defineKey<string>('k')).update((value = 'default') => value),
+    ],
+    [
+      'an async update that read it from the store',
+      (store) =>
+        store.update('k', register, async (state) => {
+          await undefined
+          return state.set(store.get('k', register)!.value!)
+        }),
+    ],
     ['an update that read the value', (store) => store.update('k', register, (state) => state.set(state.value ?? 1))],
     [
       'an async update that read it',
@@ -100,6 +113,21 @@ describe('setting the value that is already stored', () => {
     await keep(a)
     await stores.exchange(a, b)
     expect(read(a)).toBe('on')
+  })
+
+  it.each<[string, (store: KvStore) => unknown]>([
+    ['other code reads the entry', (store) => store.get('k', lastWriterMap)!.get('flag')],
+    [
+      'another one is in flight',
+      (store) => store.update('k', lastWriterMap, async (map) => (await map).delete('none')),
+    ],
+  ])('is written by an async update while %s', async (_, meanwhile) => {
+    const { stores, a, b } = await pair(writes.map)
+    await writes.map(b, 'on')
+    await stores.system.advance(1000)
+    await Promise.all([a.update('k', lastWriterMap, async (map) => map.set('flag', await 'off')), meanwhile(a)])
+    await stores.exchange(a, b)
+    expect(read(b)).toBe('off')
   })
 
   it('is not written by a declined edit, or by another update while its own is failing', async () => {
@@ -186,7 +214,67 @@ describe('an old snapshot of a custom type', () => {
     back.restore(snapshot)
     await stores.exchange(a, back)
     expect(a.entry('k')).toMatchObject({ deleted: false, state: isDeleted ? ['a'] : ['a', 'b'] })
-    expect(codes).toEqual([])
+    expect(codes).toEqual(isDeleted ? [] : ['HEARSAY_DELETIONS_UNKNOWN'])
+  })
+
+  it('is withheld if its key was deleted before the save, unknown to its member', async () => {
+    const stores = new Stores()
+    const [a, b] = [stores.start('a', { types }), stores.start('b', { types })]
+    await a.mergeIn('k', growOnlySet, ['old'])
+    await stores.exchange(a, b)
+    await a.delete('k')
+    await stores.system.advance(10_000)
+    const snapshot = b.snapshot()
+    await stores.system.advance(11 * MINUTE_MS)
+    await a.mergeIn('k', growOnlySet, ['new'])
+    const back = stores.start('b', { types })
+    back.restore(snapshot)
+    back.delegate().mergeRemoteState(a.delegate().localState(true), true, { from: 'a', channel: 'stream' })
+    await stores.system.advance(1000)
+    expect([back.get('k'), back.withheld().map(({ value }) => value)]).toEqual([['new'], [['old']]])
+  })
+
+  /** Returns stores for snapshots from before and after a deletion, six minutes later. */
+  async function aroundDeletion() {
+    const stores = new Stores()
+    const { codes, logger } = warnings()
+    const store = stores.start('a', { types })
+    await store.mergeIn('k', growOnlySet, ['old'])
+    const snapshots = [store.snapshot()]
+    await stores.system.advance(1000)
+    await store.delete('k')
+    snapshots.push(store.snapshot())
+    await stores.system.advance(6 * MINUTE_MS)
+    const [before, after] = snapshots.map((snapshot) => {
+      const back = stores.start('back', { types, logger })
+      back.restore(snapshot)
+      return back
+    })
+    return { stores, codes, before: before!, after: after! }
+  }
+
+  it('does not delete a value that was written after the purge of its deletion', async () => {
+    const { stores, after } = await aroundDeletion()
+    const peer = stores.start('peer', { types })
+    await peer.mergeIn('k', growOnlySet, ['new'])
+    after.useHints()
+    await stores.exchange(after, peer)
+    expect(peer.entry('k')).toMatchObject({ deleted: false, state: ['new'] })
+  })
+
+  it.each([false, true])('deletes the value of an earlier snapshot, unless it has changed (%s)', async (hasChanged) => {
+    const { stores, codes, before, after } = await aroundDeletion()
+    before.useHints()
+    if (hasChanged) await before.mergeIn('k', growOnlySet, ['new'])
+    await stores.exchange(before, after)
+    expect([before.entry('k')!.deleted, codes]).toEqual([!hasChanged, hasChanged ? ['HEARSAY_DELETIONS_UNKNOWN'] : []])
+  })
+
+  it.each([1000, 6 * MINUTE_MS])('is reported only if a peer has run for long (%i ms)', async (uptimeMs) => {
+    const { stores, codes, before } = await aroundDeletion()
+    before.useHints()
+    before.peerStarted(stores.system.wallNow() - uptimeMs)
+    expect(codes).toEqual(uptimeMs > 1000 ? ['HEARSAY_DELETIONS_UNKNOWN'] : [])
   })
 
   it('is withheld if its key was deleted after the save, although the deletion has been purged', async () => {

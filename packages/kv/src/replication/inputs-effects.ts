@@ -69,6 +69,8 @@ export type KvInput =
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
   /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
+  /** A peer has joined, whose process started at this time by its own clock. */
+  | { readonly kind: 'peer-started'; readonly atMs: number }
   /**
    * All or part of another member's deletion log, borrowed for the call. `log` is `undefined` if the member's release
    * keeps none.

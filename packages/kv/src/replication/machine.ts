@@ -97,6 +97,9 @@ export class KvMachine {
         else replica.expire(input.key)
         this.#restorer.useHints(input.key)
         break
+      case 'peer-started':
+        this.#restorer.peerStarted(input.atMs)
+        break
       case 'deadline':
         this.#reachDeadline()
         break

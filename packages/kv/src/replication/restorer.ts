@@ -17,6 +17,10 @@ import { asDeleted } from './unknown-deletions.ts'
 import type { SavedPair } from './unmerged-pairs.ts'
 import { DEFAULT_HINT_GRACE_MS, SnapshotPairs } from './unmerged-pairs.ts'
 
+/** Whether a hint is a sticky deletion, which would remove whatever has been written since its purge. */
+const isPurged = ({ deleted }: SavedPair, rules: TypeRules | undefined): boolean =>
+  deleted && rules?.isDeletionSticky === true
+
 export class Restorer {
   readonly unmerged: SnapshotPairs
   readonly #replica: Replica
@@ -25,6 +29,11 @@ export class Restorer {
   readonly #usedHints = new Map<string, { readonly savedAtMs: UnixMs; readonly until: number }>()
   /** For hints, the deletions of their keys that were logged when they were saved, and which they therefore follow. */
   readonly #earlierDeletions = new Map<string, number>()
+  /** The key of a hint that was merged without a peer's value, until that has been reported. */
+  #uncheckedKey: string | undefined
+  /** Since when a peer must have run to have purged a removal that the restored snapshot lacks. */
+  #oldPeerSinceMs = Number.NEGATIVE_INFINITY
+  #hasOldPeer = false
 
   constructor(replica: Replica, graceMs: number = DEFAULT_HINT_GRACE_MS) {
     this.#replica = replica
@@ -40,9 +49,13 @@ export class Restorer {
     const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
     const merged = this.unmerged.add(values, takenAt, now, wallNow, (codecId) => types.get(codecId)?.logs === 'parts')
     for (const pair of merged) this.#restore(pair)
-    for (const pair of this.unmerged.hints)
-      if (pair.savedAtMs === takenAt && this.#deletedAtOf(pair) > takenAt)
-        this.#earlierDeletions.set(pair.key, this.#deletedAtOf(pair))
+    for (const pair of this.unmerged.hints) {
+      // The saved log may have grown since an earlier process saved the pair.
+      const limitMs = pair.savedAtMs === takenAt ? END_OF_TIME : pair.savedAtMs - this.#replica.retentionMs
+      const knownMs = Math.min(this.#deletedAtOf(pair), limitMs)
+      if (knownMs > 0) this.#earlierDeletions.set(pair.key, knownMs)
+    }
+    this.#oldPeerSinceMs = wallNow - this.#replica.retentionMs
     if (this.unmerged.hasHints) this.#replica.keepsTombstonesUntil = now + this.#graceMs + this.#replica.retentionMs
     if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
   }
@@ -56,10 +69,28 @@ export class Restorer {
   useHints(key?: string): void {
     const { types, now, retentionMs } = this.#replica
     for (const pair of this.#takeHints(key)) {
-      if (!this.#replica.entry(pair.key) && !types.get(pair.codecId)?.isSoftState)
-        this.#usedHints.set(pair.key, { savedAtMs: pair.savedAtMs, until: now + retentionMs })
+      const rules = types.get(pair.codecId)
+      if (isPurged(pair, rules)) continue
+      if (!rules?.isSoftState) {
+        if (!this.#replica.entry(pair.key))
+          this.#usedHints.set(pair.key, { savedAtMs: pair.savedAtMs, until: now + retentionMs })
+        if (rules && !pair.deleted) this.#uncheckedKey ??= pair.key
+      }
       this.#restore(pair)
     }
+    this.#reportUnchecked()
+  }
+
+  /** Called with the start time of each peer that joins. */
+  peerStarted(atMs: number): void {
+    this.#hasOldPeer ||= atMs < this.#oldPeerSinceMs
+    this.#reportUnchecked()
+  }
+
+  #reportUnchecked(): void {
+    if (!this.#hasOldPeer || this.#uncheckedKey === undefined) return
+    this.#replica.effects.push({ kind: 'hint-merged', key: this.#uncheckedKey })
+    this.#uncheckedKey = undefined
   }
 
   /** Returns the time of a key's stale snapshot, if the key still has the tombstones of all removals since then. */
@@ -78,26 +109,45 @@ export class Restorer {
     const { types, effects } = this.#replica
     for (const pair of this.#takeHints(key)) {
       const rules = types.get(pair.codecId)
-      // A sticky deletion this old would remove whatever has been written since its purge.
-      if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
-      const mayRevive = rules !== undefined && this.#mayRevive(pair, rules)
-      if (mayRevive && theirsAtMs > pair.savedAtMs) this.#withhold(pair)
+      if (rules?.isSoftState) continue // mutant: merge-hint
+      const isPeerOlder = theirsAtMs <= pair.savedAtMs
+      if (isPurged(pair, rules)) {
+        if (isPeerOlder) this.#deleteRestored(pair, rules!)
+        continue
+      }
+      const added = rules && this.#added(pair, rules)
+      const mayRevive = added !== undefined && hasRemovableParts(added.type, added.state, this.#replica.wallNow)
+      if (mayRevive && !isPeerOlder) this.#withhold(pair)
       else {
         this.#restore(pair)
-        if (mayRevive) effects.push({ kind: 'hint-merged', key })
+        // Older releases do not log the deletion of such a key.
+        const mayUndelete = added?.deleted === false && rules?.logs === 'nothing' && !isPeerOlder
+        if (mayRevive || mayUndelete) effects.push({ kind: 'hint-merged', key })
       }
     }
   }
 
+  /** Applies a saved deletion to a value from an earlier snapshot, unless that has been written to since. */
+  #deleteRestored(pair: SavedPair, { type }: TypeRules): void {
+    const { key } = pair
+    try {
+      const { state } = this.#replica.entry(key)!
+      if (type.merge(type.decode(valueBytes(pair)), state, this.#replica.wallNow).change === undefined)
+        return this.#restore(pair)
+    } catch {
+      // Without the comparison, there is no proof that the deletion covers the value.
+    }
+    this.#replica.effects.push({ kind: 'hint-merged', key })
+  }
+
   /**
-   * Withholds the hints whose key has been deleted since the save, unless the log itself corrects them. The two times
-   * come from different clocks, so they do not justify dropping a value.
+   * Withholds the hints whose key has a deletion that their member did not know of, unless the log itself corrects
+   * them. The member may have written after that deletion, so this does not justify dropping a value.
    */
   #takeHints(key: string | undefined): readonly SavedPair[] {
     const taken: SavedPair[] = []
     for (const pair of this.unmerged.takeHints(key)) {
-      const deletedAtMs = this.#deletedAtOf(pair)
-      const isDeleted = deletedAtMs > Math.max(pair.savedAtMs, this.#earlierDeletions.get(pair.key) ?? 0)
+      const isDeleted = !pair.deleted && this.#deletedAtOf(pair) > (this.#earlierDeletions.get(pair.key) ?? 0)
       if (isDeleted && this.#replica.types.get(pair.codecId)?.logs === 'nothing') this.#withhold(pair)
       else taken.push(pair)
     }
@@ -113,14 +163,14 @@ export class Restorer {
     this.#replica.effects.push({ kind: 'hint-withheld', key: pair.key })
   }
 
-  /** Whether a pair would add to the stored value of its key, and an edit could have removed what it adds. */
-  #mayRevive(pair: SavedPair, rules: TypeRules): boolean {
+  /** Returns the entry that a pair would result in, if it would add to the stored value of its key. */
+  #added(pair: SavedPair, rules: TypeRules): Entry | undefined {
     try {
       const merged = this.#mergeEntry(pair, rules, this.#replica.entry(pair.key))
-      return typeof merged !== 'string' && hasRemovableParts(rules.type, merged.entry.state, this.#replica.wallNow)
+      return typeof merged === 'string' ? undefined : merged.entry
     } catch {
       // The merge reports the error.
-      return false
+      return undefined
     }
   }
 

@@ -455,6 +455,11 @@ export class KvStore {
     this.#driver.handle({ kind: 'use-hints', key: undefined })
   }
 
+  /** @internal Reports the start time of a peer, which shows whether the cluster has outlived a stale snapshot. */
+  peerStarted(atMs: number): void {
+    if (!this.closing.aborted) this.#driver.handle({ kind: 'peer-started', atMs })
+  }
+
   /**
    * Call this after every seed has been tried. Until then, outgoing full states omit the registers, maps, sets and
    * counters of a stale snapshot, unless a peer has sent its own state or `hintGraceMs` has elapsed.

@@ -85,12 +85,12 @@ const keyWarnings = {
   },
   'hint-merged': {
     message:
-      'a stale saved value was merged with an older one. The deletion log does not cover its type, so if a third member has removed entries meanwhile, remove them again',
+      'stale saved values of a custom type were merged, and the deletion log does not cover that type. If entries or keys were removed while this member was away, check for them and remove them again',
     code: 'HEARSAY_DELETIONS_UNKNOWN',
   },
   'hint-withheld': {
     message:
-      'a stale saved value was not merged, because it has entries that the cluster lacks and may have removed. If they were never replicated, write them again from kv.withheld(), which lists every such value',
+      'a stale saved value was not merged, because it differs from the value of the cluster and could bring back removed entries. If it has writes or removals that were never replicated, repeat them from kv.withheld(), which lists every such value',
     code: 'HEARSAY_SAVED_VALUE_WITHHELD',
   },
 } as const
