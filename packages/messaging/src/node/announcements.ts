@@ -87,6 +87,8 @@ interface Sighting {
   beforeReturnMs?: number | undefined
   /** When the member left, until it rejoins. No broadcast is retained for it meanwhile. */
   leftAtMs?: number | undefined
+  /** The time of the last retained notification for the member. */
+  notifiedAtMs?: number
 }
 
 export class Announcements {
@@ -125,6 +127,18 @@ export class Announcements {
     return this.#host.memberlist
       .members()
       .flatMap((member) => (!member.isSelf && isIncluded(member) ? [member.name] : []))
+  }
+
+  /** Records a retained notification, which skips a member's next process just as a broadcast does. */
+  notified(name: string): void {
+    const first = this.#firstSeen.get(name)
+    if (first) first.notifiedAtMs = this.#host.system.now()
+  }
+
+  /** The time of the last broadcast or retained notification that a member should have received. */
+  #sentAtMs(name: string): number | undefined {
+    const notifiedAtMs = this.#firstSeen.get(name)?.notifiedAtMs
+    return notifiedAtMs === undefined ? this.#broadcastAtMs : Math.max(notifiedAtMs, this.#broadcastAtMs ?? -Infinity)
   }
 
   /**
@@ -212,7 +226,7 @@ export class Announcements {
    */
   replaced(name: string, hasLost: boolean): void {
     const first = this.#firstSeen.get(name)
-    this.#notifySkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#broadcastAtMs : first?.beforeReturnMs)
+    this.#notifySkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#sentAtMs(name) : first?.beforeReturnMs)
     if (first) first.beforeReturnMs = undefined
   }
 
@@ -281,14 +295,15 @@ export class Announcements {
     if (first === undefined) return
     const { leftAtMs = Number.POSITIVE_INFINITY } = first
     first.leftAtMs = undefined
-    if (this.#broadcastAtMs === undefined) return
+    const sentAtMs = this.#sentAtMs(name)
+    if (sentAtMs === undefined) return
     // A successor can connect before its name has moved to its address, so no later handshake may show a restart.
-    if (this.#broadcastAtMs >= leftAtMs) return this.#notifySkipped(name, this.#broadcastAtMs)
+    if (sentAtMs >= leftAtMs) return this.#notifySkipped(name, sentAtMs)
     if (messaging.isConnected(name)) return
-    first.beforeReturnMs = this.#broadcastAtMs
+    first.beforeReturnMs = sentAtMs
     // Connects, because the handshake shows whether the member has restarted.
     if (messaging.process(name)) messaging.open(name)
-    else this.#notifySkipped(name, this.#broadcastAtMs)
+    else this.#notifySkipped(name, sentAtMs)
   }
 
   /**

@@ -104,6 +104,9 @@ export class Continuity {
   /** For each member, the process that has reported a backlog without ever having connected. */
   readonly #unconnectedSenders = new Map<string, string>()
   readonly #closes = new Map<string, Close>()
+  readonly #connectedAtMs = new Map<string, number>()
+  /** For each member, the process that caused a gap while no connection was open, and may have sent more since. */
+  readonly #earlyGaps = new Map<string, string>()
   /** For each member, the time of a connection loss that does not show when its process stopped. */
   readonly #doubtedCloses = new Map<string, number>()
   /** For each member, the time of a connection loss after which no witness could be reached either. */
@@ -179,6 +182,8 @@ export class Continuity {
   connected(member: string): void {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
+    remember(this.#connectedAtMs, member, this.#host.system.now())
+    void this.#repeatEarlyGaps(member, run) // mutant: repeat-early-gap
     this.#settleUnconnected(member)
     this.witness.connected(member)
     void this.#catchUp(member)
@@ -195,6 +200,23 @@ export class Continuity {
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
   }
 
+  /** Called when a connection opens. A process that has not reconnected soon after cannot report its later losses. */
+  async #repeatEarlyGaps(member: string, run: string): Promise<void> {
+    const { system } = this.#host
+    const early = this.#earlyGaps
+    if (early.get(member) === run) early.delete(member)
+    if (early.size === 0) return
+    const atMs = system.now()
+    const pending = [...early]
+    await pause(system, REUNION_MS, this.#closed.signal, false)
+    for (const [sender, senderRun] of pending) {
+      if (early.get(sender) !== senderRun) continue
+      early.delete(sender)
+      const { hasLeft, hasReportedLoss } = this.#endings.get(keyOf(sender, senderRun)) ?? {}
+      if (!hasLeft && !hasReportedLoss) this.senderGone(sender, senderRun, atMs)
+    }
+  }
+
   /**
    * A member without connections cannot tell whether the cluster has crashed or has carried on, and every process that
    * knew of its absence may be gone. So it asks which senders have stopped meanwhile.
@@ -205,6 +227,10 @@ export class Continuity {
     const alone = this.#alone!
     if (await tell(member, { aloneMs: system.now() - alone.sinceMs }, this.#closed.signal))
       alone.asksUntilMs = Math.min(alone.asksUntilMs, system.now() + REUNION_MS)
+  }
+
+  get #hasConnection(): boolean {
+    return this.#liveMembers().some((member) => this.#host.messaging.isConnected(member))
   }
 
   get #isCatchingUp(): boolean {
@@ -225,7 +251,7 @@ export class Continuity {
     if (hasSent && memberlist.member(member)?.status === 'dead')
       this.#reportUnlessRefuted(this.#crashed(member, process), process)
     remember(this.#closes, member, { run, atMs: closedAtMs })
-    if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
+    if (!this.#hasConnection)
       this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }
     // A member that was already suspect may have been sending into a broken network.
     const wasSuspect = memberlist.member(member)?.status === 'suspect'
@@ -240,7 +266,7 @@ export class Continuity {
       if (!this.#isLive(member) || this.#hasLeft) return
       void this.#checkOwnNetwork(member, closedAtMs)
       // mutant: doubt-minority
-      void this.#checkMajority(closedAtMs)
+      void this.#checkMajority(member, closedAtMs)
       if (wasSuspect || !(await this.#answersPing([member]))) return
       // Connects, because a restarted process may have answered.
       messaging.open(member)
@@ -267,11 +293,14 @@ export class Continuity {
    * A sender in the majority does not warn, and all of its witnesses may stop before the partition heals. So closes are
    * no evidence of a crash on the smaller side, even if it has witnesses of its own.
    */
-  async #checkMajority(closedAtMs: number): Promise<void> {
+  async #checkMajority(latest: string, closedAtMs: number): Promise<void> {
     const { memberlist, messaging } = this.#host
+    // A connection that opened after a close did not fall to the same partition, as with a replica in a crash loop.
+    const openedAtMs = this.#connectedAtMs.get(latest) ?? -Infinity // mutant: separate-closes
+    const sinceMs = Math.max(closedAtMs - PARTITION_ONSET_MS, openedAtMs)
     const closes = new Map(
       Array.from(this.#closes).filter(
-        ([member, { atMs }]) => closedAtMs - atMs <= PARTITION_ONSET_MS && memberlist.member(member)?.status !== 'left',
+        ([member, { atMs }]) => atMs >= sinceMs && memberlist.member(member)?.status !== 'left',
       ),
     )
     if (closes.size < 2) return
@@ -589,12 +618,20 @@ export class Continuity {
     const { memberlist, messaging, tell } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
     if (cause === 'missed') return this.#raise(member, run, atMs, witness)
-    if (cause === 'absent') return this.senderGone(member, run, atMs, witness)
     // A crash is observed with a delay, so one just after start-up may predate this process.
     if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !this.#loneStart) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined
+    }
+    if (cause === 'absent') {
+      // The witness may have been the one that was cut off. The pause lets a leaving process finish.
+      // mutant: verify-absent
+      if (current() && this.#isLive(member) && messaging.isConnected(member)) {
+        await pause(this.#host.system, REFUTATION_MS, this.#closed.signal, false)
+        if (this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current()) return
+      }
+      return this.senderGone(member, run, atMs, witness)
     }
     const ending = (): Ending | undefined => this.#endings.get(keyOf(member, run))
     if (cause === 'left') {
@@ -630,6 +667,7 @@ export class Continuity {
       ending.raisedAtMs !== undefined && (stoppedAtMs ?? -Infinity) <= ending.raisedAtMs + LAST_PACKETS_MS
     if (isCovered || this.#closed.signal.aborted) return
     ending.raisedAtMs = this.#host.system.now()
+    if (!this.#hasConnection) remember(this.#earlyGaps, member, run)
     this.#host.gap(member)
     this.witness.passOn({ member, run, cause: 'missed', atMs: stoppedAtMs ?? ending.raisedAtMs }, witness)
   }

@@ -281,6 +281,7 @@ export class MessagingFacade {
       const encoded = encodePooledBody(body)
       const signal = options?.signal
       const retains = options?.retain === true
+      if (retains) this.#announcements.notified(to) // mutant: note-notification
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       const joined = signal || outgoing ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
       if (joined) return joined
