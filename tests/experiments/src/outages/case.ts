@@ -2,6 +2,7 @@
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import { type Churn, churnCase, lateLossCase, longPartitionCase } from './churn.ts'
 import { edgeCases, healCase, movedCase, witnessCases } from './edge-cases.ts'
+import { type Episode, episodeCase } from './episodes.ts'
 import { type LoneStart, loneStartCase } from './lone-start.ts'
 import { joinAndMoveCase, type Moves, movesCase } from './moves.ts'
 
@@ -56,6 +57,7 @@ export interface OutageCase {
   readonly job?: Job
   /** If set, the ending is that of its sender, and is delayed from the message. */
   readonly churn?: Churn
+  readonly episode?: Episode
   readonly moves?: Moves
   readonly loneStart?: LoneStart
   /** A single message just after the outage, from the last member or from a job that has joined at its end. */
@@ -106,6 +108,7 @@ const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const LONE_START_SEEDS = { first: 1501, last: 1600 }
 const LATE_REQUEST_SEEDS = { first: 1601, last: 1620 }
 const JOIN_AND_MOVE_SEEDS = { first: 1621, last: 1650 }
+const EPISODE_SEEDS = { first: 1677, last: 1700 }
 const MOVES_SEEDS = { first: 1701, last: 1950 }
 const MOVED_SEEDS = { first: 1951, last: 2000 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
@@ -138,6 +141,8 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   }
   if (seed >= JOIN_AND_MOVE_SEEDS.first && seed <= JOIN_AND_MOVE_SEEDS.last)
     return { ...common, ...joinAndMoveCase(between) }
+  if (seed >= EPISODE_SEEDS.first && seed <= EPISODE_SEEDS.last)
+    return { ...common, ...episodeCase(seed - EPISODE_SEEDS.first, random()) }
   if (seed >= MOVES_SEEDS.first && seed <= MOVES_SEEDS.last) return { ...common, ...movesCase(between) }
   if (seed >= MOVED_SEEDS.first && seed <= MOVED_SEEDS.last)
     return { ...common, isBalanced: false, ...movedCase(between) }

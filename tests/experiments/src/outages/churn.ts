@@ -1,5 +1,5 @@
 /** Outages during which processes start and stop on both sides, so that a sender and a receiver may never meet. */
-import type { World } from '@hearsay/simulator'
+import type { Network, World } from '@hearsay/simulator'
 import { advance, finish } from '../nodes/time.ts'
 import type { Outage, OutageCase } from './case.ts'
 import type { GoMember } from './go-member.ts'
@@ -105,13 +105,14 @@ export function longPartitionCase(between: (min: number, max: number) => number,
 
 export interface Stage {
   readonly world: World
+  readonly network: Network
   readonly proxies: Proxies
   readonly replicas: readonly Replica[]
   readonly goMembers: readonly GoMember[]
   addressOf(name: string): string
   /** Gives the next process of this name a new address. */
   move(name: string): void
-  start(name: string, seed: string): Promise<Replica>
+  start(name: string, seed: string, mustJoin?: boolean): Promise<Replica>
   trace(text: string): void
 }
 

@@ -2,6 +2,7 @@
 import type { Violation } from '@hearsay/simulator'
 import { isBrief, type OutageCase } from './case.ts'
 import type { ChurnOutcome } from './churn.ts'
+import type { EpisodeOutcome } from './episodes.ts'
 import type { GoMember } from './go-member.ts'
 import type { MovesOutcome } from './moves.ts'
 import { Replica, type Sent } from './replica.ts'
@@ -217,6 +218,22 @@ export function judgeMoves({ running, undisturbed, unaware }: MovesOutcome): Out
     for (const { from, atMs } of gaps) add('no-needless-gap', atMs, `${name} got a gap from ${from}`)
   for (const [observer, successor, atMs] of unaware)
     add('converges', atMs, `${observer} does not list ${successor} at its new address`)
+  return violations
+}
+
+export function judgeEpisode({ delivery, undisturbed = [] }: EpisodeOutcome): OutageViolation[] {
+  const violations: OutageViolation[] = []
+  for (const { name, gaps } of undisturbed)
+    for (const { from, atMs } of gaps)
+      violations.push({ checker: 'no-needless-gap', atMs, node: undefined, what: `${name} got a gap from ${from}` })
+  if (delivery === undefined) return violations
+  const { sender, receiver } = delivery
+  for (const message of sender.sent) {
+    const { id, atMs } = message
+    if (atMs < receiver.startedAtMs || receiver.received.has(id) || hasGap(message, sender, receiver)) continue
+    const what = `${receiver.name} got neither ${id} nor a gap`
+    violations.push({ checker: 'delivered-or-reported', atMs, node: undefined, what })
+  }
   return violations
 }
 

@@ -34,7 +34,7 @@ export async function runLoneStart(each: OutageCase, lone: LoneStart, stage: Sta
   const { world, proxies, replicas, start, addressOf } = stage
   const { address } = replicas[0]!
   proxies.set({ ...each.outage!, addresses: [addressOf('loner')], peer: address })
-  const loner = await finish(world, 'a start', start('loner', address))
+  const loner = await finish(world, 'a start', start('loner', address, false))
   await advance(world, lone.sendAtMs)
   const sender = lone.isSender ? loner : replicas.at(-1)!
   await finish(world, 'a message', sender.send(lone.channel))

@@ -5,8 +5,9 @@ import { Host, LoadBalancer, World } from '@hearsay/simulator'
 import { advance, finish, runUntil } from '../nodes/time.ts'
 import { type Job, type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
+import { runEpisode } from './episodes.ts'
 import { GoMember } from './go-member.ts'
-import { judge, judgeChurn, judgeMoves, type OutageViolation } from './invariants.ts'
+import { judge, judgeChurn, judgeEpisode, judgeMoves, type OutageViolation } from './invariants.ts'
 import { runLoneStart } from './lone-start.ts'
 import { runMoves } from './moves.ts'
 import { Proxies } from './proxy.ts'
@@ -58,14 +59,18 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   const move = (name: string): void => void hosts.set(name, hostOf(`${name} moved`))
 
   /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
-  async function start(name: string, seed: string | undefined = replicas[0]?.address): Promise<Replica> {
+  async function start(
+    name: string,
+    seed: string | undefined = replicas[0]?.address,
+    mustJoin = true,
+  ): Promise<Replica> {
     const host = hostOf(name)
     const isLast = replicas.length === each.size - 1
     if (isLast && outage?.startsAtJoin) await sleep(CALM_MS)
     network.cut(host.address, SILENT_SEED)
     const seeds = seed === undefined ? [] : [seed]
     // `requireJoin` prolongs the start, during which the member would connect to its peers.
-    const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin && name !== 'loner'
+    const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin && mustJoin
     const options =
       each.dnsLagMs > 0 && isLast
         ? { join: [`${SEED_NAME}:7946`, ...(each.lateJoin === 'silent-seed' ? [SILENT_SEED] : [])] }
@@ -167,9 +172,10 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     if (each.afterHeal?.sender === 'member') await finish(world, 'a publish', affected.send('topic'))
     await settle(each.afterHeal ? 3 * CALM_MS : CALM_MS)
     const addressOf = (name: string): string => hostOf(name).address
-    const stage = { world, proxies, replicas, goMembers, addressOf, move, start, trace }
+    const stage = { world, network, proxies, replicas, goMembers, addressOf, move, start, trace }
     if (each.churn) return judgeChurn(await runChurn(each, each.churn, stage), each)
     if (each.loneStart) return judgeChurn(await runLoneStart(each, each.loneStart, stage), each)
+    if (each.episode) return judgeEpisode(await runEpisode(each.episode, stage))
     if (each.moves) return judgeMoves(await runMoves(each.moves, stage))
 
     trace('OUTAGE BEGINS')

@@ -1,0 +1,106 @@
+/** Scripted sequences of events that random cases do not reach. Each has random durations. */
+import { advance, finish } from '../nodes/time.ts'
+import type { Outage, OutageCase } from './case.ts'
+import type { Stage } from './churn.ts'
+import type { Replica } from './replica.ts'
+
+export interface Episode {
+  readonly name: keyof typeof scripts
+  /** A number from 0 to 1 that scales the durations. */
+  readonly pace: number
+}
+
+export interface EpisodeOutcome {
+  /** The receiver must get every message that the sender has sent since the receiver's start, or a gap. */
+  readonly delivery?: { readonly sender: Replica; readonly receiver: Replica }
+  /** The members that must not get a gap. */
+  readonly undisturbed?: readonly Replica[]
+}
+
+/** Longer than the silence after which a member is presumed to have stopped. */
+const SETTLING_MS = 150_000
+
+function isolate({ proxies, replicas }: Stage, { address }: Replica, fault: Partial<Outage>): void {
+  const outage = { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs: 0 } as const
+  proxies.set({ ...outage, ...fault, addresses: [address], peer: replicas[0]!.address })
+}
+
+const scripts = {
+  /** The receiver's outage has caused a gap already. Then the witness leaves, and the sender sends and crashes. */
+  async 'loss after a gap'({ world, network, replicas, start }, pace) {
+    const [sender, witness, receiver] = replicas as [Replica, Replica, Replica]
+    await finish(world, 'a message', sender.send('topic'))
+    for (const { address } of [sender, witness]) network.cut(receiver.address, address)
+    await advance(world, 15_000 + 10_000 * pace)
+    await finish(world, 'a leave', witness.leave(undefined, true))
+    await advance(world, 3000)
+    await finish(world, 'a message', sender.send('topic'))
+    sender.crash()
+    await advance(world, 1000)
+    network.heal()
+    await finish(world, 'a start', start(sender.name, receiver.address))
+    return { delivery: { sender, receiver } }
+  },
+
+  /** A member restarts before its proxy, and is sent a retained notification. */
+  async 'notification before a rejoin'(stage, pace) {
+    const { world, proxies, replicas, start } = stage
+    const [sender, crashed] = [replicas[0]!, replicas.at(-1)!]
+    await finish(world, 'a notification', sender.send('broadcast', crashed.name))
+    crashed.crash()
+    await advance(world, 1000 + 15_000 * pace)
+    isolate(stage, crashed, {})
+    const receiver = await finish(world, 'a start', start(crashed.name, sender.address, false))
+    await advance(world, 1000)
+    await finish(world, 'a notification', sender.send('broadcast', crashed.name))
+    await advance(world, 2000)
+    proxies.set(undefined)
+    return { delivery: { sender, receiver } }
+  },
+
+  /** A replica crashes in a loop, with a new name each time. */
+  async 'crash loop'({ world, replicas, start }, pace) {
+    for (let count = 0; count < 5; count++) {
+      const looping = await finish(world, 'a start', start(`loop-${count}`, replicas[0]!.address, false))
+      await advance(world, 200 + 1000 * pace)
+      looping.crash()
+    }
+    return { undisturbed: replicas }
+  },
+
+  /** A firewall resets each of a member's connections at its next write, so some close after others are suspected. */
+  async 'gradual resets'(stage, pace) {
+    const { world, proxies, replicas } = stage
+    const affected = replicas.at(-1)!
+    for (const replica of replicas) await finish(world, 'a message', replica.send('topic'))
+    isolate(stage, affected, { resetsOnWrite: true })
+    await advance(world, 3000 + 2000 * pace)
+    await finish(world, 'a message', affected.send('topic'))
+    await advance(world, 12_000)
+    proxies.set(undefined)
+    return { undisturbed: replicas.slice(0, -1) }
+  },
+} satisfies Record<string, (stage: Stage, pace: number) => Promise<EpisodeOutcome>>
+
+const sizes: Readonly<Record<Episode['name'], number>> = {
+  'loss after a gap': 3,
+  'notification before a rejoin': 3,
+  'crash loop': 2,
+  'gradual resets': 5,
+}
+
+export function episodeCase(
+  index: number,
+  pace: number,
+): Omit<OutageCase, 'seed' | 'maxDelayMs' | 'slowValueCount' | 'dnsLagMs'> {
+  const names = Object.keys(scripts) as Episode['name'][]
+  const name = names[index % names.length]!
+  const quiet = { isBalanced: false, senderCount: 0, outage: undefined, ending: 'stay', endingAfterMs: 0 } as const
+  return { ...quiet, size: sizes[name], episode: { name, pace } }
+}
+
+export async function runEpisode({ name, pace }: Episode, stage: Stage): Promise<EpisodeOutcome> {
+  const outcome = await scripts[name](stage, pace)
+  await advance(stage.world, SETTLING_MS)
+  return outcome
+}
