@@ -84,6 +84,8 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
   const type: ValueType<Register<unknown>> = register<unknown>()
   const read = (state: Register<unknown> | undefined, subject = 'the stored value'): unknown => {
     const bytes = state?.written?.bytes
+    // A schema reads only the bytes. This records the read, so that returning the current value writes nothing.
+    state?.written?.noteRead?.()
     // The schema gets a copy, because `value` is frozen and some libraries fill in defaults in place.
     return schema && bytes ? parse(schema, decodeValue(bytes), `${shown(name)}: ${subject}`) : state?.value
   }
@@ -119,11 +121,8 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
           checkCallOptions(options, callChecks.keyUpdate)
           assertFunction(name, fn)
           const { ttlMs, ...rest } = options
-          const isBlind = ignoresArguments(fn)
           return write((state) => {
-            // A schema reads only the bytes. This records the read, so that returning the current value writes nothing.
-            if (!isBlind) void state.value
-            const next = fn(isBlind && !schema ? undefined : read(state))
+            const next = fn(read(state))
             const set = (value: unknown): Register<unknown> => state.set(value, { ttlMs })
             // A synchronous function stays synchronous, so that concurrent updates need no retries.
             return typeof Object(next).then === 'function' ? Promise.resolve(next).then(set) : set(next)
@@ -134,10 +133,6 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
     watch: (options = {}) => watchKey(store, name, get, options, onSkipped),
   }
 }
-
-/** Whether a function is an arrow function without parameters. `length` is also 0 for default and rest parameters. */
-const ignoresArguments = (fn: (value: unknown) => unknown): boolean =>
-  fn.length === 0 && /^(async\s*)?\(\)\s*=>/.test(String(fn))
 
 function parse(schema: StandardSchema, value: unknown, subject: string): unknown {
   let result: ReturnType<typeof validate>

@@ -22,6 +22,8 @@ interface Call {
   rewrites: Map<unknown, Rewrite[]> | undefined
   /** The values that the call has read. Set while its asynchronous context is followed. */
   reads: Set<object> | undefined
+  /** The followed call that has started this one, and can see what it reads. */
+  enclosing: Call | undefined
 }
 
 let callCount = 0
@@ -39,7 +41,7 @@ const followedCall = (): Call | undefined => (followedCount > 0 ? context.getSto
  * been the reader.
  */
 export function noteRead(value: object): number {
-  followedCall()?.reads?.add(value)
+  for (let call = followedCall(); call; call = call.enclosing) call.reads?.add(value)
   return callCount
 }
 
@@ -128,7 +130,7 @@ async function follow<Output>(call: Call, run: () => Promise<Output>): Promise<O
     return await context.run(call, run)
   } finally {
     // A timer of the function keeps its context.
-    call.reads = undefined
+    call.reads = call.enclosing = undefined
     // Before Node.js 24, an enabled `AsyncLocalStorage` slows down every promise in the process.
     if (--followedCount === 0) context.disable()
   }
@@ -147,7 +149,7 @@ export function observeUpdate<Input, Output>(
   appliesRewrites: boolean,
 ): Output | Promise<Output> {
   const reads = appliesRewrites && types.isAsyncFunction(fn) ? new Set<object>() : undefined
-  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined, reads }
+  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined, reads, enclosing: followedCall() }
   const finish = (output: Output): Output => {
     // The output already counts as read, because its `then` property was accessed, either below or by promise
     // resolution.
