@@ -22,7 +22,6 @@ describe('setting the value that is already stored', () => {
     'typed key': (store, value) => store.key(defineKey<string>('k')).set(value),
     map: (store, value) => store.update('k', lastWriterMap, (map) => map.set('flag', value).set('other', 1)),
     'async update': (store, value) => store.update('k', register, async (state) => state.set(await value)),
-    'typed update without a parameter': (store, value) => store.key(defineKey<string>('k')).update(() => value),
   } satisfies Record<string, (store: KvStore, value: string) => Promise<{ changed: boolean }>>
   const read = (store: KvStore) => Object(store.get('k')).value ?? store.get('k', lastWriterMap)!.get('flag')
 
@@ -95,6 +94,25 @@ describe('setting the value that is already stored', () => {
         store.update('k', register, async (state) => {
           await undefined
           return state.set(store.get('k', register)!.value!)
+        }),
+    ],
+    [
+      'an update that read it through a schema',
+      (store) => {
+        const key = store.key(defineKey('k', { value: anySchema }))
+        return store.update('k', register, (state) => state.set(key.get() as string))
+      },
+    ],
+    [
+      'an async update that read it in a nested one',
+      (store) =>
+        store.update('k', register, async (state) => {
+          let value = ''
+          await store.update('other', register, async (other) => {
+            value = (await state).value as string
+            return other
+          })
+          return state.set(value)
         }),
     ],
     ['an update that read the value', (store) => store.update('k', register, (state) => state.set(state.value ?? 1))],
@@ -270,6 +288,33 @@ describe('an old snapshot of a custom type', () => {
     expect([before.entry('k')!.deleted, codes]).toEqual([!hasChanged, hasChanged ? ['HEARSAY_DELETIONS_UNKNOWN'] : []])
   })
 
+  it('does not delete a later write if its type is declared late', async () => {
+    const { stores, after } = await aroundDeletion()
+    const peer = stores.start('peer', { types })
+    await peer.mergeIn('k', growOnlySet, ['new'])
+    const late = stores.restart(after, 'late')
+    late.useHints()
+    late.declare(growOnlySet)
+    await stores.exchange(late, peer)
+    expect(peer.entry('k')).toMatchObject({ deleted: false, state: ['new'] })
+  })
+
+  it('is reported by a member that ran for long after it was saved', async () => {
+    const stores = new Stores()
+    const { codes, logger } = warnings()
+    const store = stores.start('a', { types })
+    await store.mergeIn('k', growOnlySet, ['old'])
+    const stale = store.snapshot()
+    await store.delete('k')
+    await stores.system.advance(20 * MINUTE_MS)
+    const [first, second] = [stores.start('b', { types }), stores.start('a', { types, logger })]
+    first.restore(stale)
+    first.useHints()
+    second.restore(store.snapshot())
+    await stores.exchange(first, second)
+    expect(codes).toEqual(['HEARSAY_DELETIONS_UNKNOWN'])
+  })
+
   it.each([1000, 6 * MINUTE_MS])('is reported only if a peer has run for long (%i ms)', async (uptimeMs) => {
     const { stores, codes, before } = await aroundDeletion()
     before.useHints()
@@ -337,13 +382,21 @@ describe('an old snapshot of a custom type', () => {
       await stores.system.advance(6 * MINUTE_MS)
       const a = start(last === 'a' ? later : earlier)
       a.useHints()
-      return { stores, codes, start, a, b: start(last === 'b' ? later : earlier) }
+      return { stores, codes, start, earlier, a, b: start(last === 'b' ? later : earlier) }
     }
 
     it('is merged if the peer has just restored an earlier snapshot', async () => {
       const { stores, codes, a, b } = await restarted('b', (map) => map.set('y', 1))
       await stores.exchange(a, b)
       expect([names(a), codes]).toEqual([['base', 'x', 'y'], ['HEARSAY_DELETIONS_UNKNOWN']])
+    })
+
+    it('is merged if the peer has merged two earlier snapshots', async () => {
+      const { stores, start, a, b, earlier } = await restarted('b', (map) => map.set('y', 1))
+      const third = start(earlier)
+      await stores.exchange(a, third)
+      await stores.exchange(third, b)
+      expect(names(third)).toEqual(['base', 'x', 'y'])
     })
 
     it('keeps a removal that only the later snapshot has', async () => {

@@ -31,6 +31,8 @@ export class Restorer {
   readonly #earlierDeletions = new Map<string, number>()
   /** The key of a hint that was merged without a peer's value, until that has been reported. */
   #uncheckedKey: string | undefined
+  /** The time of the restored snapshot. */
+  #takenAtMs = Number.NEGATIVE_INFINITY
   /** Since when a peer must have run to have purged a removal that the restored snapshot lacks. */
   #oldPeerSinceMs = Number.NEGATIVE_INFINITY
   #hasOldPeer = false
@@ -55,30 +57,49 @@ export class Restorer {
       const knownMs = Math.min(this.#deletedAtOf(pair), limitMs)
       if (knownMs > 0) this.#earlierDeletions.set(pair.key, knownMs)
     }
+    this.#takenAtMs = takenAt
     this.#oldPeerSinceMs = wallNow - this.#replica.retentionMs
     if (this.unmerged.hasHints) this.#replica.keepsTombstonesUntil = now + this.#graceMs + this.#replica.retentionMs
     if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
   }
 
   declared({ type: { codecId }, logs }: TypeRules): void {
-    for (const pair of this.unmerged.takeCodec(codecId)) this.#restore(pair)
+    const { now, wallNow } = this.#replica
+    for (const pair of this.unmerged.takeCodec(codecId)) {
+      if (logs === 'parts' || !this.unmerged.isOld(pair, wallNow)) this.#restore(pair)
+      // The peers' values were rejected while the type was undeclared, so they get another grace period.
+      else if (this.#hasOldPeer) this.unmerged.hint(pair, now)
+      else if (!this.#isDeletedSince(pair)) this.#use(pair)
+      else this.#withhold(pair)
+    }
     if (logs === 'parts') for (const pair of this.unmerged.takeHintsOf(codecId)) this.#restore(pair)
   }
 
   /** Merges the hints of a key, or all hints. */
   useHints(key?: string): void {
-    const { types, now, retentionMs } = this.#replica
-    for (const pair of this.#takeHints(key)) {
-      const rules = types.get(pair.codecId)
-      if (isPurged(pair, rules)) continue
-      if (!rules?.isSoftState) {
-        if (!this.#replica.entry(pair.key))
-          this.#usedHints.set(pair.key, { savedAtMs: pair.savedAtMs, until: now + retentionMs })
-        if (rules && !pair.deleted) this.#uncheckedKey ??= pair.key
-      }
-      this.#restore(pair)
+    for (const pair of this.#takeHints(key)) this.#use(pair)
+  }
+
+  /** Merges a stale pair without having compared it with a peer's value. */
+  #use(pair: SavedPair): void {
+    const rules = this.#replica.types.get(pair.codecId)
+    if (isPurged(pair, rules)) return this.#logDeletion(pair, rules!)
+    if (rules && !rules.isSoftState) {
+      if (!this.#replica.entry(pair.key)) this.#noteRestored(pair.key, pair.savedAtMs)
+      if (!pair.deleted) this.#uncheckedKey ??= pair.key
     }
+    this.#restore(pair)
     this.#reportUnchecked()
+  }
+
+  #noteRestored(key: string, savedAtMs: UnixMs): void {
+    this.#usedHints.set(key, { savedAtMs, until: this.#replica.now + this.#replica.retentionMs })
+  }
+
+  /** Older releases saved such a deletion without logging it. The record withholds other members' stale values. */
+  #logDeletion({ key, updateTimeMs: deletedAt }: SavedPair, { type }: TypeRules): void {
+    const { staleData, clock } = this.#replica
+    staleData.record(key, { type, state: undefined, deletedAt }, undefined, clock.times.plausibleNow)
   }
 
   /** Called with the start time of each peer that joins. */
@@ -106,52 +127,58 @@ export class Restorer {
    * them.
    */
   peerHas({ key, savedAtMs: theirsAtMs = END_OF_TIME }: KvPair): void {
-    const { types, effects } = this.#replica
-    for (const pair of this.#takeHints(key)) {
+    const { types, retentionMs } = this.#replica
+    const hints = this.#takeHints(key)
+    // This member ran for long enough after the peer's save to have purged a removal.
+    const isPeerOutdated = theirsAtMs + retentionMs < this.#takenAtMs
+    let isDoubtful = isPeerOutdated && hints.length === 0
+    for (const pair of hints) {
       const rules = types.get(pair.codecId)
       if (rules?.isSoftState) continue // mutant: merge-hint
       const isPeerOlder = theirsAtMs <= pair.savedAtMs
+      const hasPeerMore = (): boolean => rules !== undefined && !this.#covers(pair, rules)
       if (isPurged(pair, rules)) {
-        if (isPeerOlder) this.#deleteRestored(pair, rules!)
+        this.#logDeletion(pair, rules!)
+        if (isPeerOlder && hasPeerMore()) isDoubtful = true
+        else if (isPeerOlder) this.#restore(pair)
         continue
       }
       const added = rules && this.#added(pair, rules)
       const mayRevive = added !== undefined && hasRemovableParts(added.type, added.state, this.#replica.wallNow)
       if (mayRevive && !isPeerOlder) this.#withhold(pair)
       else {
+        // Even a type that seems to only grow may have explicit tombstones, or a key that an older release deleted.
+        isDoubtful ||= mayRevive || (isPeerOlder ? isPeerOutdated && hasPeerMore() : added?.deleted === false)
+        if (theirsAtMs < END_OF_TIME) this.#noteRestored(key, asUnixMs(Math.max(theirsAtMs, pair.savedAtMs)))
         this.#restore(pair)
-        // Older releases do not log the deletion of such a key.
-        const mayUndelete = added?.deleted === false && rules?.logs === 'nothing' && !isPeerOlder
-        if (mayRevive || mayUndelete) effects.push({ kind: 'hint-merged', key })
       }
     }
+    if (isDoubtful) this.#replica.effects.push({ kind: 'hint-merged', key })
   }
 
-  /** Applies a saved deletion to a value from an earlier snapshot, unless that has been written to since. */
-  #deleteRestored(pair: SavedPair, { type }: TypeRules): void {
-    const { key } = pair
+  /** Whether a saved pair has everything that is stored under its key. */
+  #covers(pair: SavedPair, { type }: TypeRules): boolean {
     try {
-      const { state } = this.#replica.entry(key)!
-      if (type.merge(type.decode(valueBytes(pair)), state, this.#replica.wallNow).change === undefined)
-        return this.#restore(pair)
+      const { state } = this.#replica.entry(pair.key)!
+      return type.merge(type.decode(valueBytes(pair)), state, this.#replica.wallNow).change === undefined
     } catch {
-      // Without the comparison, there is no proof that the deletion covers the value.
+      return false
     }
-    this.#replica.effects.push({ kind: 'hint-merged', key })
   }
 
-  /**
-   * Withholds the hints whose key has a deletion that their member did not know of, unless the log itself corrects
-   * them. The member may have written after that deletion, so this does not justify dropping a value.
-   */
+  /** Withholds the hints of deleted keys. Their members may have written after the deletion, so none is dropped. */
   #takeHints(key: string | undefined): readonly SavedPair[] {
     const taken: SavedPair[] = []
-    for (const pair of this.unmerged.takeHints(key)) {
-      const isDeleted = !pair.deleted && this.#deletedAtOf(pair) > (this.#earlierDeletions.get(pair.key) ?? 0)
-      if (isDeleted && this.#replica.types.get(pair.codecId)?.logs === 'nothing') this.#withhold(pair)
+    for (const pair of this.unmerged.takeHints(key))
+      if (this.#isDeletedSince(pair)) this.#withhold(pair)
       else taken.push(pair)
-    }
     return taken
+  }
+
+  /** Whether a pair's key has a deletion that its member did not know of, and that the log cannot apply to it. */
+  #isDeletedSince(pair: SavedPair): boolean {
+    if (pair.deleted || this.#replica.types.get(pair.codecId)?.logs !== 'nothing') return false
+    return this.#deletedAtOf(pair) > (this.#earlierDeletions.get(pair.key) ?? 0)
   }
 
   #deletedAtOf({ key }: KvPair): number {

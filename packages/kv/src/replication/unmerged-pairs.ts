@@ -132,11 +132,17 @@ export class SnapshotPairs {
       if (pair.codecId.startsWith(WITHHELD_PREFIX))
         this.withheld.push({ ...saved, codecId: pair.codecId.slice(WITHHELD_PREFIX.length) })
       else if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
-      else this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), saved])
+      else this.hint(saved, now)
     }
     this.revision += pairs.length - recent.length
-    if (this.#hints.size > 0) this.useAt = now + this.#graceMs
     return recent
+  }
+
+  /** Adds a hint, and restarts the grace period. */
+  hint(pair: SavedPair, now: number): void {
+    this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), pair])
+    this.useAt = now + this.#graceMs
+    this.revision++
   }
 
   /** Whether a pair is so old that tombstones written after it may have been purged. */
