@@ -1,5 +1,5 @@
 /** Outages during which processes start and stop on both sides, so that a sender and a receiver may never meet. */
-import type { Network, World } from '@hearsay/simulator'
+import type { World } from '@hearsay/simulator'
 import { advance, finish } from '../nodes/time.ts'
 import type { Outage, OutageCase } from './case.ts'
 import type { GoMember } from './go-member.ts'
@@ -105,7 +105,7 @@ export function longPartitionCase(between: (min: number, max: number) => number,
 
 export interface Stage {
   readonly world: World
-  readonly network: Network
+  readonly network: ReturnType<World['network']>
   readonly proxies: Proxies
   readonly replicas: readonly Replica[]
   readonly goMembers: readonly GoMember[]
