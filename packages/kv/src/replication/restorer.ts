@@ -29,13 +29,12 @@ export class Restorer {
   readonly #usedHints = new Map<string, { readonly savedAtMs: UnixMs; readonly until: number }>()
   /** For hints, the deletions of their keys that were logged when they were saved, and which they therefore follow. */
   readonly #earlierDeletions = new Map<string, number>()
-  /** The key of a hint that was merged without a peer's value, until that has been reported. */
-  #uncheckedKey: string | undefined
-  /** The time of the restored snapshot. */
+  /** The latest hint that was merged without a peer's value, until that has been reported. */
+  #unchecked: { readonly key: string; readonly atMs: number } | undefined
+  /** The times at which the snapshot was taken and restored. */
   #takenAtMs = Number.NEGATIVE_INFINITY
-  /** Since when a peer must have run to have purged a removal that the restored snapshot lacks. */
-  #oldPeerSinceMs = Number.NEGATIVE_INFINITY
-  #hasOldPeer = false
+  #restoredAtMs = END_OF_TIME
+  #earliestPeerStartMs = Number.POSITIVE_INFINITY
 
   constructor(replica: Replica, graceMs: number = DEFAULT_HINT_GRACE_MS) {
     this.#replica = replica
@@ -58,7 +57,7 @@ export class Restorer {
       if (knownMs > 0) this.#earlierDeletions.set(pair.key, knownMs)
     }
     this.#takenAtMs = takenAt
-    this.#oldPeerSinceMs = wallNow - this.#replica.retentionMs
+    this.#restoredAtMs = wallNow
     if (this.unmerged.hasHints) this.#replica.keepsTombstonesUntil = now + this.#graceMs + this.#replica.retentionMs
     if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
   }
@@ -68,7 +67,8 @@ export class Restorer {
     for (const pair of this.unmerged.takeCodec(codecId)) {
       if (logs === 'parts' || !this.unmerged.isOld(pair, wallNow)) this.#restore(pair)
       // The peers' values were rejected while the type was undeclared, so they get another grace period.
-      else if (this.#hasOldPeer) this.unmerged.hint(pair, now)
+      else if (this.unmerged.isOld(pair, this.#restoredAtMs) && this.#hadOldPeer(this.#restoredAtMs))
+        this.unmerged.hint(pair, now)
       else if (!this.#isDeletedSince(pair)) this.#use(pair)
       else this.#withhold(pair)
     }
@@ -86,7 +86,7 @@ export class Restorer {
     if (isPurged(pair, rules)) return this.#logDeletion(pair, rules!)
     if (rules && !rules.isSoftState) {
       if (!this.#replica.entry(pair.key)) this.#noteRestored(pair.key, pair.savedAtMs)
-      if (!pair.deleted) this.#uncheckedKey ??= pair.key
+      if (!pair.deleted) this.#unchecked = { key: pair.key, atMs: this.#replica.wallNow }
     }
     this.#restore(pair)
     this.#reportUnchecked()
@@ -104,14 +104,19 @@ export class Restorer {
 
   /** Called with the start time of each peer that joins. */
   peerStarted(atMs: number): void {
-    this.#hasOldPeer ||= atMs < this.#oldPeerSinceMs
+    this.#earliestPeerStartMs = Math.min(this.#earliestPeerStartMs, atMs)
     this.#reportUnchecked()
   }
 
+  /** Whether a peer had run for long enough, by this time, to have purged a removal. */
+  #hadOldPeer(atMs: number): boolean {
+    return this.#earliestPeerStartMs + this.#replica.retentionMs < atMs
+  }
+
   #reportUnchecked(): void {
-    if (!this.#hasOldPeer || this.#uncheckedKey === undefined) return
-    this.#replica.effects.push({ kind: 'hint-merged', key: this.#uncheckedKey })
-    this.#uncheckedKey = undefined
+    if (this.#unchecked === undefined || !this.#hadOldPeer(this.#unchecked.atMs)) return
+    this.#replica.effects.push({ kind: 'hint-merged', key: this.#unchecked.key })
+    this.#unchecked = undefined
   }
 
   /** Returns the time of a key's stale snapshot, if the key still has the tombstones of all removals since then. */
