@@ -1,9 +1,11 @@
 // Writes, saved values and notifications that look redundant must not be dropped without proof.
+import { AsyncResource } from 'node:async_hooks'
 import { describe, expect, it } from 'vitest'
 import { defineKey, type KvChange, type KvStore, lastWriterMap, register, type ValueType } from '../src/index.ts'
 import { Stores } from './stores.ts'
 
 const MINUTE_MS = 60_000
+const anySchema = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const
 
 function warnings() {
   const codes: unknown[] = []
@@ -19,6 +21,7 @@ function changesOf(...stores: KvStore[]) {
 describe('setting the value that is already stored', () => {
   const writes = {
     register: (store, value) => store.update('k', register, (state) => state.set(value)),
+    'typed key with a schema': (store, value) => store.key(defineKey('k', { value: anySchema })).set(value),
     'typed key': (store, value) => store.key(defineKey<string>('k')).set(value),
     map: (store, value) => store.update('k', lastWriterMap, (map) => map.set('flag', value).set('other', 1)),
     'async update': (store, value) => store.update('k', register, async (state) => state.set(await value)),
@@ -77,7 +80,6 @@ describe('setting the value that is already stored', () => {
     expect(read(a)).toBe('on')
   })
 
-  const anySchema = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const
   it.each<[string, (store: KvStore) => Promise<unknown>]>([
     ['a typed update', (store) => store.key(defineKey<string>('k')).update((value) => value ?? 'default')],
     [
@@ -115,6 +117,17 @@ describe('setting the value that is already stored', () => {
           return state.set(value)
         }),
     ],
+    [
+      'an update that read it after setting it',
+      (store) => store.update('k', register, (state) => (state.set('off').value === 'on' ? state.clear() : state)),
+    ],
+    [
+      'an async update that read it in another context',
+      (store) => {
+        const run = AsyncResource.bind((task: () => unknown) => task())
+        return store.update('k', register, async (state) => state.set((await run(() => state.value)) as string))
+      },
+    ],
     ['an update that read the value', (store) => store.update('k', register, (state) => state.set(state.value ?? 1))],
     [
       'an async update that read it',
@@ -133,17 +146,14 @@ describe('setting the value that is already stored', () => {
     expect(read(a)).toBe('on')
   })
 
-  it.each<[string, (store: KvStore) => unknown]>([
-    ['other code reads the entry', (store) => store.get('k', lastWriterMap)!.get('flag')],
-    [
-      'another one is in flight',
-      (store) => store.update('k', lastWriterMap, async (map) => (await map).delete('none')),
-    ],
-  ])('is written by an async update while %s', async (_, meanwhile) => {
+  it('is written by an async update while another one is in flight', async () => {
     const { stores, a, b } = await pair(writes.map)
     await writes.map(b, 'on')
     await stores.system.advance(1000)
-    await Promise.all([a.update('k', lastWriterMap, async (map) => map.set('flag', await 'off')), meanwhile(a)])
+    await Promise.all([
+      a.update('k', lastWriterMap, async (map) => map.set('flag', await 'off')),
+      a.update('k', lastWriterMap, async (map) => (await map).delete('none')),
+    ])
     await stores.exchange(a, b)
     expect(read(b)).toBe('off')
   })
@@ -297,6 +307,17 @@ describe('an old snapshot of a custom type', () => {
     late.declare(growOnlySet)
     await stores.exchange(late, peer)
     expect(peer.entry('k')).toMatchObject({ deleted: false, state: ['new'] })
+  })
+
+  it('is readable at once if it was fresh at the start, and its type is declared late', async () => {
+    const stores = new Stores()
+    const store = stores.start('a', { types })
+    await store.mergeIn('k', growOnlySet, ['saved'])
+    const late = stores.restart(store, 'a')
+    late.peerStarted(stores.system.wallNow() - 60 * MINUTE_MS)
+    await stores.system.advance(6 * MINUTE_MS)
+    late.declare(growOnlySet)
+    expect(late.get('k')).toEqual(['saved'])
   })
 
   it('is reported by a member that ran for long after it was saved', async () => {

@@ -82,12 +82,15 @@ function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, 
 
 function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkipped: OnSkipped): TypedKey<unknown> {
   const type: ValueType<Register<unknown>> = register<unknown>()
-  const read = (state: Register<unknown> | undefined, subject = 'the stored value'): unknown => {
+  const parsed = (state: Register<unknown> | undefined, subject: string): unknown => {
     const bytes = state?.written?.bytes
-    // A schema reads only the bytes. This records the read, so that returning the current value writes nothing.
-    state?.written?.noteRead?.()
     // The schema gets a copy, because `value` is frozen and some libraries fill in defaults in place.
     return schema && bytes ? parse(schema, decodeValue(bytes), `${shown(name)}: ${subject}`) : state?.value
+  }
+  const read = (state: Register<unknown> | undefined): unknown => {
+    // A schema reads only the bytes. This records the read, so that returning the current value writes nothing.
+    state?.written?.noteRead?.()
+    return parsed(state, 'the stored value')
   }
   const write = (
     next: (state: Register<unknown>) => Register<unknown> | Promise<Register<unknown>>,
@@ -96,7 +99,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
     let value: unknown
     // Validates the encoded value, which is what readers get.
     const validated = (state: Register<unknown>): Register<unknown> => {
-      if (schema) value = read(state, 'the new value')
+      if (schema) value = parsed(state, 'the new value')
       return state
     }
     const edit = (state: Register<unknown>): Register<unknown> | Promise<Register<unknown>> => {

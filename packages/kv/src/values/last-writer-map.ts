@@ -58,7 +58,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /**
    * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
-   * that value and does not expire; `update` then only renews the timestamp, unless its function has read the value.
+   * that value and does not expire; `update` then only renews the timestamp, unless the value was read while it ran.
    * Throws VALUE_INVALID.
    */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {

@@ -22,7 +22,7 @@ import { encodeExactJson, isExactInJson } from './exact-json.ts'
 import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, freeze, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import type { Part } from './part-map.ts'
-import { noteRead } from './update-calls.ts'
+import { latestCallNumber } from './update-calls.ts'
 
 /** The placeholder timestamp of an edit until the store stamps it. */
 const UNSTAMPED = asUnixMs(0)
@@ -73,7 +73,7 @@ export class Written<T> implements Part<Written<T>> {
 
   /** @internal */
   noteRead(): void {
-    this.#readAtCall = noteRead(this)
+    this.#readAtCall = latestCallNumber()
   }
 
   /** @internal The number of the latest update call at the last read of {@link value}. */

@@ -36,7 +36,7 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Throws
+   * does not expire; `update` then only renews the timestamp, unless the value was read while it ran. Throws
    * VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {

@@ -20,13 +20,12 @@ interface Call {
   unusedCount: number
   /** The rewrites so far, each under the latest state of its chain of edits. */
   rewrites: Map<unknown, Rewrite[]> | undefined
-  /** The values that the call has read. Set while its asynchronous context is followed. */
-  reads: Set<object> | undefined
-  /** The followed call that has started this one, and can see what it reads. */
-  enclosing: Call | undefined
 }
 
 let callCount = 0
+
+/** The number of the latest call. A value that was read at this number or later may have been read by that call. */
+export const latestCallNumber = (): number => callCount
 
 /** The call that is executing synchronously. */
 let running: Call | undefined
@@ -34,16 +33,6 @@ let running: Call | undefined
 /** The call of an `async` function, also after an `await`. */
 const context = new AsyncLocalStorage<Call>()
 let followedCount = 0
-const followedCall = (): Call | undefined => (followedCount > 0 ? context.getStore() : undefined)
-
-/**
- * Notes a read of a stored value. Returns the number of the latest call, because any call that is not followed may have
- * been the reader.
- */
-export function noteRead(value: object): number {
-  for (let call = followedCall(); call; call = call.enclosing) call.reads?.add(value)
-  return callCount
-}
 
 /** The asynchronous calls in progress, by their input value. Used to attribute edits that follow an `await`. */
 const suspended = new WeakMap<object, Set<Call>>()
@@ -57,8 +46,8 @@ function callEditing(value: object): Call | undefined {
   // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false
   // warning, or a write that another update has declined.
   const calls = suspended.get(value)
-  const followed = followedCall()
-  if (followed && calls?.has(followed)) return followed
+  const followed = calls && context.getStore()
+  if (followed && calls.has(followed)) return followed
   return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
@@ -96,8 +85,8 @@ export function editResult<Value extends object>(from: object, result: Value): V
 }
 
 /**
- * Notes a rewrite in the update that is editing `state`, and returns `state`. A value that the update
- * may have read is not rewritten: `set(Math.max(stored, 1))` only keeps what it found, and must not undo a
+ * Notes a rewrite in the update that is editing `state`, and returns `state`. A value that is read while
+ * the update runs is not rewritten: `set(Math.max(stored, 1))` only keeps what it found, and must not undo a
  * concurrent write.
  */
 export function noteRewrite<State extends object>(
@@ -107,13 +96,11 @@ export function noteRewrite<State extends object>(
 ): State {
   const call = callEditing(state)
   if (call === undefined) return state
-  // A value from another copy of this package has no `readAtCall`, and its reads are not noted here.
-  const isUnread = value.readAtCall < call.number || (value.readAtCall > 0 && call.reads?.has(value) === false)
-  if (!isUnread) return state
   call.rewrites ??= new Map()
   const rewrites = call.rewrites.get(state) ?? []
   call.rewrites.set(state, rewrites)
-  rewrites.push(rewrite)
+  // A value from another copy of this package has no `readAtCall`.
+  rewrites.push((result: State) => (value.readAtCall < call.number ? rewrite(result) : result))
   return state
 }
 
@@ -124,13 +111,11 @@ export function noteRewrite<State extends object>(
 const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 
-async function follow<Output>(call: Call, run: () => Promise<Output>): Promise<Output> {
+async function follow<Output>(call: Call, run: () => Output | PromiseLike<Output>): Promise<Output> {
   followedCount++
   try {
     return await context.run(call, run)
   } finally {
-    // A timer of the function keeps its context.
-    call.reads = call.enclosing = undefined
     // Before Node.js 24, an enabled `AsyncLocalStorage` slows down every promise in the process.
     if (--followedCount === 0) context.disable()
   }
@@ -148,8 +133,7 @@ export function observeUpdate<Input, Output>(
   onUnused: (() => void) | undefined,
   appliesRewrites: boolean,
 ): Output | Promise<Output> {
-  const reads = appliesRewrites && types.isAsyncFunction(fn) ? new Set<object>() : undefined
-  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined, reads, enclosing: followedCall() }
+  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined }
   const finish = (output: Output): Output => {
     // The output already counts as read, because its `then` property was accessed, either below or by promise
     // resolution.
@@ -163,7 +147,7 @@ export function observeUpdate<Input, Output>(
   let output: Output | PromiseLike<Output>
   running = onUnused && call
   try {
-    output = reads ? follow(call, () => fn(input) as Promise<Output>) : fn(input)
+    output = appliesRewrites && types.isAsyncFunction(fn) ? follow(call, () => fn(input)) : fn(input)
   } finally {
     running = outer
   }
