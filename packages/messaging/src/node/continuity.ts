@@ -176,6 +176,13 @@ export class Continuity {
     }
   }
 
+  /** Tells a member that has been running apart from this one which processes have stopped on this side. */
+  #briefStranger({ name, incarnation }: Member): void {
+    const { system } = this.#host
+    const ageMs = system.wallNow() - (startedAtMs(incarnation) ?? Infinity)
+    if (ageMs > NEW_PROCESS_MS && !this.witness.hasMet(name)) this.#reportStopped(name, system.now() - ageMs)
+  }
+
   /**
    * Called when a connection opens. If the member is also live, any record that its process has stopped is retracted.
    */
@@ -437,6 +444,7 @@ export class Continuity {
     const { name, isSelf } = member
     if (isSelf || this.#closed.signal.aborted) return
     if (type === 'join') void this.#meetStranger(member)
+    if (type === 'join') this.#briefStranger(member) // mutant: brief-stranger
     void this.#meetLate(type, name) // mutant: ask-unmet-members
     if (type === 'join') this.#joined(name)
     else if (type === 'suspect') this.witness.suspected(name)

@@ -120,6 +120,10 @@ export class Witness {
     this.report(member, missed) // mutant: report-absence
   }
 
+  hasMet(member: string): boolean {
+    return this.#joinedAtMs.has(member)
+  }
+
   #welcome(member: string): void {
     const { system, liveMembers, tell } = this.#host
     remember(this.#joinedAtMs, member, system.now())

@@ -20,9 +20,10 @@ export interface EpisodeOutcome {
 /** Longer than the silence after which a member is presumed to have stopped. */
 const SETTLING_MS = 150_000
 
+const REFUSAL: Outage = { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs: 0 }
+
 function isolate({ proxies, replicas }: Stage, { address }: Replica, fault: Partial<Outage>): void {
-  const outage = { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs: 0 } as const
-  proxies.set({ ...outage, ...fault, addresses: [address], peer: replicas[0]!.address })
+  proxies.set({ ...REFUSAL, ...fault, addresses: [address], peer: replicas[0]!.address })
 }
 
 const scripts = {
@@ -80,6 +81,22 @@ const scripts = {
     proxies.set(undefined)
     return { undisturbed: replicas.slice(0, -1) }
   },
+
+  /** Two new replicas reach only each other. One sends and stops, and the other joins the cluster later. */
+  async island({ world, proxies, replicas, start, addressOf }, pace) {
+    // The first member has started alone, and so asks every stranger itself.
+    const receiver = replicas[1]!
+    proxies.set({ ...REFUSAL, addresses: [addressOf('first'), addressOf('second')], peer: receiver.address })
+    const starts = [start('first', addressOf('second'), false), start('second', addressOf('first'), false)] as const
+    const [sender, other] = await finish(world, 'the starts', Promise.all(starts))
+    await finish(world, 'a message', sender.send('topic'))
+    if (pace < 0.5) sender.crash()
+    else await finish(world, 'a leave', sender.leave(undefined, true))
+    await advance(world, 10_000 + 10_000 * pace)
+    proxies.set(undefined)
+    await finish(world, 'a join', other.node.join([receiver.address]))
+    return { delivery: { sender, receiver } }
+  },
 } satisfies Record<string, (stage: Stage, pace: number) => Promise<EpisodeOutcome>>
 
 const sizes: Readonly<Record<Episode['name'], number>> = {
@@ -87,6 +104,7 @@ const sizes: Readonly<Record<Episode['name'], number>> = {
   'notification before a rejoin': 3,
   'crash loop': 2,
   'gradual resets': 5,
+  island: 2,
 }
 
 export function episodeCase(

@@ -109,6 +109,13 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'no-needless-gap',
   },
   {
+    name: 'stranger not briefed',
+    wrong: 'a sender that stopped before two clusters merged causes no gap in the other one',
+    at: 'brief-stranger',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
     name: 'unconfirmed leave trusted',
     wrong: 'a leave that follows a broken connection causes no gap',
     at: 'doubt-leave',
