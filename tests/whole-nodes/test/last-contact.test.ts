@@ -20,7 +20,8 @@ async function setUp(size: number) {
 describe('a member of a pair whose peer restarts', () => {
   it.each([
     { isRefused: true, deploys: 0, expected: ['gap of job'] },
-    { isRefused: true, deploys: 2, expected: ['gap of job'] },
+    // A process that came and went meanwhile may have published to a topic without a known subscriber.
+    { isRefused: true, deploys: 2, expected: ['gap of new-0', 'gap of job'] },
     { isRefused: false, deploys: 2, expected: [1] },
   ])('gets $expected from a job, $deploys deploys later (refused: $isRefused)', async (row) => {
     const { cluster, sidecar, first, second, leave } = await setUp(2)
