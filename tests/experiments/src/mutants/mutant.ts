@@ -14,6 +14,8 @@ export interface Mutant {
   /** The name in the comment that marks the line. */
   readonly at: string
   readonly change: Change
+  /** A second safeguard that would hide the bug, and is disabled with it. */
+  readonly fallback?: Pick<Mutant, 'at' | 'change'>
   /** The invariant that must catch it. Default: any. */
   readonly invariant?: string
 }

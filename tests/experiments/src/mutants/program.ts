@@ -29,7 +29,9 @@ export type Outcome =
 export async function withProgram<T>(target: Target, use: (program: Program) => Promise<T>): Promise<T> {
   const root = checkoutRoot()
   const files = target.sources.flatMap((folder) => markedFiles(resolve(root, folder)))
-  const mutations = target.mutants.map((mutant) => locate(files, mutant))
+  const mutations = target.mutants
+    .flatMap((mutant) => (mutant.fallback ? [mutant, { ...mutant, ...mutant.fallback }] : [mutant]))
+    .map((mutant) => locate(files, mutant))
   const file = resolve(root, `tests/experiments/.build/mutants-${randomUUID()}.mjs`)
   await build({
     entryPoints: [resolve(root, 'tests/experiments/src', target.search)],

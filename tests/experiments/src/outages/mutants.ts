@@ -442,6 +442,7 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     wrong: 'a joiner that was cut off from the start never learns of a sender that has stopped',
     at: 'ask-unmet-members',
     change: drop,
+    fallback: { at: 'brief-stranger', change: condition(false) },
     invariant: 'delivered-or-reported',
   },
   {
@@ -484,6 +485,7 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     wrong: 'a member that returns to several new members at once gets no gap',
     at: 'note-silent-majority',
     change: drop,
+    fallback: { at: 'brief-stranger', change: condition(false) },
     invariant: 'delivered-or-reported',
   },
 ]
