@@ -245,6 +245,17 @@ describe('an old snapshot of a custom type', () => {
     expect(codes).toEqual(isDeleted ? [] : ['HEARSAY_DELETIONS_UNKNOWN'])
   })
 
+  /** Writes the deleted key again after its purge, and then joins a store that has restored `snapshot`. */
+  async function returnAfterRewrite(stores: Stores, a: KvStore, snapshot: Uint8Array) {
+    await stores.system.advance(11 * MINUTE_MS)
+    await a.mergeIn('k', growOnlySet, ['new'])
+    const back = stores.start('b', { types })
+    back.restore(snapshot)
+    back.delegate().mergeRemoteState(a.delegate().localState(true), true, { from: 'a', channel: 'stream' })
+    await stores.system.advance(1000)
+    return back
+  }
+
   it('is withheld if its key was deleted before the save, unknown to its member', async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a', { types }), stores.start('b', { types })]
@@ -253,12 +264,7 @@ describe('an old snapshot of a custom type', () => {
     await a.delete('k')
     await stores.system.advance(10_000)
     const snapshot = b.snapshot()
-    await stores.system.advance(11 * MINUTE_MS)
-    await a.mergeIn('k', growOnlySet, ['new'])
-    const back = stores.start('b', { types })
-    back.restore(snapshot)
-    back.delegate().mergeRemoteState(a.delegate().localState(true), true, { from: 'a', channel: 'stream' })
-    await stores.system.advance(1000)
+    const back = await returnAfterRewrite(stores, a, snapshot)
     expect([back.get('k'), back.withheld().map(({ value }) => value)]).toEqual([['new'], [['old']]])
   })
 
@@ -350,12 +356,7 @@ describe('an old snapshot of a custom type', () => {
     const snapshot = a.snapshot()
     await stores.system.advance(1000)
     await a.delete('k')
-    await stores.system.advance(11 * MINUTE_MS)
-    await a.mergeIn('k', growOnlySet, ['new'])
-    const back = stores.start('b', { types })
-    back.restore(snapshot)
-    back.delegate().mergeRemoteState(a.delegate().localState(true), true, { from: 'a', channel: 'stream' })
-    await stores.system.advance(1000)
+    const back = await returnAfterRewrite(stores, a, snapshot)
     expect([back.get('k'), back.withheld().map(({ value }) => value)]).toEqual([['new'], [['old']]])
   })
 
