@@ -326,6 +326,19 @@ describe('an old snapshot of a custom type', () => {
     expect(late.get('k')).toEqual(['saved'])
   })
 
+  it('is readable if it was written after a deletion, and its type is declared late', async () => {
+    const stores = new Stores()
+    const store = stores.start('a', { types })
+    await store.mergeIn('k', growOnlySet, ['old'])
+    await store.delete('k')
+    await stores.system.advance(11 * MINUTE_MS)
+    await store.mergeIn('k', growOnlySet, ['new'])
+    const late = stores.restart(store, 'a')
+    await stores.system.advance(6 * MINUTE_MS)
+    late.declare(growOnlySet)
+    expect([late.get('k'), late.withheld()]).toEqual([['new'], []])
+  })
+
   it('is reported by a member that ran for long after it was saved', async () => {
     const stores = new Stores()
     const { codes, logger } = warnings()

@@ -27,8 +27,8 @@ export class Restorer {
   readonly #graceMs: number
   /** The keys whose hints were merged, until the monotonic time from which a later removal may have been purged. */
   readonly #usedHints = new Map<string, { readonly savedAtMs: UnixMs; readonly until: number }>()
-  /** For hints, the deletions of their keys that were logged when they were saved, and which they therefore follow. */
-  readonly #earlierDeletions = new Map<string, number>()
+  /** For each unmerged pair, the deletion of its key that was logged when it was saved, and which it follows. */
+  readonly #earlierDeletions = new WeakMap<SavedPair, number>()
   /** The latest hint that was merged without a peer's value, until that has been reported. */
   #unchecked: { readonly key: string; readonly atMs: number } | undefined
   /** The times at which the snapshot was taken and restored. */
@@ -50,11 +50,11 @@ export class Restorer {
     const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
     const merged = this.unmerged.add(values, takenAt, now, wallNow, (codecId) => types.get(codecId)?.logs === 'parts')
     for (const pair of merged) this.#restore(pair)
-    for (const pair of this.unmerged.hints) {
+    for (const pair of this.unmerged.all) {
       // The saved log may have grown since an earlier process saved the pair.
       const limitMs = pair.savedAtMs === takenAt ? END_OF_TIME : pair.savedAtMs - this.#replica.retentionMs
       const knownMs = Math.min(this.#deletedAtOf(pair), limitMs)
-      if (knownMs > 0) this.#earlierDeletions.set(pair.key, knownMs)
+      if (knownMs > 0) this.#earlierDeletions.set(pair, knownMs)
     }
     this.#takenAtMs = takenAt
     this.#restoredAtMs = wallNow
@@ -183,7 +183,7 @@ export class Restorer {
   /** Whether a pair's key has a deletion that its member did not know of, and that the log cannot apply to it. */
   #isDeletedSince(pair: SavedPair): boolean {
     if (pair.deleted || this.#replica.types.get(pair.codecId)?.logs !== 'nothing') return false
-    return this.#deletedAtOf(pair) > (this.#earlierDeletions.get(pair.key) ?? 0)
+    return this.#deletedAtOf(pair) > (this.#earlierDeletions.get(pair) ?? 0)
   }
 
   #deletedAtOf({ key }: KvPair): number {
