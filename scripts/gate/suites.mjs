@@ -121,7 +121,7 @@ const nightly = [
     simulate('simulated leases', 'leases --seeds 1000000'),
     simulate('simulated nodes', 'nodes --seeds 50'),
     simulate('simulated delivery', 'delivery --seeds 1000'),
-    simulate('simulated outages', 'outages --seeds 3700'),
+    simulate('simulated outages', 'outages --seeds 3800'),
     simulate('simulated sharded state', 'sharding --seeds 1000'),
     simulate('simulated durability of sharded state', 'durability --seeds 1000'),
     simulate('simulated wrong clocks', 'clocks --seeds 1000'),

@@ -179,6 +179,7 @@ class ClusterNode implements HearsayNode {
     this.#messages = new MessagingFacade(this.#memberlist, {
       payloadError: (payload, isOnConnection) => this.#payloadError(payload, isOnConnection),
       onStore: store.onPeerMessage,
+      unreachedSeeds: () => this.#seeds.unreached(),
       bootId: this.bootId,
       logger,
       system: settings.system,
@@ -261,10 +262,6 @@ class ClusterNode implements HearsayNode {
     // Hold incoming messages until the next event loop turn, so that the application can add its listeners and handlers
     // first.
     this.#system.afterIo(() => this.#messages.release())
-  }
-
-  #unreachedSeeds(): string[] {
-    return this.joined ? [] : this.seeds().flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : []))
   }
 
   get address(): string {
@@ -485,8 +482,7 @@ class ClusterNode implements HearsayNode {
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
       confirmContact: (limit: AbortSignal) => this.#messages.confirmContact(limit),
-      unreachedSeeds: () => this.#unreachedSeeds(),
-      isNameInUse: this.#seeds.isNameInUse,
+      seeds: this.#seeds,
       serf: this.serf,
     }
     let ringError: unknown
@@ -508,7 +504,7 @@ class ClusterNode implements HearsayNode {
     this.#delays?.close()
     await this.#rings.close()
     await this.kv.close()
-    this.#messages.close(this.#unreachedSeeds())
+    this.#messages.close()
     await this.#memberlist.close()
     await this.#dataDir?.close()
     this.#listeners.close()

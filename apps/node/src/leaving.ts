@@ -2,6 +2,7 @@
  * Graceful shutdown: leaves the rings, flushes pending work, then leaves the cluster. Each step has a timeout, as does
  * the whole.
  */
+import type { SeedJoiner } from '@hearsay/discovery'
 import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState, StoreHandover } from '@hearsay/kv/internal'
@@ -41,13 +42,10 @@ export interface LeavingParts {
   readonly topics: Topics
   readonly store: KvStore
   readonly memberlist: Memberlist
-  /** Returns the seeds that have failed, if this node has never joined a cluster. */
-  readonly unreachedSeeds: () => readonly string[]
+  readonly seeds: SeedJoiner
   readonly messaging: Messaging
   /** Tests whether this node was in contact with the cluster when it last published. */
   readonly confirmContact: (signal: AbortSignal) => Promise<void>
-  /** Whether another live member has this node's name. Peers would then apply our leave message to that member. */
-  readonly isNameInUse: boolean
   readonly serf: SerfMember | undefined
 }
 
@@ -60,7 +58,9 @@ export async function leaveCluster(
   { flushTimeoutMs, transferTimeoutMs, goodbyeTimeoutMs, logger, kvTraffic, dataDir }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
-  const { rings, published, presences, witness, store, memberlist, messaging, isNameInUse, serf } = parts
+  const { rings, published, presences, witness, store, memberlist, messaging, seeds, serf } = parts
+  // Peers would apply our leave message to the other member with this name.
+  const { isNameInUse } = seeds
   // Leave the rings first: that changes the store, and the change must be sent before leaving the cluster.
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
@@ -93,7 +93,8 @@ export async function leaveCluster(
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   await storeHandover?.finishAfterAnnouncement()
-  storeHandover?.report(logger, parts.unreachedSeeds())
+  const balancers = dataDir === undefined ? seeds.balancers : []
+  storeHandover?.report(logger, [...new Set([...seeds.unreached(), ...balancers])])
   if (kvTraffic && dataDir === undefined) storeHandover?.reportUnsent(logger)
   return failure
 }

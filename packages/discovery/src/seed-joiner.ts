@@ -81,6 +81,7 @@ export class SeedJoiner {
   #isSeed = false
   /** When a seed first led back to this node from another address, as a load balancer does. */
   #behindSeedSinceMs: number | undefined
+  #balancers: readonly string[] = []
   #roundsInFlight = 0
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
@@ -131,6 +132,19 @@ export class SeedJoiner {
         ? { seed: status.seed, outcome: 'joined' }
         : status,
     )
+  }
+
+  /** @internal Returns the seeds or addresses at which members may be running that this node has never met. */
+  unreached(): string[] {
+    const seeds = this.status()
+    if (!this.joined) return seeds.flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : []))
+    // mutant: count-unreached-seeds
+    return this.#memberlist.unreachedSeeds(seeds.map(({ seed }) => seed))
+  }
+
+  /** @internal Returns the seeds that have led back to this node. With client affinity, they can hide other members. */
+  get balancers(): readonly string[] {
+    return this.#balancers // mutant: doubt-balancer
   }
 
   /** Returns the IP addresses of the seeds that resolve within {@link SEED_IPS_TIMEOUT_MS}. */
@@ -292,7 +306,11 @@ export class SeedJoiner {
     this.#roundsInFlight--
     if (list === this.#seeds && result) {
       this.#isSeed ||= result.includesSelf === true
-      if (result.seeds.some((seed) => !seed.ok && seed.reachedSelf)) this.#behindSeedSinceMs ??= this.#system.now()
+      const balancers = result.seeds.flatMap((each) => (!each.ok && each.reachedSelf ? [each.seed] : []))
+      if (balancers.length > 0) {
+        this.#behindSeedSinceMs ??= this.#system.now()
+        this.#balancers = balancers
+      }
     }
     for (const seed of seeds) this.#note(list, seed, result)
     return (result?.reachedCount ?? 0) + Number(result?.includesSelf ?? false)

@@ -21,11 +21,13 @@ import { PortRangeJoiner } from './port-range.ts'
 import type { BroadcastEnd } from './protocol/broadcast-queue.ts'
 import { clockIncarnation } from './protocol/clock-incarnation.ts'
 import type { Effect, Input, SeedOutcome } from './protocol/inputs-effects.ts'
+import { hasOlderMember } from './protocol/join.ts'
 import { ownEndpoints } from './protocol/local-member.ts'
 import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
 import { MAX_PING_PAYLOAD_BYTES } from './protocol/tuning.ts'
-import { type JoinResult, joinSeeds, resolveSeed, SeedMemory, SharedLookups } from './seeds.ts'
+import { SeedMemory } from './seed-memory.ts'
+import { type JoinResult, joinSeeds, resolveSeed, SharedLookups } from './seeds.ts'
 import { AdvertisedAddress, type MemberProblem, NameConflictTracker } from './self-diagnostics.ts'
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
@@ -102,6 +104,9 @@ export class Memberlist {
     this.#resolver = new SharedLookups(system.resolver)
     this.#seeds = new SeedMemory(settings, counters, {
       isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),
+      hasRejoined: (address) => this.#running().hasRejoined(address),
+      isOwnFamily: (address) => address.startsWith('[') === this.address.startsWith('['),
+      isEstablished: (count) => count < this.#running().table.liveCount && hasOlderMember(this.#running().table),
       lookUp: (seed) => resolveSeed(seed, this.#seedPort, this.#resolver),
       onAddresses: (all) => {
         const retried = this.#rangeJoiner?.retryAddresses(all) ?? all
@@ -592,7 +597,9 @@ export class Memberlist {
     this.#running()
     if (this.#advertised?.isOutOfReachFrom(address))
       return { address, ok: false, reason: `${address} was not contacted: ${this.#advertised.loopbackProblem}` }
-    return (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
+    const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
+    if (outcome.ok) this.#seeds.reached(address)
+    return outcome
   }
 
   /** The default port for seeds that do not specify one. */
@@ -614,6 +621,11 @@ export class Memberlist {
     const machine = this.#machine
     if (!machine?.hasJoined) return false
     return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
+  }
+
+  /** @internal Returns the addresses of these seeds at which another part of the cluster may be running. */
+  unreachedSeeds(seeds: readonly string[]): string[] {
+    return this.#seeds.unreachedOf(seeds)
   }
 
   /** Returns whether an address belongs to a live peer or to the local member. */

@@ -120,7 +120,7 @@ export class StoreHandover {
     return this.#handOver(true)
   }
 
-  /** Warns unless the rule above holds. `unreachedSeeds` stand for a cluster that this member has never joined. */
+  /** Warns unless the rule above holds. `unreachedSeeds` stand for members that this one has never met. */
   report(logger: Pick<ProblemLogger, 'warn'>, unreachedSeeds: readonly string[]): void {
     const { replicator, closing } = this.#store
     if (replicator === undefined || closing.aborted) return

@@ -79,6 +79,8 @@ interface FacadeOptions {
   readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
   /** Receives data from another member's store. The bytes are borrowed: valid only during the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
+  /** Returns the seeds at which members may be running that this one has never met. */
+  readonly unreachedSeeds: () => readonly string[]
   /** Distinguishes the processes that use the same member name. */
   readonly bootId: string
   readonly logger: ProblemLogger | undefined
@@ -105,7 +107,8 @@ export class MessagingFacade {
   /** Caches wrapped errors, so that calls that fail with the same cause share one error object. */
   readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
-  constructor(memberlist: Memberlist, { payloadError, onStore, bootId, logger, system = nodeSystem }: FacadeOptions) {
+  constructor(memberlist: Memberlist, options: FacadeOptions) {
+    const { payloadError, onStore, unreachedSeeds, bootId, logger, system = nodeSystem } = options
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     const gap = (member: string, isCertain: boolean): void => {
@@ -180,7 +183,7 @@ export class MessagingFacade {
       unacknowledged: (counts) => reports.unacknowledged(counts),
     })
     this.#undelivered = new Undelivered({
-      ...{ memberlist, messaging, system, reports, topics: this.topics },
+      ...{ memberlist, messaging, system, reports, unreachedSeeds, topics: this.topics },
       isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
     })
     messaging.onReleased = (member) => this.#undelivered.released(member)
@@ -207,15 +210,12 @@ export class MessagingFacade {
     this.continuity.started() // mutant: catch-up-after-lone-start
   }
 
-  /**
-   * Reports the messages that can no longer be delivered, and closes all connections. `unreachedSeeds` are those of a
-   * member that has never joined.
-   */
-  close(unreachedSeeds: readonly string[] = []): void {
+  /** Reports the messages that can no longer be delivered, and closes all connections. */
+  close(): void {
     this.presences.close()
     this.#absence.close()
     const unreported = this.continuity.witness.unreported(this.#undelivered.isSender)
-    this.continuity.close(this.#undelivered.close(unreported, unreachedSeeds))
+    this.continuity.close(this.#undelivered.close(unreported))
     this.messaging.close()
   }
 

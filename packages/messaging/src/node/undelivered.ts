@@ -29,6 +29,8 @@ export interface UndeliveredHost {
   readonly topics: Topics
   readonly system: MessagingSystem
   readonly reports: Pick<Reports, 'unacknowledged' | 'undelivered'>
+  /** Returns the seeds at which members may be running that this one has never met. */
+  unreachedSeeds(): readonly string[]
   /** Resolves with whether a member answers a request. */
   isResponsive(member: string, signal: AbortSignal): Promise<boolean>
 }
@@ -117,6 +119,7 @@ export class Undelivered {
 
   /** Called for each broadcast and topic message, even if no call waits for it. */
   addressed(hasRecipients = true): void {
+    if (!this.#hasAddressed) this.#warnOfSeeds() // mutant: warn-unreached-seeds
     if (!this.#isAging) void this.#age()
     if (this.#neverListed.length > 0) this.#warnOfUnlisted()
     this.#cutOffFrom ??= this.#findCutOff()
@@ -150,6 +153,12 @@ export class Undelivered {
     if (members.length === 0) return
     this.#neverListed = members
     this.#host.system.arm(UNNOTICED_MS, () => (this.#neverListed = []))
+  }
+
+  /** Members at those seeds can get no gap if this side of the cluster crashes before it has reached them. */
+  #warnOfSeeds(): void {
+    const seeds = this.#host.unreachedSeeds()
+    if (seeds.length > 0) this.#host.reports.unacknowledged(new Map(seeds.map((seed) => [seed, 1])))
   }
 
   #warnOfUnlisted(): void {
@@ -275,9 +284,9 @@ export class Undelivered {
 
   /**
    * Warns of the messages that closing discards, and returns the members that lack them. `unreported` may lack those of
-   * other senders, and no member is left to tell them. `unreachedSeeds` stand for a cluster that was never joined.
+   * other senders, and no member is left to tell them.
    */
-  close(unreported: readonly string[], unreachedSeeds: readonly string[]): string[] {
+  close(unreported: readonly string[]): string[] {
     this.#closed.abort()
     const counts = this.#counts()
     for (const member of [
@@ -288,7 +297,7 @@ export class Undelivered {
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     const lacking = Array.from(counts.keys())
     // mutant: warn-never-joined
-    if (this.#hasAddressed) for (const seed of unreachedSeeds) counts.set(seed, 1)
+    if (this.#hasAddressed) for (const seed of this.#host.unreachedSeeds()) counts.set(seed, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return lacking
   }

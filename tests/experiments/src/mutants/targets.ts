@@ -94,7 +94,7 @@ export const targets: Readonly<Record<string, Target>> = {
     mutants: outageMutants,
     sources: ['packages/membership/src', 'packages/messaging/src', 'packages/kv/src', 'packages/discovery/src'],
     search: 'outages/mutant-search.ts',
-    seeds: 3700,
+    seeds: 3800,
     maxNodes: 6,
   },
   sharding: {

@@ -108,7 +108,7 @@ const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const LONE_START_SEEDS = { first: 1501, last: 1600 }
 const LATE_REQUEST_SEEDS = { first: 1601, last: 1620 }
 const JOIN_AND_MOVE_SEEDS = { first: 1621, last: 1650 }
-const EPISODE_SEEDS = { first: 1677, last: 1700 }
+const EPISODE_SEEDS = { first: 3701, last: 3800 }
 const MOVES_SEEDS = { first: 1701, last: 1950 }
 const MOVED_SEEDS = { first: 1951, last: 2000 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
@@ -129,6 +129,8 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1))
   const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
   const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
+  if (seed >= EPISODE_SEEDS.first && seed <= EPISODE_SEEDS.last)
+    return { ...common, ...episodeCase(seed - EPISODE_SEEDS.first, random()) }
   if (seed >= FIRST_CHURN_SEED && seed % 250 === 0)
     return { ...common, ...longPartitionCase(between, seed % 500 === 0) }
   if (seed >= FIRST_CHURN_SEED) return { ...common, ...(seed % 50 === 48 ? lateLossCase : churnCase)(between) }
@@ -141,8 +143,6 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   }
   if (seed >= JOIN_AND_MOVE_SEEDS.first && seed <= JOIN_AND_MOVE_SEEDS.last)
     return { ...common, ...joinAndMoveCase(between) }
-  if (seed >= EPISODE_SEEDS.first && seed <= EPISODE_SEEDS.last)
-    return { ...common, ...episodeCase(seed - EPISODE_SEEDS.first, random()) }
   if (seed >= MOVES_SEEDS.first && seed <= MOVES_SEEDS.last) return { ...common, ...movesCase(between) }
   if (seed >= MOVED_SEEDS.first && seed <= MOVED_SEEDS.last)
     return { ...common, isBalanced: false, ...movedCase(between) }

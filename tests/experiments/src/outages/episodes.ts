@@ -1,4 +1,5 @@
 /** Scripted sequences of events that random cases do not reach. Each has random durations. */
+import { LoadBalancer } from '@hearsay/simulator'
 import { advance, finish } from '../nodes/time.ts'
 import type { Outage, OutageCase } from './case.ts'
 import type { Stage } from './churn.ts'
@@ -13,12 +14,16 @@ export interface Episode {
 export interface EpisodeOutcome {
   /** The receiver must get every message that the sender has sent since the receiver's start, or a gap. */
   readonly delivery?: { readonly sender: Replica; readonly receiver: Replica }
+  /** The warnings that members must have logged, because no receiver can know of the loss. */
+  readonly warned?: readonly (readonly [Replica, code: string])[]
   /** The members that must not get a gap. */
   readonly undisturbed?: readonly Replica[]
 }
 
 /** Longer than the silence after which a member is presumed to have stopped. */
 const SETTLING_MS = 150_000
+
+const PINNING_BALANCER = '10.0.1.3:7946'
 
 const REFUSAL: Outage = { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs: 0 }
 
@@ -97,6 +102,41 @@ const scripts = {
     await finish(world, 'a join', other.node.join([receiver.address]))
     return { delivery: { sender, receiver } }
   },
+
+  /** Two new replicas reach only each other, although a third seed is running. Both stop before they have met it. */
+  async 'lost island'({ world, proxies, replicas, start, addressOf }, pace) {
+    const addresses = [addressOf('first'), addressOf('second')]
+    const seeds = [replicas[0]!.address, ...addresses]
+    proxies.set({ ...REFUSAL, addresses, peer: replicas[0]!.address })
+    const starts = [start('first', seeds, false), start('second', seeds, false)] as const
+    const [sender, other] = await finish(world, 'the starts', Promise.all(starts))
+    await advance(world, 60_000 * pace)
+    await finish(world, 'a message', sender.send('topic'))
+    await finish(world, 'a write', sender.fill(1))
+    const hasCrashed = pace < 0.5
+    if (hasCrashed) sender.crash()
+    else await finish(world, 'a leave', sender.leave(undefined, true))
+    await finish(world, 'a write', other.fill(1))
+    await finish(world, 'a leave', other.leave(undefined, true))
+    const code = `HEARSAY_MESSAGES_${hasCrashed ? 'UNACKNOWLEDGED' : 'UNDELIVERED'}`
+    return { warned: [[sender, code] as const, [other, 'HEARSAY_STORE_NOT_TRANSFERRED'] as const] }
+  },
+
+  /** A load balancer pins the only replica to itself, and its two successors to each other. */
+  async 'client affinity'({ world, network, replicas, start, addressOf }, pace) {
+    const [old, first, second] = ['old', 'first', 'second'].map(addressOf) as [string, string, string]
+    const pinned = { [old]: pace < 0.5 ? old : replicas[0]!.address, [first]: second, [second]: first }
+    new LoadBalancer(network, PINNING_BALANCER, (client) => pinned[client]!)
+    const replaced = await finish(world, 'a start', start('old', PINNING_BALANCER, false))
+    await finish(world, 'a leave', replicas[0]!.leave(undefined, true))
+    pinned[old] = old
+    await finish(world, 'a write', replaced.fill(1))
+    await advance(world, 120_000 * pace)
+    const starts = ['first', 'second'].map((name) => start(name, PINNING_BALANCER, false))
+    await finish(world, 'the starts', Promise.all(starts))
+    await finish(world, 'a leave', replaced.leave(undefined, true))
+    return { warned: [[replaced, 'HEARSAY_STORE_NOT_TRANSFERRED'] as const] }
+  },
 } satisfies Record<string, (stage: Stage, pace: number) => Promise<EpisodeOutcome>>
 
 const sizes: Readonly<Record<Episode['name'], number>> = {
@@ -105,6 +145,8 @@ const sizes: Readonly<Record<Episode['name'], number>> = {
   'crash loop': 2,
   'gradual resets': 5,
   island: 2,
+  'lost island': 1,
+  'client affinity': 1,
 }
 
 export function episodeCase(

@@ -221,8 +221,12 @@ export function judgeMoves({ running, undisturbed, unaware }: MovesOutcome): Out
   return violations
 }
 
-export function judgeEpisode({ delivery, undisturbed = [] }: EpisodeOutcome): OutageViolation[] {
+export function judgeEpisode({ delivery, warned = [], undisturbed = [] }: EpisodeOutcome): OutageViolation[] {
   const violations: OutageViolation[] = []
+  for (const [{ name, warnings, stoppedAtMs: atMs }, code] of warned) {
+    const checker = code.includes('STORE') ? 'last-write-survives' : 'delivered-or-reported'
+    if (!warnings.has(code)) violations.push({ checker, atMs, node: undefined, what: `${name} did not log ${code}` })
+  }
   for (const { name, gaps } of undisturbed)
     for (const { from, atMs } of gaps)
       violations.push({ checker: 'no-needless-gap', atMs, node: undefined, what: `${name} got a gap from ${from}` })

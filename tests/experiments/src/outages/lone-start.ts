@@ -25,7 +25,7 @@ export function loneStartCase(between: (min: number, max: number) => number): Lo
       ...{ protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false },
       durationMs: sendAtMs + between(100, between(0, 1) === 1 ? 1000 : 20_000),
     },
-    ending: isSender ? 'leave' : (['stay', 'leave', 'crash'] as const)[between(0, 2)]!,
+    ending: ([isSender ? 'crash' : 'stay', 'leave', 'crash'] as const)[between(0, 2)]!,
     endingAfterMs: 0,
   }
 }

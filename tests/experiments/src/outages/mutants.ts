@@ -165,6 +165,27 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'delivered-or-reported',
   },
   {
+    name: 'unreached seeds not named',
+    wrong: 'a sender that has not reached its seeds crashes unwarned',
+    at: 'warn-unreached-seeds',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'any join taken as complete',
+    wrong: 'two new replicas that reach only each other leave without a warning',
+    at: 'count-unreached-seeds',
+    change: code('[]'),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'load balancer trusted',
+    wrong: 'the last known replica leaves silently, although a load balancer may hide its successors',
+    at: 'doubt-balancer',
+    change: code('[]'),
+    invariant: 'last-write-survives',
+  },
+  {
     name: 'crash of a suspect trusted',
     wrong: 'a sender that crashes while its packets are dropped causes no gap',
     at: 'doubt-suspect',

@@ -61,14 +61,14 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
   async function start(
     name: string,
-    seed: string | undefined = replicas[0]?.address,
+    seed: string | readonly string[] | undefined = replicas[0]?.address,
     mustJoin = true,
   ): Promise<Replica> {
     const host = hostOf(name)
     const isLast = replicas.length === each.size - 1
     if (isLast && outage?.startsAtJoin) await sleep(CALM_MS)
     network.cut(host.address, SILENT_SEED)
-    const seeds = seed === undefined ? [] : [seed]
+    const seeds = seed === undefined ? [] : [seed].flat()
     // `requireJoin` prolongs the start, during which the member would connect to its peers.
     const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin && mustJoin
     const options =
