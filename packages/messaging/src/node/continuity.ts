@@ -583,7 +583,8 @@ export class Continuity {
       const address = memberlist.member(member)?.address
       // A crashed process has sent nothing to the members that started after its close.
       const stoppedAtMs = atMs // mutant: date-takeover
-      this.witness.departed({ ...departure, atMs: stoppedAtMs }, hasSent)
+      const cause = 'closed' // mutant: report-takeover-as-crash
+      this.witness.departed({ member, run, cause, atMs: stoppedAtMs }, hasSent)
       await pause(system, takeoverMs(memberlist), this.#closed.signal, false)
       if ((memberlist.member(member)?.address ?? address) !== address && isCrash()) return
     }

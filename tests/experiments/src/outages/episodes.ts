@@ -23,6 +23,9 @@ export interface EpisodeOutcome {
 /** Longer than the silence after which a member is presumed to have stopped. */
 const SETTLING_MS = 150_000
 
+/** Each episode has its own seeds, so that a new one does not change the cases of recorded seeds. */
+const SEEDS_PER_EPISODE = 6
+
 const PINNING_BALANCER = '10.0.1.3:7946'
 
 const REFUSAL: Outage = { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs: 0 }
@@ -137,6 +140,17 @@ const scripts = {
     await finish(world, 'a leave', replaced.leave(undefined, true))
     return { warned: [[replaced, 'HEARSAY_STORE_NOT_TRANSFERRED'] as const] }
   },
+
+  /** A process that has sent to only one member crashes, and restarts at a new address after it is suspected. */
+  async 'move after a notification'({ world, replicas, start, move }, pace) {
+    const [notified, bystander, crashed] = replicas as [Replica, Replica, Replica]
+    await finish(world, 'a notification', crashed.send('broadcast', notified.name))
+    crashed.crash()
+    await advance(world, 2000 + 2000 * pace)
+    move(crashed.name)
+    await finish(world, 'a start', start(crashed.name))
+    return { undisturbed: [notified, bystander] }
+  },
 } satisfies Record<string, (stage: Stage, pace: number) => Promise<EpisodeOutcome>>
 
 const sizes: Readonly<Record<Episode['name'], number>> = {
@@ -147,6 +161,7 @@ const sizes: Readonly<Record<Episode['name'], number>> = {
   island: 2,
   'lost island': 1,
   'client affinity': 1,
+  'move after a notification': 3,
 }
 
 export function episodeCase(
@@ -154,7 +169,7 @@ export function episodeCase(
   pace: number,
 ): Omit<OutageCase, 'seed' | 'maxDelayMs' | 'slowValueCount' | 'dnsLagMs'> {
   const names = Object.keys(scripts) as Episode['name'][]
-  const name = names[index % names.length]!
+  const name = names[Math.floor(index / SEEDS_PER_EPISODE) % names.length]!
   const quiet = { isBalanced: false, senderCount: 0, outage: undefined, ending: 'stay', endingAfterMs: 0 } as const
   return { ...quiet, size: sizes[name], episode: { name, pace } }
 }

@@ -81,6 +81,13 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'no-needless-gap',
   },
   {
+    name: 'takeover reported as a leave',
+    wrong: 'a member that moves after a crash causes a gap in those to which it had sent nothing',
+    at: 'report-takeover-as-crash',
+    change: code("'left'"),
+    invariant: 'no-needless-gap',
+  },
+  {
     name: 'early gap not repeated',
     wrong: 'a gap during an outage stands for the messages that are lost after it',
     at: 'repeat-early-gap',
