@@ -115,8 +115,11 @@ class Run {
     const offset = Math.floor(random() * founders.length)
     const victims = founders.filter((_, index) => (index + offset) % founders.length < crashCount)
     for (const { node } of victims) world.schedule((random() * changeCount * intervalMs) / 2, () => this.#doom(node))
-    // 46ded5b waits two seconds before it routes around a faulty link, which no other member can change.
-    const mayWrite = ({ program }: Member): boolean => program !== '46ded5b' || this.#case.links === undefined
+    // No other member can change how long a writer waits before it routes around a faulty link. 46ded5b waits two
+    // seconds, and addca39 can wait as long where connections are relayed.
+    const { links } = this.#case
+    const mayWrite = ({ program }: Member): boolean =>
+      links === undefined || (program !== '46ded5b' && !(program === 'addca39' && links.isRelayed))
     const writers = founders.filter((member) => mayWrite(member) && !victims.includes(member))
     const written: { readonly key: string; readonly at: number; readonly by: Member }[] = []
     for (let count = 0; count < changeCount; count++) {
