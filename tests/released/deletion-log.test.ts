@@ -3,6 +3,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { KvStore, type KvStoreOptions, register } from '../../packages/kv/src/index.ts'
+import { growOnlySet } from '../../packages/kv/test/grow-only-set.ts'
 import { World } from '../../packages/simulator/src/index.ts'
 import { advance } from '../experiments/src/nodes/time.ts'
 import { importReleased, RELEASES, type Release } from './sources.ts'
@@ -43,6 +44,26 @@ describe.each(RELEASES)('a store of %s', (release) => {
     await tell(current, joined)
     restored.restore(current.snapshot())
     expect([joined.keys(), restored.keys(), rejected]).toEqual([['kept'], ['kept'], []])
+  })
+
+  it("leaves a snapshot whose deletion of a custom value withholds another member's stale copy", async () => {
+    const { world, options, tell, old } = await stores(release)
+    old.declare(growOnlySet)
+    await old.mergeIn('set', growOnlySet, ['old'])
+    const snapshots = [old.snapshot()]
+    await advance(world, 1000)
+    await old.delete('set')
+    snapshots.push(old.snapshot())
+    await advance(world, ABSENCE_MS)
+    const [stale, informed] = snapshots.map((snapshot) => {
+      const store = new KvStore({ ...options('restored'), types: [growOnlySet], logger: false })
+      store.restore(snapshot)
+      return store
+    }) as [KvStore, KvStore]
+    informed.useHints()
+    await tell(informed, stale)
+    stale.useHints()
+    expect([stale.get('set'), stale.withheld().map(({ value }) => value)]).toEqual([undefined, [['old']]])
   })
 
   it('does not resurrect a deleted key, and receives the deletion', async () => {

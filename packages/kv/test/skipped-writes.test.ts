@@ -1,7 +1,8 @@
 // Writes, saved values and notifications that look redundant must not be dropped without proof.
 import { AsyncResource } from 'node:async_hooks'
 import { describe, expect, it } from 'vitest'
-import { defineKey, type KvChange, type KvStore, lastWriterMap, register, type ValueType } from '../src/index.ts'
+import { defineKey, type KvChange, type KvStore, lastWriterMap, register } from '../src/index.ts'
+import { growOnlySet } from './grow-only-set.ts'
 import { Stores } from './stores.ts'
 
 const MINUTE_MS = 60_000
@@ -208,23 +209,6 @@ describe('setting the value that is already stored', () => {
     expect(key.get()).toBe(value)
   })
 })
-
-const union = (state: string[], incoming: string[]) => {
-  const added = incoming.filter((name) => !state.includes(name))
-  return added.length === 0 ? { state, change: undefined } : { state: [...state, ...added].sort(), change: added }
-}
-const growOnlySet: ValueType<string[]> = {
-  codecId: 'test.growOnlySet',
-  empty: () => [],
-  encode: (state) => Buffer.from(JSON.stringify(state)),
-  decode: (bytes) => JSON.parse(Buffer.from(bytes).toString()),
-  merge: union,
-  replace: union,
-  names: (state) => state,
-  dropTombstones: (state) => ({ state, removedCount: 0, remainingCount: 0 }),
-  toJson: (state) => state,
-  fromJson: (json) => json as string[],
-}
 
 describe('an old snapshot of a custom type', () => {
   const types = [growOnlySet]

@@ -3,6 +3,7 @@
 import { counter, createNode, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
+import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
 import { nightlyOnly } from '../../../vitest.runs.ts'
 import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
@@ -384,5 +385,35 @@ describe('no stored data is lost', () => {
     await cluster.finish(cluster.node(4).join([addressOf(1)]))
     await cluster.wait(2 * MINUTE_MS)
     expectEverywhere(cluster, holding('a', 'b', 'new'))
+  })
+})
+
+describe('custom types', () => {
+  it('warn if a stale value that was restored without peers reaches a member that has run for long', async () => {
+    const cluster = new Cluster()
+    await cluster.start([2], [])
+    cluster.node(2).kv.declare(growOnlySet)
+    await cluster.finish(cluster.node(2).kv.mergeIn('set', growOnlySet, ['old']))
+    await cluster.stop('leave', 2)
+    await cluster.start([3], [], false)
+    await cluster.wait(ABSENCE_MS)
+    await cluster.start([2], [])
+    cluster.node(2).kv.declare(growOnlySet)
+    expect(cluster.warnings).not.toContain('HEARSAY_DELETIONS_UNKNOWN')
+    await cluster.finish(cluster.node(2).join([addressOf(3)]))
+    expect(cluster.warnings).toContain('HEARSAY_DELETIONS_UNKNOWN')
+  })
+
+  it.each([255, 256])('are confirmed at a leave only if all %i fit in one comparison', async (count) => {
+    const cluster = new Cluster()
+    await cluster.start([1, 2], [1], false)
+    for (let index = 0; index < count; index++) {
+      const type = { ...growOnlySet, codecId: `type ${index}` }
+      for (const { kv } of cluster.nodes) kv.declare(type)
+      await cluster.finish(cluster.node(1).kv.mergeIn(type.codecId, type, ['a']))
+    }
+    await cluster.stop('leave', 1)
+    expect(cluster.node(2).kv.keys()).toHaveLength(count)
+    expect(cluster.warnings.includes('HEARSAY_STORE_NOT_TRANSFERRED')).toBe(count > 255)
   })
 })
