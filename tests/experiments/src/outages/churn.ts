@@ -112,7 +112,7 @@ export interface Stage {
   addressOf(name: string): string
   /** Gives the next process of this name a new address. */
   move(name: string): void
-  start(name: string, seed: string | readonly string[], mustJoin?: boolean): Promise<Replica>
+  start(name: string, seed?: string | readonly string[], mustJoin?: boolean): Promise<Replica>
   trace(text: string): void
 }
 
