@@ -20,6 +20,7 @@ interface Call {
   unusedCount: number
   /** The rewrites so far, each under the latest state of its chain of edits. */
   rewrites: Map<unknown, Rewrite[]> | undefined
+  isFinished: boolean
 }
 
 let callCount = 0
@@ -37,12 +38,13 @@ let followedCount = 0
 /** The asynchronous calls in progress, by their input value. Used to attribute edits that follow an `await`. */
 const suspended = new WeakMap<object, Set<Call>>()
 
-/** The originating call of each edit result that was created after an `await`. */
-const origins = new WeakMap<object, Call>()
+/** The property under which an edit result returns its originating call. */
+const ORIGIN = Symbol('origin')
 
 function callEditing(value: object): Call | undefined {
-  const call = running ?? origins.get(value)
-  if (call) return call
+  if (running) return running
+  const origin = (value as { readonly [ORIGIN]?: Call })[ORIGIN]
+  if (origin && !origin.isFinished) return origin
   // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false
   // warning, or a write that another update has declined.
   const calls = suspended.get(value)
@@ -56,7 +58,8 @@ function callEditing(value: object): Call | undefined {
  * of an update.
  */
 class FirstRead<Value extends object> implements ProxyHandler<Value> {
-  #call: Call | undefined
+  readonly #call: Call
+  #isRead = false
 
   constructor(call: Call) {
     this.#call = call
@@ -64,8 +67,9 @@ class FirstRead<Value extends object> implements ProxyHandler<Value> {
   }
 
   get(result: Value, property: string | symbol): unknown {
-    if (this.#call) this.#call.unusedCount--
-    this.#call = undefined
+    if (property === ORIGIN) return this.#call
+    if (!this.#isRead) this.#call.unusedCount--
+    this.#isRead = true
     return result[property as keyof Value]
   }
 }
@@ -80,7 +84,6 @@ export function editResult<Value extends object>(from: object, result: Value): V
   // The rewrites move, so that a function that inspects the result and returns `from` writes nothing.
   const rewrites = call.rewrites?.get(from)
   if (rewrites) call.rewrites!.set(watched, rewrites).delete(from)
-  if (running === undefined || rewrites) origins.set(watched, call)
   return watched
 }
 
@@ -133,8 +136,9 @@ export function observeUpdate<Input, Output>(
   onUnused: (() => void) | undefined,
   appliesRewrites: boolean,
 ): Output | Promise<Output> {
-  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined }
+  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined, isFinished: false }
   const finish = (output: Output): Output => {
+    call.isFinished = true
     // The output already counts as read, because its `then` property was accessed, either below or by promise
     // resolution.
     if (call.unusedCount > 0) onUnused?.()
