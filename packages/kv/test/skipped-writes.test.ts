@@ -25,6 +25,13 @@ describe('setting the value that is already stored', () => {
     'typed key with a schema': (store, value) => store.key(defineKey('k', { value: anySchema })).set(value),
     'typed key': (store, value) => store.key(defineKey<string>('k')).set(value),
     map: (store, value) => store.update('k', lastWriterMap, (map) => map.set('flag', value).set('other', 1)),
+    'map that is edited before an await': (store, value) =>
+      store.update('k', lastWriterMap, async (map) =>
+        map
+          .set('pending', 1)
+          .set('flag', await value)
+          .delete('pending'),
+      ),
     'async update': (store, value) => store.update('k', register, async (state) => state.set(await value)),
   } satisfies Record<string, (store: KvStore, value: string) => Promise<{ changed: boolean }>>
   const read = (store: KvStore) => Object(store.get('k')).value ?? store.get('k', lastWriterMap)!.get('flag')
@@ -54,6 +61,23 @@ describe('setting the value that is already stored', () => {
     expect(await write(a, 'off')).toEqual({ changed: false, version: 1, attempts: 1, change: undefined })
     await stores.exchange(a, b)
     expect([changes, b.entry('k')!.version]).toEqual([[], 1])
+  })
+
+  it('wins for a derived type with its own merge', async () => {
+    const merge: typeof lastWriterMap.merge = (...args) => lastWriterMap.merge(...args)
+    const type = { ...lastWriterMap, codecId: 'derived', merge }
+    const stores = new Stores()
+    const [a, b] = [stores.start('a', { types: [type] }), stores.start('b', { types: [type] })]
+    for (const [store, value] of [
+      [a, 'off'],
+      [b, 'on'],
+      [a, 'off'],
+    ] as const) {
+      await store.update('k', type, (map) => map.set('flag', value))
+      await stores.system.advance(1000)
+    }
+    await stores.exchange(a, b)
+    expect(b.get('k', type)!.get('flag')).toBe('off')
   })
 
   it('is left out of the change of an update that also changes another entry', async () => {
@@ -475,6 +499,75 @@ it('warns of a write that will be purged with its deleted key', async () => {
   expect(codes).toEqual([])
   await store.mergeIn('k', growOnlySet, ['b'])
   expect(codes).toEqual(['HEARSAY_WRITE_TO_DELETED_KEY'])
+})
+
+describe('a deleted key of a type without writtenAfter', () => {
+  const types = [growOnlySet]
+
+  /** `late` receives the deletion after four minutes, and so purges it later than `early`. */
+  async function deleted() {
+    const stores = new Stores()
+    const [early, late] = [stores.start('early', { types }), stores.start('late', { types })]
+    await early.mergeIn('k', growOnlySet, ['old'])
+    await stores.exchange(early, late)
+    // The purges of each member follow its first deletion at intervals of five minutes.
+    await early.mergeIn('other', growOnlySet, ['old'])
+    await early.delete('other')
+    await stores.system.advance(3 * MINUTE_MS)
+    await early.delete('k')
+    await stores.system.advance(4 * MINUTE_MS)
+    await stores.exchange(early, late)
+    return { stores, early, late }
+  }
+
+  it.each(['has purged it', 'has joined since'])(
+    'can be written by a member that %s, before a peer purges it',
+    async (how) => {
+      const { stores, early, late } = await deleted()
+      await stores.system.advance(4.5 * MINUTE_MS)
+      const writer = how === 'has purged it' ? early : stores.start('joiner', { types })
+      if (writer !== early) await stores.send(late, writer)
+      expect([writer.entry('k'), late.entry('k')?.deleted]).toEqual([undefined, true])
+      await writer.mergeIn('k', growOnlySet, ['new'])
+      await stores.exchange(late, writer)
+      await stores.system.advance(10 * MINUTE_MS)
+      await stores.exchange(writer, late)
+      expect([writer.get('k'), late.get('k')]).toEqual([['new'], ['new']])
+      await late.delete('k')
+      await stores.exchange(writer, late)
+      expect(writer.entry('k')!.deleted).toBe(true)
+    },
+  )
+
+  it.each([
+    ['replaced by a new value', 'new', false],
+    ['kept for a stale copy', 'old', true],
+  ])('is %s once its purge is due', async (_, element, isDeleted) => {
+    const { stores, late } = await deleted()
+    await stores.system.advance(4.5 * MINUTE_MS)
+    const sender = stores.start('sender', { types })
+    await sender.mergeIn('k', growOnlySet, [element])
+    await stores.send(sender, late)
+    expect(late.entry('k')).toMatchObject({ deleted: isDeleted, state: [element] })
+  })
+
+  it('warns a member that has joined since, and writes it before the purge', async () => {
+    const { stores, late } = await deleted()
+    const { codes, logger } = warnings()
+    const joiner = stores.start('joiner', { types, logger })
+    await stores.send(late, joiner)
+    await joiner.mergeIn('k', growOnlySet, ['new'])
+    expect(codes).toEqual(['HEARSAY_WRITE_TO_DELETED_KEY'])
+  })
+
+  it('is empty for a typed key and its watcher', async () => {
+    const key = new Stores().start('a').key(defineKey('k', { type: growOnlySet }))
+    await key.update(() => ['old'])
+    const values = key.watch()
+    await values.next()
+    await key.delete()
+    expect([key.get(), (await values.next()).value]).toEqual([[], []])
+  })
 })
 
 it('warns when a prefix watcher misses a change', async () => {

@@ -153,21 +153,28 @@ export class EntryTable {
   }
 
   /**
-   * Removes and returns the keys that were deleted longer ago than the timeout. It runs once per timeout while there
+   * Removes and returns the entries that were deleted longer ago than the timeout. It runs once per timeout while there
    * are deleted keys, so a deleted key is kept for one to two timeouts.
    */
-  purge(now: number): readonly string[] {
-    const purged: string[] = []
+  purge(now: number): readonly Entry[] {
+    const purged: Entry[] = []
     for (const key of this.#deletedKeys) {
       const entry = this.byKey.get(key)
       // The key has been written again since its deletion.
       // mutant: written-again
       if (!entry?.deleted) this.#deletedKeys.delete(key)
-      else if (isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)) purged.push(key)
+      else if (isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)) purged.push(entry)
     }
-    for (const key of purged) this.#remove(key)
+    for (const { key } of purged) this.#remove(key)
     this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
     return purged
+  }
+
+  /** Removes a deleted entry if the next {@link purge} would in any case, and returns whether it did. */
+  purgeIfDue(entry: Entry): boolean {
+    const isDue = this.#purgeAfterMs > 0 && isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)
+    if (isDue) this.#remove(entry.key)
+    return isDue
   }
 
   /** Returns the monotonic time of the next {@link sweep}, given the current readings of both clocks. */

@@ -329,7 +329,7 @@ export class KvMachine {
       case 'expiry':
         return replica.report(replica.entries.sweep(replica.now, replica.wallNow))
       case 'purge':
-        for (const key of replica.entries.purge(replica.now)) replica.purged(key)
+        replica.purge()
         return
       case 'log':
         this.#applyLogAt = undefined

@@ -64,6 +64,8 @@ export class Replica {
   effects: KvEffect[] = []
   readonly capacity: Capacity
   readonly #notifyIntervalMs: number
+  /** Kept apart from `deletions`, so that they never apply again, even if the clock is set back. */
+  readonly #purgedDeletions: Deletions
 
   constructor(options: KvMachineOptions) {
     const {
@@ -77,6 +79,7 @@ export class Replica {
     this.entries = new EntryTable(purgeAfterMs, this.tombstoneTimeoutOf, this.clock)
     this.staleData = new StaleData(this.tombstoneTimeoutOf)
     this.deletions = new Deletions(purgeAfterMs)
+    this.#purgedDeletions = new Deletions(purgeAfterMs)
     const maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
     this.capacity = new Capacity(maxKeys, this.maxBytes, this.entries, (key) => this.purged(key))
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
@@ -145,6 +148,7 @@ export class Replica {
     isWhole = true,
   ): Result {
     const current = this.entry(key)
+    if (incoming.deleted && received && current && this.#follows(current, incoming)) return { outcome: 'unchanged' }
     let merged: Merge | NoMerge
     try {
       merged = this.#mergeEntry(key, current, incoming)
@@ -153,13 +157,20 @@ export class Replica {
     } catch (cause) {
       return { outcome: 'merge-failed', cause }
     }
+    // The sender may have purged the key already. A whole value that adds nothing is merely a stale copy.
+    const isWrite = received && !incoming.deleted && (typeof merged !== 'string' || received.source !== 'repair')
+    if (isWrite && current?.deleted && current.rules.guardsRecreatedKeys && this.entries.purgeIfDue(current)) {
+      this.#notePurge(current)
+      return this.merge(key, incoming, broadcastClass, received, isWhole)
+    }
     if (typeof merged === 'string') {
       if (current === undefined && incoming.deleted) this.deletions.add(key, incoming.deletedAt, this.wallNow)
       return { outcome: merged }
     }
     const noKey = current === undefined ? this.capacity.admitKey(merged.entry) : undefined
     if (noKey) return noKey
-    if (current === undefined && received) merged = this.deletions.applyAfter(merged, this.wallNow)
+    if (current === undefined && (received || merged.entry.rules.guardsRecreatedKeys))
+      merged = this.deletions.applyAfter(merged, this.wallNow)
     const source = isWhole && merged.change === incoming.state ? received : undefined
     let payload: Uint8Array | undefined
     let sizeBytes = 0
@@ -193,6 +204,12 @@ export class Replica {
     return { outcome, change: incoming.deleted ? change : watcherChange }
   }
 
+  /** Whether an entry was created after this store had stopped applying a deletion of its key. */
+  #follows({ key, rules, deleted }: Entry, { deletedAt }: Incoming): boolean {
+    const isExpired = (deletions: Deletions): boolean => deletions.isExpired(key, deletedAt, this.wallNow)
+    return rules.guardsRecreatedKeys && !deleted && (isExpired(this.#purgedDeletions) || isExpired(this.deletions))
+  }
+
   /** The age from which a merge drops tombstones, or 0 if it keeps them. */
   mergeTimeoutOf({ type, logs, isSoftState }: TypeRules): number {
     const isKept = this.now < this.keepsTombstonesUntil && logs !== 'parts' && !isSoftState
@@ -220,6 +237,17 @@ export class Replica {
     // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed
     // concurrently.
     return rules.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
+  }
+
+  /** Removes the deleted keys that are due. */
+  purge(): void {
+    for (const entry of this.entries.purge(this.now)) this.#notePurge(entry)
+  }
+
+  /** Peers purge a key up to one timeout later, and send its deletion until then. */
+  #notePurge({ key, rules, deletedAt }: Entry): void {
+    if (rules.guardsRecreatedKeys) this.#purgedDeletions.add(key, deletedAt, this.wallNow)
+    this.purged(key)
   }
 
   purged(key: string): void {

@@ -32,6 +32,9 @@ function resolve(type: AnyValueType): TypeRules {
   const isPackable = origin('merge', 'replace', 'encode', 'decode', 'dropTombstones') !== undefined
   // Inherited `removals` may not fit the states of another `merge`.
   const logsParts = type.removals && type.tombstonesFor && origin('removals') === origin('removals', 'merge')
+  const isSoftState = SOFT_STATE_CODECS.includes(type.codecId)
+  // It is `replace` that renews the timestamp of a rewrite.
+  const withoutRewrites = origin('empty', 'replace')?.withoutRewrites
   return {
     ...(type.writtenAfter ? timestamped : sticky),
     type,
@@ -39,9 +42,10 @@ function resolve(type: AnyValueType): TypeRules {
     usesMergeContext: origin('merge', 'replace') !== undefined,
     changesInPlace: type.changesInPlace === true,
     isPackable,
-    isSoftState: SOFT_STATE_CODECS.includes(type.codecId),
+    isSoftState,
+    guardsRecreatedKeys: !type.writtenAfter && !isSoftState,
     stateClass: origin('empty')?.stateClass,
-    traits: origin('merge') ?? {},
+    traits: origin('merge') ?? (withoutRewrites ? { withoutRewrites } : {}),
     encodeBorrowed: (isPackable && type.encodePooled) || ((state) => type.encode(state)),
   }
 }

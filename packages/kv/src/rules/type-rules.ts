@@ -56,6 +56,8 @@ export interface TypeRules extends OrderingRules {
   readonly isPackable: boolean
   /** Whether running members keep rewriting their entries, so that an old copy can only add those of former ones. */
   readonly isSoftState: boolean
+  /** Whether a key that is written after its purge must be protected from the deletion, which peers may still send. */
+  readonly guardsRecreatedKeys: boolean
   /** The class of the states, if it is a built-in one. */
   readonly stateClass: (abstract new () => object) | undefined
   readonly traits: MergeTraits<unknown>

@@ -4,6 +4,7 @@ import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/inter
 import { KvError } from '../contract/errors.ts'
 import { callChecks, checkCallOptions } from '../contract/options.ts'
 import type { ValueType } from '../contract/value-type.ts'
+import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
 import { decodeValue } from '../values/msgpack.ts'
 import { type Register, register } from '../values/register.ts'
@@ -42,7 +43,7 @@ export interface TypedKey<Value, Input = Value> {
 /** A key that holds a CRDT, as `kv.key` returns it. */
 export interface CrdtKey<State> {
   readonly name: string
-  /** The local state, which is empty if the key does not exist. */
+  /** The local state, which is empty if the key does not exist or is deleted. */
   get(): State
   /** Edits the state, as `kv.update` does. */
   update(fn: (state: State) => State | Promise<State>, options?: UpdateOptions): Promise<UpdatedValue<State>>
@@ -54,7 +55,7 @@ export interface CrdtKey<State> {
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
 }
 
-type Store = Pick<KvStore, 'get' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'>
+type Store = Pick<KvStore, 'get' | 'entry' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'>
 /** Reports an invalid value that a watcher skipped. */
 type OnSkipped = (key: string, error: unknown) => void
 
@@ -70,7 +71,12 @@ export function bindKey(
 
 function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, onSkipped: OnSkipped): CrdtKey<State> {
   if (store.type(type.codecId) === undefined) store.declare(type)
-  const get = (): State => store.get(name, type) ?? type.empty()
+  const { isDeletionSticky } = rulesOf(type)
+  const get = (): State => {
+    const state = store.get(name, type)
+    // The store keeps such a value readable until its purge, of which watchers are not notified.
+    return state === undefined || (isDeletionSticky && store.entry(name)?.deleted) ? type.empty() : state
+  }
   return {
     name,
     get,
