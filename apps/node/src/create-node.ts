@@ -179,7 +179,10 @@ class ClusterNode implements HearsayNode {
     this.#messages = new MessagingFacade(this.#memberlist, {
       payloadError: (payload, isOnConnection) => this.#payloadError(payload, isOnConnection),
       onStore: store.onPeerMessage,
-      unreachedSeeds: () => this.#seeds.unreached(),
+      seeds: {
+        has: (text) => this.seeds().some(({ seed }) => seed === text),
+        unreached: () => this.#seeds.unreached(),
+      },
       bootId: this.bootId,
       logger,
       system: settings.system,
@@ -483,6 +486,7 @@ class ClusterNode implements HearsayNode {
       messaging: this.#messages.messaging,
       confirmContact: (limit: AbortSignal) => this.#messages.confirmContact(limit),
       seeds: this.#seeds,
+      unreachedSeeds: () => this.#messages.unreachedSeeds.addresses,
       serf: this.serf,
     }
     let ringError: unknown

@@ -43,6 +43,8 @@ export interface LeavingParts {
   readonly store: KvStore
   readonly memberlist: Memberlist
   readonly seeds: SeedJoiner
+  /** Returns the addresses at which members may be running that this part of the cluster has never met. */
+  readonly unreachedSeeds: () => readonly string[]
   readonly messaging: Messaging
   /** Tests whether this node was in contact with the cluster when it last published. */
   readonly confirmContact: (signal: AbortSignal) => Promise<void>
@@ -94,7 +96,7 @@ export async function leaveCluster(
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   await storeHandover?.finishAfterAnnouncement()
   const balancers = dataDir === undefined ? seeds.balancers : []
-  storeHandover?.report(logger, [...new Set([...seeds.unreached(), ...balancers])])
+  storeHandover?.report(logger, [...new Set([...parts.unreachedSeeds(), ...balancers])])
   if (kvTraffic && dataDir === undefined) storeHandover?.reportUnsent(logger)
   return failure
 }

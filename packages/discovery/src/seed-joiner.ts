@@ -134,12 +134,15 @@ export class SeedJoiner {
     )
   }
 
-  /** @internal Returns the seeds or addresses at which members may be running that this node has never met. */
-  unreached(): string[] {
-    const seeds = this.status()
-    if (!this.joined) return seeds.flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : []))
-    // mutant: count-unreached-seeds
-    return this.#memberlist.unreachedSeeds(seeds.map(({ seed }) => seed))
+  /** @internal Returns the addresses that have never led to a member, each with its seed. */
+  unreached(): Map<string, string> {
+    const found = new Map<string, string>()
+    for (const { seed, outcome } of this.status()) {
+      // mutant: count-unreached-seeds
+      const addresses = this.#memberlist.unreachedAddresses(seed) ?? (outcome === 'failed' ? [seed] : [])
+      for (const address of addresses) found.set(address, seed)
+    }
+    return found
   }
 
   /** @internal Returns the seeds that have led back to this node. With client affinity, they can hide other members. */

@@ -21,7 +21,6 @@ import { PortRangeJoiner } from './port-range.ts'
 import type { BroadcastEnd } from './protocol/broadcast-queue.ts'
 import { clockIncarnation } from './protocol/clock-incarnation.ts'
 import type { Effect, Input, SeedOutcome } from './protocol/inputs-effects.ts'
-import { hasOlderMember } from './protocol/join.ts'
 import { ownEndpoints } from './protocol/local-member.ts'
 import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
@@ -93,6 +92,9 @@ export class Memberlist {
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
     this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
+    this.#connections.onData = (name) => {
+      if (policy.verifiedDeaths && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
+    }
     this.#incarnations = incarnationStore && new IncarnationKeeper(incarnationStore, settings, counters)
     this.#mergeDecisions = new MergeDecisions({
       delegates: this.#listeners.delegates,
@@ -106,7 +108,6 @@ export class Memberlist {
       isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),
       hasRejoined: (address) => this.#running().hasRejoined(address),
       isOwnFamily: (address) => address.startsWith('[') === this.address.startsWith('['),
-      isEstablished: (count) => count < this.#running().table.liveCount && hasOlderMember(this.#running().table),
       lookUp: (seed) => resolveSeed(seed, this.#seedPort, this.#resolver),
       onAddresses: (all) => {
         const retried = this.#rangeJoiner?.retryAddresses(all) ?? all
@@ -623,9 +624,9 @@ export class Memberlist {
     return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
   }
 
-  /** @internal Returns the addresses of these seeds at which another part of the cluster may be running. */
-  unreachedSeeds(seeds: readonly string[]): string[] {
-    return this.#seeds.unreachedOf(seeds)
+  /** @internal Returns the addresses of a seed that have never led to a member, or `undefined` if it is not retried. */
+  unreachedAddresses(seed: string): readonly string[] | undefined {
+    return this.#seeds.unreachedOf(seed)
   }
 
   /** Returns whether an address belongs to a live peer or to the local member. */

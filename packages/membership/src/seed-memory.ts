@@ -31,8 +31,6 @@ interface SeedMemoryHost {
   hasRejoined(address: string): boolean
   /** Whether the address is of the family that this member advertises. */
   isOwnFamily(address: string): boolean
-  /** Whether this member's cluster is older than it, and outnumbers that many addresses. */
-  isEstablished(unreachedCount: number): boolean
   lookUp(seed: string): Promise<ResolvedSeed>
   /** Receives the current addresses of all seeds. */
   onAddresses(addresses: readonly string[]): void
@@ -98,19 +96,16 @@ export class SeedMemory {
     for (const seed of this.#seeds.values()) seed.unreached = seed.unreached.filter((each) => each !== address)
   }
 
-  /** Returns the addresses of these seeds at which another part of the cluster may be running. */
-  unreachedOf(seeds: readonly string[]): string[] {
-    this.#pruneUnreached()
-    return [...new Set(seeds.flatMap((seed) => this.#seeds.get(seed)?.unreached ?? []))]
+  /** Returns the addresses of a seed that have never led to a member, or `undefined` if it is not remembered. */
+  unreachedOf(text: string): readonly string[] | undefined {
+    const seed = this.#seeds.get(text)
+    if (seed) this.#pruneUnreached(seed)
+    return seed?.unreached
   }
 
-  #pruneUnreached(): void {
-    const { isLive, hasRejoined, isEstablished } = this.#host
-    const seeds = [...this.#seeds.values()].filter(({ unreached }) => unreached.length > 0)
-    for (const seed of seeds) seed.unreached = seed.unreached.filter((each) => !isLive(each) && !hasRejoined(each))
-    const count = new Set(seeds.flatMap(({ unreached }) => unreached)).size
-    // Seed lists are stale during every deploy, which a member that has found the running cluster can ignore.
-    if (count > 0 && isEstablished(count)) for (const seed of seeds) seed.unreached = []
+  #pruneUnreached(seed: RememberedSeed): void {
+    const { isLive, hasRejoined } = this.#host
+    seed.unreached = seed.unreached.filter((each) => !isLive(each) && !hasRejoined(each))
   }
 
   stop(): void {
@@ -123,13 +118,13 @@ export class SeedMemory {
     const { system, tuning } = this.#settings
     this.#disarm = system.arm(Math.min(SOON_MS, tuning.rejoin.intervalMs) / 2, () => {
       this.#arm()
-      this.#pruneUnreached()
       for (const [text, seed] of this.#seeds) this.#check(text, seed)
     })
   }
 
   #check(text: string, seed: RememberedSeed): void {
     const now = this.#settings.system.now()
+    this.#pruneUnreached(seed)
     const isMissing = seed.addresses.length === 0 || !seed.addresses.every(this.#host.isLive)
     if (!isMissing) seed.missingSinceMs = undefined
     else if (seed.missingSinceMs === undefined) {

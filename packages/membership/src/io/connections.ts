@@ -58,6 +58,8 @@ export class Connections {
   readonly #open = new Set<TransportStream>()
   /** For each outbound handshake in flight, the function that fails it. */
   readonly #handshakes = new Set<(error: Error) => void>()
+  /** Called for each chunk of data from a member. */
+  onData: (member: string) => void = () => {}
   #handler: ConnectionHandler | undefined
   #seqNo = 0
   #stopped = false
@@ -159,7 +161,7 @@ export class Connections {
           return fail(failed(`${remote} has not accepted this member's new address yet`))
         if (!settle()) return
         if (message.connection?.length) {
-          following = this.#follow(stream, reader.rest)
+          following = this.#follow(member, stream, reader.rest)
           resolve({ member, address, hello: message.connection.slice(), ownHello: hello, label, stream: following })
         } else {
           stream.destroy()
@@ -221,7 +223,7 @@ export class Connections {
     const ack = { type: 'ack', seqNo: ping.seqNo, payload: null, connection: answer } as const
     stream.write(network.encodeStreamMessage(ack, stream.remote, label))
     this.#open.add(stream)
-    const following = this.#follow(stream, rest)
+    const following = this.#follow(member, stream, rest)
     const opened = { member, address: sourceOf(ping), hello, ownHello: answer, label, stream: following }
     callGuarded((handler) => handler?.opened(opened), this.#handler, this.#handlerFailed)
     return following
@@ -244,10 +246,11 @@ export class Connections {
     return member?.status === 'alive' || member?.status === 'suspect' ? member : undefined
   }
 
-  #follow(stream: TransportStream, rest: Uint8Array): PersistentStream {
+  #follow(member: string, stream: TransportStream, rest: Uint8Array): PersistentStream {
     stream.keepOpen?.()
     const following = new PersistentStream(
       stream,
+      () => this.onData(member),
       () => this.#network.counters.drops.add('connection-not-read'),
       () => this.#open.delete(stream),
     )
@@ -273,6 +276,7 @@ function helloOf(value: unknown): Uint8Array {
 /** The part of a stream after the handshake. Inbound data is buffered until `receive` is called. */
 class PersistentStream implements TransportStream, StreamHandler {
   readonly #stream: TransportStream
+  readonly #onData: () => void
   readonly #notRead: () => void
   readonly #onClosed: () => void
   readonly #waiting: ((handler: StreamHandler) => void)[] = []
@@ -280,8 +284,9 @@ class PersistentStream implements TransportStream, StreamHandler {
   #handler: StreamHandler | undefined
   #isDestroyed = false
 
-  constructor(stream: TransportStream, notRead: () => void, onClosed: () => void) {
+  constructor(stream: TransportStream, onData: () => void, notRead: () => void, onClosed: () => void) {
     this.#stream = stream
+    this.#onData = onData
     this.#notRead = notRead
     this.#onClosed = onClosed
   }
@@ -316,6 +321,7 @@ class PersistentStream implements TransportStream, StreamHandler {
   }
 
   onData(chunk: Uint8Array): void {
+    this.#onData()
     if (!this.#handler) {
       this.#waitingBytes += chunk.length
       if (this.#waitingBytes > MAX_UNREAD_CONNECTION_BYTES && !this.#isDestroyed) {

@@ -55,6 +55,8 @@ export type Input =
   | { readonly kind: 'lag'; readonly lagMs: number }
   /** Queued packets cannot be read before the due deadlines fire. They may include a refutation. */
   | { readonly kind: 'backlog' }
+  /** Data has arrived on a persistent connection with a member. Needed only while there are suspects. */
+  | { readonly kind: 'heard'; readonly name: string }
   /** Requests an immediate probe of members from which the application has stopped receiving traffic. */
   | { readonly kind: 'check-members'; readonly names: readonly string[] }
   /** The application's response to a `merge-ask` effect. */

@@ -121,13 +121,6 @@ function contact(
 
 /** A member that started at most this long before the local one may belong to the same wave of new replicas. */
 const SAME_WAVE_MS = 30_000
-
-/** Whether any known member started before the local member's wave. Go members do not show their start, and count. */
-export function hasOlderMember(table: PeerTable): boolean {
-  const startOf = (peer: PeerIndex): number => startedAtMs(table.incarnation(peer)) ?? Number.NEGATIVE_INFINITY
-  return Array.from(indices(table)).some((peer) => startOf(peer) <= startOf(table.selfIndex) - SAME_WAVE_MS)
-}
-
 /** Connections per known member, after which a random load balancer has missed a further one in 1 of 1,000 joins. */
 const SAMPLES_PER_MEMBER = 8
 const MAX_BACKEND_SAMPLES = 48
@@ -137,7 +130,9 @@ const MAX_BACKEND_SAMPLES = 48
  * as new as this one. They could otherwise form a cluster of their own beside the existing one.
  */
 function sampleBackends({ table, policy }: Context, pushPulls: PushPulls, to: string, done: () => void): void {
-  if (!policy.catchUp || table.findEndpoint(to) !== NO_PEER || hasOlderMember(table)) return done()
+  const startOf = (peer: PeerIndex): number => startedAtMs(table.incarnation(peer)) ?? Number.NEGATIVE_INFINITY
+  const isNew = (peer: PeerIndex): boolean => startOf(peer) > startOf(table.selfIndex) - SAME_WAVE_MS
+  if (!policy.catchUp || table.findEndpoint(to) !== NO_PEER || !Array.from(indices(table)).every(isNew)) return done()
   let inFlight = Math.min(MAX_BACKEND_SAMPLES, SAMPLES_PER_MEMBER * table.liveCount)
   const onEnd = (): void => {
     if (--inFlight === 0) done()

@@ -161,6 +161,11 @@ export class Machine {
     return this.#context.table.liveCount
   }
 
+  /** @internal */
+  get hasSuspects(): boolean {
+    return this.#context.suspicions.size > 0
+  }
+
   /** Number of records, including dead and left members. */
   get recordCount(): number {
     return this.#context.table.size
@@ -225,6 +230,8 @@ export class Machine {
         return this.#sweeps.check(input.names, now)
       case 'backlog':
         return this.#context.suspicions.postponeDue(now, this.#context.tuning.probe.timeoutMs)
+      case 'heard':
+        return this.#context.suspicions.heard(this.#context.table.find(input.name), now)
       case 'merge-answer':
         return this.#pushPulls.decided(input.ask, input.accept, now)
       case 'stop':

@@ -179,6 +179,8 @@ export class StatusChanges {
     // mutant: verify-death
     if (isHearsay && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
       return this.suspect({ ...message, type: 'suspect' }, source, now, from, true)
+    // mutant: extend-if-heard
+    if (suspicion && !left && suspicions.extendIfHeard(suspicion, now)) return
     // mutant: keep-verdict-local
     const isLocal = source === 'suspicion-timeout' && this.#isUnproven(suspicion!, now)
     suspicions.end(peer)

@@ -9,7 +9,7 @@ import type { Alive, Dead, Suspect } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { DeadlineHeap, type Deadlines, deadlineOrder, type Timed } from './deadlines.ts'
 import { PagedMap } from './member-index.ts'
-import type { PeerIndex } from './members.ts'
+import { NO_PEER, type PeerIndex } from './members.ts'
 import { noResearch, type Research } from './policy.ts'
 import { remember } from './reaping.ts'
 import type { Tuning } from './tuning.ts'
@@ -90,6 +90,8 @@ export interface Suspicion extends Timed {
   confirmedBy: readonly string[]
   /** When the suspect is probed next. */
   probe: SuspectProbe | undefined
+  /** When data from the suspect last arrived on a persistent connection. */
+  heardAtMs: number
 }
 
 interface SuspectProbe extends Timed {
@@ -158,6 +160,7 @@ export class Suspicions {
       times,
       confirmedBy: none,
       probe: undefined,
+      heardAtMs: Number.NEGATIVE_INFINITY,
       at: now + suspicionTimeoutMs(times, 0),
       order: 0,
       position: -1,
@@ -224,6 +227,24 @@ export class Suspicions {
     }
     this.#shortened.clear()
     return hadAny
+  }
+
+  heard(peer: PeerIndex, now: number): void {
+    const suspicion = peer === NO_PEER ? undefined : this.get(peer)
+    if (suspicion) suspicion.heardAtMs = now
+  }
+
+  /**
+   * Extends a suspicion to the minimum timeout after the suspect's last data, at most to its maximum. On a congested
+   * link, probes and refutations queue behind that data. Returns false if the suspicion has no time left.
+   */
+  extendIfHeard(suspicion: Suspicion, now: number): boolean {
+    const { startedAtMs, heardAtMs, times } = suspicion
+    const endMs = Math.min(heardAtMs + times.minMs, startedAtMs + times.maxMs)
+    if (endMs <= now) return false
+    this.#timeouts.move(suspicion, endMs)
+    this.#planProbe(suspicion, now)
+    return true
   }
 
   /** Postpones the suspicions that are due by `delayMs`, but never beyond their maximum timeout. */

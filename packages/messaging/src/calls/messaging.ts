@@ -106,6 +106,7 @@ export class Messaging {
     const { name } = host
     this.#host = host
     this.#options = options
+    this.#machine.watchesProcesses = options.isPartOfNode === true
     this.#system = system
     this.#localTurns = new LocalTurns(system)
     const overdueMs = (member: string): number | undefined => this.#machine.overdueMs(member, system.now())

@@ -58,7 +58,9 @@ export interface MessagingOptions {
   readonly onFault?: ((error: unknown) => void) | undefined
   /** The clock and timers. Default: those of Node.js. */
   readonly system?: MessagingSystem | undefined
-  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  /**
+   * @internal Set by `createNode`, so that messages name a node's options and methods, and idle connections stay open.
+   */
   readonly isPartOfNode?: boolean | undefined
 }
 

@@ -89,4 +89,8 @@ export interface DepartureNotice {
   readonly isUnknown?: boolean
   /** Sent to a joiner of a small cluster, which may become its last witness: the members that are dead. */
   readonly absent?: readonly string[]
+  /** The addresses of seeds that have never been reached, each with its seed. */
+  readonly unreached?: readonly (readonly [address: string, seed: string])[]
+  /** Sent with `unreached`: whether a member is known to have broadcast or published. */
+  readonly hasSender?: boolean
 }

@@ -49,6 +49,7 @@ import { MessageReaders } from './message-readers.ts'
 import { ReceivedMessage } from './node-message.ts'
 import { Reports } from './reports.ts'
 import { Undelivered } from './undelivered.ts'
+import { type OwnSeeds, UnreachedSeeds } from './unreached-seeds.ts'
 import { UnwitnessedAbsence } from './unwitnessed-absence.ts'
 
 /** Bytes queued for listeners, above which acknowledgements are delayed. */
@@ -79,8 +80,7 @@ interface FacadeOptions {
   readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
   /** Receives data from another member's store. The bytes are borrowed: valid only during the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
-  /** Returns the seeds at which members may be running that this one has never met. */
-  readonly unreachedSeeds: () => readonly string[]
+  readonly seeds: OwnSeeds
   /** Distinguishes the processes that use the same member name. */
   readonly bootId: string
   readonly logger: ProblemLogger | undefined
@@ -95,6 +95,7 @@ export class MessagingFacade {
   readonly topics: Topics
   readonly clocks: ClockMonitor
   readonly continuity: Continuity
+  readonly unreachedSeeds: UnreachedSeeds
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
   readonly #absence: UnwitnessedAbsence
@@ -108,7 +109,7 @@ export class MessagingFacade {
   readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
   constructor(memberlist: Memberlist, options: FacadeOptions) {
-    const { payloadError, onStore, unreachedSeeds, bootId, logger, system = nodeSystem } = options
+    const { payloadError, onStore, seeds, bootId, logger, system = nodeSystem } = options
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     const gap = (member: string, isCertain: boolean): void => {
@@ -169,13 +170,17 @@ export class MessagingFacade {
       skipped: (member) => gap(member, false),
       missingHalf: () => this.#undelivered.missingHalf,
       neverListed: (members) => this.#undelivered.neverListed(members),
-      receiveNotice: (from, notice) => this.continuity.receive(from, notice),
+      receiveNotice: (from, notice) => {
+        this.continuity.receive(from, notice)
+        this.unreachedSeeds.receive(notice)
+      },
     })
+    const tell: Announcements['tell'] = (member, notice, signal) => this.#announcements.tell(member, notice, signal)
+    this.unreachedSeeds = new UnreachedSeeds({ memberlist, seeds, tell })
     this.continuity = new Continuity({
-      ...{ memberlist, messaging, system },
+      ...{ memberlist, messaging, system, tell },
       gap: (member) => gap(member, false),
       owed: () => [...messaging.owed(), ...this.topics.owed()],
-      tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
     this.#absence = new UnwitnessedAbsence({
       ...{ memberlist, messaging, system },
@@ -183,7 +188,7 @@ export class MessagingFacade {
       unacknowledged: (counts) => reports.unacknowledged(counts),
     })
     this.#undelivered = new Undelivered({
-      ...{ memberlist, messaging, system, reports, unreachedSeeds, topics: this.topics },
+      ...{ memberlist, messaging, system, reports, topics: this.topics, unreachedSeeds: this.unreachedSeeds },
       isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
     })
     messaging.onReleased = (member) => this.#undelivered.released(member)
@@ -208,12 +213,14 @@ export class MessagingFacade {
   release(): void {
     this.messaging.release()
     this.continuity.started() // mutant: catch-up-after-lone-start
+    this.unreachedSeeds.started()
   }
 
   /** Reports the messages that can no longer be delivered, and closes all connections. */
   close(): void {
     this.presences.close()
     this.#absence.close()
+    this.unreachedSeeds.close()
     const unreported = this.continuity.witness.unreported(this.#undelivered.isSender)
     this.continuity.close(this.#undelivered.close(unreported))
     this.messaging.close()

@@ -14,6 +14,7 @@ import { readFrames } from '../wire/frames.ts'
 import { remember } from './departures.ts'
 import { Reachability } from './reachability.ts'
 import type { Reports } from './reports.ts'
+import type { UnreachedSeeds } from './unreached-seeds.ts'
 
 /** Members that stop acknowledging within this time share one warning. */
 const OUTAGE_ONSET_MS = 1000
@@ -29,8 +30,7 @@ export interface UndeliveredHost {
   readonly topics: Topics
   readonly system: MessagingSystem
   readonly reports: Pick<Reports, 'unacknowledged' | 'undelivered'>
-  /** Returns the seeds at which members may be running that this one has never met. */
-  unreachedSeeds(): readonly string[]
+  readonly unreachedSeeds: UnreachedSeeds
   /** Resolves with whether a member answers a request. */
   isResponsive(member: string, signal: AbortSignal): Promise<boolean>
 }
@@ -155,10 +155,13 @@ export class Undelivered {
     this.#host.system.arm(UNNOTICED_MS, () => (this.#neverListed = []))
   }
 
-  /** Members at those seeds can get no gap if this side of the cluster crashes before it has reached them. */
+  /** Unreached seeds count as missing members, which can get no gap if this side crashes before it reaches them. */
   #warnOfSeeds(): void {
-    const seeds = this.#host.unreachedSeeds()
-    if (seeds.length > 0) this.#host.reports.unacknowledged(new Map(seeds.map((seed) => [seed, 1])))
+    const { unreachedSeeds, memberlist, reports } = this.#host
+    const { own } = unreachedSeeds
+    unreachedSeeds.sent()
+    if (own.length > 0 && own.length >= memberlist.members().filter(({ status }) => isLive(status)).length)
+      reports.unacknowledged(new Map(own.map((address) => [address, 1])))
   }
 
   #warnOfUnlisted(): void {
@@ -296,8 +299,9 @@ export class Undelivered {
     ])
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     const lacking = Array.from(counts.keys())
+    const { hasSender, addresses } = this.#host.unreachedSeeds
     // mutant: warn-never-joined
-    if (this.#hasAddressed) for (const seed of this.#host.unreachedSeeds()) counts.set(seed, 1)
+    if (hasSender && this.#liveMembers().length === 0) for (const address of addresses) counts.set(address, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return lacking
   }

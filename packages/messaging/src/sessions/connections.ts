@@ -51,7 +51,7 @@ const MEMBERLIST_ONLY_MS = 10_000
  * Connections per member. Normally there is one, or two if both sides dialled at once; any others have been replaced.
  */
 export const MAX_CONNECTIONS_PER_MEMBER = 4
-/** Idle connections kept open to carry membership packets. The oldest are kept. */
+/** Idle connections kept open, to carry membership packets or to reveal a crash. The oldest are kept. */
 export const MAX_PACKET_CONNECTIONS = 64
 /** Memory for partially received large frames, across all members. A connection that exceeds it is closed. */
 export const MAX_REASSEMBLED_BYTES = 512 * 1024 * 1024
@@ -65,6 +65,8 @@ const CALLS_PER_WRITE = 32
 type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>
 
 export class Connections<Call> {
+  /** Whether idle connections stay open. Only the close of a connection tells a crash from a partition. */
+  watchesProcesses = false
   readonly #peers = new Peers<Call>()
   readonly #retention = new Retention<Call>((effect) => this.#effects.push(effect))
   readonly #byId = new Map<number, Connection<Call>>()
@@ -747,8 +749,10 @@ export class Connections<Call> {
     let keptCount = 0
     for (const connection of Array.from(this.#byId.values())) {
       const peer = this.#peers.get(connection.session.member)
-      const carriesPackets = connection.packetAddress !== undefined && peer.current === connection
-      this.#checkConnection(peer, connection, carriesPackets && ++keptCount <= MAX_PACKET_CONNECTIONS)
+      // mutant: keep-idle-connections
+      const isWatched = this.watchesProcesses && !connection.isRelayed
+      const isWanted = peer.current === connection && (isWatched || connection.packetAddress !== undefined)
+      this.#checkConnection(peer, connection, isWanted && ++keptCount <= MAX_PACKET_CONNECTIONS)
     }
     for (const peer of Array.from(this.#peers.active())) this.#checkPeer(peer)
     for (const { isQuiet } of this.#byId.values()) this.#checkBy(this.#now + (isQuiet ? IDLE_CHECK_MS : BUSY_CHECK_MS))
@@ -767,8 +771,10 @@ export class Connections<Call> {
       this.#connect(peer)
       peer.replacement = { attempt: peer.attempt!, dialledAtMs: this.#now }
     }
+    // A NAT would drop an unused connection silently.
+    const mustRefresh = verdict === 'unused' && isKept && connection.packetAddress === undefined
     // Keepalive: a cancel frame with ID 0 has no effect, but must be acknowledged.
-    if (verdict === 'silent') this.#reply(peer, connection.session, { kind: 'cancel', id: 0 })
+    if (verdict === 'silent' || mustRefresh) this.#reply(peer, connection.session, { kind: 'cancel', id: 0 })
   }
 
   #checkPeer(peer: Peer<Call>): void {

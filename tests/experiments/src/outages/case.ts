@@ -26,6 +26,8 @@ export interface Outage {
   readonly resetsOnWrite?: boolean
   /** Whether `drop` also hides that one end has closed a connection, until the outage ends. */
   readonly hidesCloses?: boolean
+  /** Whether open connections keep working, as on a link that their data has congested. */
+  readonly sparesConnections?: boolean
   /** Whether the members that are cut off lose each other too. */
   readonly splitsNeighbors?: boolean
 }

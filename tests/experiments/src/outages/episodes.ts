@@ -16,6 +16,8 @@ export interface EpisodeOutcome {
   readonly delivery?: { readonly sender: Replica; readonly receiver: Replica }
   /** The warnings that members must have logged, because no receiver can know of the loss. */
   readonly warned?: readonly (readonly [Replica, code: string])[]
+  /** The members that must not declare each other dead. */
+  readonly connected?: readonly Replica[]
   /** The members that must not get a gap. */
   readonly undisturbed?: readonly Replica[]
 }
@@ -33,6 +35,11 @@ const REFUSAL: Outage = { protocol: 'both', mode: 'refuse', direction: 'both', i
 function isolate({ proxies, replicas }: Stage, { address }: Replica, fault: Partial<Outage>): void {
   proxies.set({ ...REFUSAL, ...fault, addresses: [address], peer: replicas[0]!.address })
 }
+
+const lastWarnings = (last: Replica): [Replica, string][] => [
+  [last, 'HEARSAY_MESSAGES_UNDELIVERED'],
+  [last, 'HEARSAY_STORE_NOT_TRANSFERRED'],
+]
 
 const scripts = {
   /** The receiver's outage has caused a gap already. Then the witness leaves, and the sender sends and crashes. */
@@ -116,13 +123,9 @@ const scripts = {
     await advance(world, 60_000 * pace)
     await finish(world, 'a message', sender.send('topic'))
     await finish(world, 'a write', sender.fill(1))
-    const hasCrashed = pace < 0.5
-    if (hasCrashed) sender.crash()
-    else await finish(world, 'a leave', sender.leave(undefined, true))
-    await finish(world, 'a write', other.fill(1))
+    await finish(world, 'a leave', sender.leave(undefined, true))
     await finish(world, 'a leave', other.leave(undefined, true))
-    const code = `HEARSAY_MESSAGES_${hasCrashed ? 'UNACKNOWLEDGED' : 'UNDELIVERED'}`
-    return { warned: [[sender, code] as const, [other, 'HEARSAY_STORE_NOT_TRANSFERRED'] as const] }
+    return { warned: lastWarnings(other) }
   },
 
   /** A load balancer pins the only replica to itself, and its two successors to each other. */
@@ -151,6 +154,38 @@ const scripts = {
     await finish(world, 'a start', start(crashed.name))
     return { undisturbed: [notified, bystander] }
   },
+
+  /** A new replica cannot reach its seed. A second one has only the first as its seed, and outlasts it. */
+  async 'chain of seeds'({ world, proxies, replicas, start, addressOf }, pace) {
+    proxies.set({ ...REFUSAL, addresses: [addressOf('first'), addressOf('second')], peer: replicas[0]!.address })
+    const first = await finish(world, 'a start', start('first', undefined, false))
+    await advance(world, 60_000 * pace)
+    const second = await finish(world, 'a start', start('second', first.address, false))
+    await finish(world, 'a message', second.send('topic'))
+    await finish(world, 'a write', second.fill(1))
+    for (const replica of [first, second]) await finish(world, 'a leave', replica.leave(undefined, true))
+    return { warned: lastWarnings(second) }
+  },
+
+  /** A member crashes after a time without messages that outlasts the idle timeout of connections. */
+  async 'crash after silence'({ world, replicas }, pace) {
+    await finish(world, 'a message', replicas.at(-1)!.send('topic'))
+    await advance(world, 70_000 + 100_000 * pace)
+    replicas.at(-1)!.crash()
+    return { undisturbed: replicas }
+  },
+
+  /** A member's own messages fill its link, so that only the open connections make progress. */
+  async 'congested link'(stage, pace) {
+    const { world, proxies, replicas } = stage
+    const sender = replicas.at(-1)!
+    sender.work()
+    isolate(stage, sender, { mode: 'drop', sparesConnections: true })
+    await advance(world, 8000 + 10_000 * pace)
+    proxies.set(undefined)
+    sender.rest()
+    return { connected: replicas }
+  },
 } satisfies Record<string, (stage: Stage, pace: number) => Promise<EpisodeOutcome>>
 
 const sizes: Readonly<Record<Episode['name'], number>> = {
@@ -162,6 +197,9 @@ const sizes: Readonly<Record<Episode['name'], number>> = {
   'lost island': 1,
   'client affinity': 1,
   'move after a notification': 3,
+  'chain of seeds': 1,
+  'crash after silence': 6,
+  'congested link': 3,
 }
 
 export function episodeCase(

@@ -221,8 +221,12 @@ export function judgeMoves({ running, undisturbed, unaware }: MovesOutcome): Out
   return violations
 }
 
-export function judgeEpisode({ delivery, warned = [], undisturbed = [] }: EpisodeOutcome): OutageViolation[] {
+export function judgeEpisode(outcome: EpisodeOutcome): OutageViolation[] {
+  const { delivery, warned = [], connected = [], undisturbed = [] } = outcome
   const violations: OutageViolation[] = []
+  for (const { name: observer, deaths } of connected)
+    for (const { name, atMs } of deaths)
+      violations.push({ checker: 'no-false-death', atMs, node: undefined, what: `${observer} declared ${name} dead` })
   for (const [{ name, warnings, stoppedAtMs: atMs }, code] of warned) {
     const checker = code.includes('STORE') ? 'last-write-survives' : 'delivered-or-reported'
     if (!warnings.has(code)) violations.push({ checker, atMs, node: undefined, what: `${name} did not log ${code}` })

@@ -97,7 +97,7 @@ export class Proxies {
       arm,
       bytesPerMs: this.bytesPerMs,
       firstByteLagMs: this.firstByteLagMs,
-      mode: () => this.#modeOf('tcp', dialer, acceptor),
+      mode: () => (this.#fault?.sparesConnections ? undefined : this.#modeOf('tcp', dialer, acceptor)),
       resetsOnWrite: () => this.#fault?.resetsOnWrite === true,
       hidesCloses: () => this.#fault?.hidesCloses === true,
       onClosed: () => this.#streams.delete(stream),
