@@ -1,7 +1,7 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import { type Churn, churnCase, lateLossCase, longPartitionCase } from './churn.ts'
-import { edgeCases, healCase, movedCase, witnessCases } from './edge-cases.ts'
+import { edgeCases, healCase, movedCase, recoveryCase, witnessCases } from './edge-cases.ts'
 import { type Episode, episodeCase } from './episodes.ts'
 import { type LoneStart, loneStartCase } from './lone-start.ts'
 import { joinAndMoveCase, type Moves, movesCase } from './moves.ts'
@@ -110,6 +110,7 @@ const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const LONE_START_SEEDS = { first: 1501, last: 1600 }
 const LATE_REQUEST_SEEDS = { first: 1601, last: 1620 }
 const JOIN_AND_MOVE_SEEDS = { first: 1621, last: 1650 }
+const RECOVERY_SEEDS = { first: 1677, last: 1700 }
 const EPISODE_SEEDS = { first: 3701, last: 3800 }
 const MOVES_SEEDS = { first: 1701, last: 1950 }
 const MOVED_SEEDS = { first: 1951, last: 2000 }
@@ -145,6 +146,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   }
   if (seed >= JOIN_AND_MOVE_SEEDS.first && seed <= JOIN_AND_MOVE_SEEDS.last)
     return { ...common, ...joinAndMoveCase(between) }
+  if (seed >= RECOVERY_SEEDS.first && seed <= RECOVERY_SEEDS.last) return { ...common, ...recoveryCase(between) }
   if (seed >= MOVES_SEEDS.first && seed <= MOVES_SEEDS.last) return { ...common, ...movesCase(between) }
   if (seed >= MOVED_SEEDS.first && seed <= MOVED_SEEDS.last)
     return { ...common, isBalanced: false, ...movedCase(between) }

@@ -213,3 +213,11 @@ export function healCase(between: Between): EdgeCase {
     afterHeal: { ...last, sender: 'member', channel: 'topic' },
   }
 }
+
+/** Refusals end at about the time at which the affected member would declare the others dead. */
+export const recoveryCase = (between: Between): EdgeCase => ({
+  ...staying,
+  size: 4,
+  senderCount: 0,
+  outage: { ...outageOf('refuse', 'both'), durationMs: between(4000, 8000) },
+})
