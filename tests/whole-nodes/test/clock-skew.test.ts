@@ -82,7 +82,6 @@ describe('a skewed clock', () => {
     [-72 * HOUR_MS, '3 days behind'],
   ])('that is off by %i ms from the start is reported on every member, and logged once', async (offsetMs, text) => {
     const cluster = await Cluster.of([0, 0, offsetMs])
-    // Idle connections close after a minute.
     for (let step = 0; step < 20; step++) {
       expect(cluster.problems).toEqual([
         [`the clock of m2 is ${text} the majority of members; synchronize it (NTP)`],
@@ -96,19 +95,22 @@ describe('a skewed clock', () => {
       expect(node.metrics().messaging.clockSkewsMs!.get('m2')).toBeCloseTo(offsetMs, -1)
   })
 
-  it('is reported within 4 s of a step and cleared within 3 s of its correction, with most connections closed', async () => {
-    const cluster = await Cluster.of(Array.from({ length: 10 }, () => 0))
+  it('is reported within 4 s of a step and cleared within 3 s of its correction, with some connections closed', async () => {
+    // A node keeps 64 idle connections open.
+    const size = 72
+    const cluster = await Cluster.of(Array.from({ length: size }, () => 0))
     const { host, node } = cluster.members[4]!
-    await cluster.advance(3 * MINUTE_MS)
-    expect(node.metrics().messaging.openConnections).toBeLessThan(9)
+    await finish(cluster.world, 'an announcement', node.announce())
+    await cluster.advance(70_000)
+    expect(node.metrics().messaging.openConnections).toBeLessThan(size - 1)
     host.jumpClock(-20_000)
     await cluster.advance(4000)
-    expect(cluster.named).toEqual(all(10, 'm4'))
-    await cluster.advance(2 * MINUTE_MS)
+    expect(cluster.named).toEqual(all(size, 'm4'))
+    await cluster.advance(70_000)
     host.jumpClock(20_000)
     await cluster.advance(3000)
     expect(cluster.problems.flat()).toEqual([])
-    expect(cluster.logged).toEqual(all(10, 'm4'))
+    expect(cluster.logged).toEqual(all(size, 'm4'))
   })
 
   it('that drifts is reported once, and no other member is reported', async () => {
