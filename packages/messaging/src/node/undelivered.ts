@@ -300,8 +300,10 @@ export class Undelivered {
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     const lacking = Array.from(counts.keys())
     const { hasSender, addresses } = this.#host.unreachedSeeds
+    // A sender cannot rely on the members that it lists, which may have crashed or be stopping too.
+    const mustReport = this.#hasAddressed || (hasSender && this.#liveMembers().length === 0) // mutant: warn-at-any-stop
     // mutant: warn-never-joined
-    if (hasSender && this.#liveMembers().length === 0) for (const address of addresses) counts.set(address, 1)
+    if (mustReport) for (const address of addresses) counts.set(address, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return lacking
   }

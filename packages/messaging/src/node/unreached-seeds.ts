@@ -1,6 +1,6 @@
 /**
  * A seed that has never been reached may belong to another part of the cluster, which can get a gap only while a member
- * of this part runs. So members share such seeds, and the last one to stop reports them.
+ * of this part runs. So members share such seeds, and each sender and the last member report them when they stop.
  */
 import type { Memberlist } from '@hearsay/membership'
 import { type DepartureNotice, decodeNames } from './departures.ts'
@@ -44,7 +44,7 @@ export class UnreachedSeeds {
 
   /** The addresses that this member knows of. */
   get addresses(): string[] {
-    return Array.from(this.#all().keys())
+    return [...new Set([...this.own, ...this.#inherited.keys()])]
   }
 
   /** The addresses of this member's own seeds. */
@@ -81,17 +81,14 @@ export class UnreachedSeeds {
     this.#closed.abort()
   }
 
-  #all(): Map<string, string> {
-    return new Map([...this.#host.seeds.unreached(), ...this.#inherited])
-  }
-
   /** Tells one member, or all. */
   #share(member?: string): void {
     const { memberlist, tell } = this.#host
     const { signal } = this.#closed
     if (!this.#hasStarted || signal.aborted) return
-    const unreached = Array.from(this.#all()).slice(0, MAX_SHARED_SEEDS)
-    if (unreached.length === 0) return
+    // Inherited seeds are not passed on, or a stale one would outlive every deploy.
+    const unreached = Array.from(this.#host.seeds.unreached()).slice(0, MAX_SHARED_SEEDS)
+    if (unreached.length + this.#inherited.size === 0) return
     const live = memberlist.members().filter(({ status }) => status === 'alive' || status === 'suspect')
     if (live.length > MAX_SHARING_MEMBERS) return
     for (const { name, isSelf } of live)

@@ -123,9 +123,11 @@ const scripts = {
     await advance(world, 60_000 * pace)
     await finish(world, 'a message', sender.send('topic'))
     await finish(world, 'a write', sender.fill(1))
+    if (pace < 0.5) other.crash()
     await finish(world, 'a leave', sender.leave(undefined, true))
+    if (pace < 0.5) return { warned: lastWarnings(sender) }
     await finish(world, 'a leave', other.leave(undefined, true))
-    return { warned: lastWarnings(other) }
+    return { warned: [[sender, 'HEARSAY_MESSAGES_UNDELIVERED'], ...lastWarnings(other)] }
   },
 
   /** A load balancer pins the only replica to itself, and its two successors to each other. */

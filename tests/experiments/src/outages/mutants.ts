@@ -186,6 +186,13 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'delivered-or-reported',
   },
   {
+    name: 'listed member taken for a survivor',
+    wrong: 'a sender that has never reached a seed leaves silently, because it still lists a member that has crashed',
+    at: 'warn-at-any-stop',
+    change: code('hasSender && this.#liveMembers().length === 0'),
+    invariant: 'delivered-or-reported',
+  },
+  {
     name: 'unreached seeds not shared',
     wrong: 'the last member stops silently, because only another one had the seed that was never reached',
     at: 'inherit-unreached-seeds',
