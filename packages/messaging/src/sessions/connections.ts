@@ -20,7 +20,7 @@ import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admiss
 import { Connection } from './connection.ts'
 import { failCallsWithHeaders } from './header-support.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
-import { isOverdue, judge, needsPathTest, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
+import { isCongested, isOverdue, judge, needsPathTest, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
 import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
 import {
   endRequests,
@@ -628,7 +628,9 @@ export class Connections<Call> {
     if (previous && session.isResumable) previous.isWriting = false
     const silentMs = previous ? overdueMs(previous, this.#now) : 0
     peer.wasSilent ||= silentMs >= REPLACE_AFTER_MS
-    if (silentMs >= REPLACE_AFTER_MS) peer.overdueSinceMs ??= this.#now - silentMs // mutant: stay-overdue
+    // On a congested uplink the replacement needs time too, and callers that stop waiting would overflow the queue.
+    const staysOverdue = silentMs >= REPLACE_AFTER_MS && ![previous!, ...this.#byId.values()].some(isCongested)
+    if (staysOverdue) peer.overdueSinceMs ??= this.#now - silentMs // mutant: stay-overdue
     // Without data to retransmit, no acknowledgement would arrive to clear it.
     if (connection && !previous && !session.hasPendingData) peer.overdueSinceMs = undefined
     peer.current = connection

@@ -17,8 +17,10 @@ const KEEPALIVE_MS = 2000
  * time.
  */
 const SLOWEST_BYTES_PER_MS = 100
-/** Time without an acknowledgement after which the link is tested with large packets. */
+/** A link is tested with large packets when an acknowledgement is overdue by this long, beyond two round trips. */
 const TEST_PATH_AFTER_MS = 1000
+/** Round-trip time from which acknowledgements are probably queued behind data. */
+const CONGESTED_ROUND_TRIP_MS = 400
 /** The TCP segment size that every path carries. */
 const SMALL_SEGMENT_BYTES = 536
 
@@ -50,12 +52,18 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
   return !connection.session.isQuiet && overdueMs(connection, now) >= timeoutMs
 }
 
-/** Whether a direct connection may have stalled because its link drops large packets. */
+export const isCongested = <Call>({ roundTripMs = 0 }: Connection<Call>): boolean =>
+  roundTripMs >= CONGESTED_ROUND_TRIP_MS
+
+/**
+ * Whether a direct connection may have stalled because its link drops large packets. A congested link must not be
+ * tested, because it loses the echo too.
+ */
 export const needsPathTest = <Call>(connection: Connection<Call>, now: number): boolean =>
   !connection.isRelayed &&
   connection.session.isResumable &&
   connection.unconfirmedBytes > SMALL_SEGMENT_BYTES &&
-  now - connection.waitsSinceMs >= TEST_PATH_AFTER_MS
+  overdueMs(connection, now) >= TEST_PATH_AFTER_MS + 2 * (connection.roundTripMs ?? 0)
 
 /** How long the next acknowledgement is overdue, after allowing for the transfer time of its batch. */
 export const overdueMs = <Call>(
