@@ -15,6 +15,7 @@ function publisher() {
       probeIntervalMs: 1000,
       liveMembers: () => ['b'],
       released() {},
+      toleranceMs: () => 0,
       addressed() {},
       isLive: () => true,
       ask() {},

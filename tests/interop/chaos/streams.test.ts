@@ -1,5 +1,6 @@
 // Goal: when UDP works and TCP does not, stores still converge quickly, no member is suspected, and the log suggests a
-// fix. Method: three connected nodes in network namespaces; then TCP to and from one of them is dropped.
+// fix; when TCP is only slow, calls wait. Method: connected nodes in network namespaces; then TCP to and from one of
+// them is dropped, or its uplink is limited.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { links, onLinks } from '../src/chaos/faults.ts'
@@ -7,7 +8,7 @@ import { Network } from '../src/chaos/network.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-it('a member whose TCP traffic is dropped receives changes by gossip, and the problem is logged', async () => {
+it.concurrent('a member whose TCP traffic is dropped receives changes by gossip, and the problem is logged', async () => {
   await using network = await Network.make('streams', 3)
   const seeds = [`${network.host(0)}:7946`]
   await using a = await NodeProcess.start('a', 'today', {}, { network, port: 0 })
@@ -41,4 +42,19 @@ it('a member whose TCP traffic is dropped receives changes by gossip, and the pr
   expect(await a.request('b', 'text')).toBe('text')
   for (const node of all) await arrives(`after-${node.name}-`, node, promptlyMs)
   expect(all.flatMap(({ events }) => events.filter(({ event }) => /suspect|fail/.test(event)))).toEqual([])
+})
+
+it.concurrent('a broadcast waits for every member that shares a congested uplink', async () => {
+  await using network = await Network.make('uplink', 4)
+  const join = [`${network.host(0)}:7946`]
+  await using a = await NodeProcess.start('a', 'today', {}, { network, port: 0 })
+  await using b = await NodeProcess.start('b', 'today', { join }, { network, port: 1 })
+  await using c = await NodeProcess.start('c', 'today', { join }, { network, port: 2 })
+  await using d = await NodeProcess.start('d', 'today', { join }, { network, port: 3 })
+  await waitFor('a knows all', async () => (await a.states()).length === 4)
+  expect(await a.broadcast('connect')).toEqual([])
+
+  await network.limitUplink(0, 500)
+  expect(await a.broadcast('x'.repeat(300_000))).toEqual([])
+  expect([a, b, c, d].flatMap((node) => node.logged(/HEARSAY_LINK_BROKEN/))).toEqual([])
 })

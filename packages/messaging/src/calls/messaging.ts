@@ -113,6 +113,7 @@ export class Messaging {
     this.#retained = new RetainedCalls({
       system,
       overdueMs,
+      toleranceMs: (member) => this.toleranceMs(member),
       usesBlackHole: (member) => this.#streams.router.usesBlackHole(member),
       released: (member) => this.onReleased(member),
       yieldIfBusy: () => this.yieldIfBusy(),
@@ -493,6 +494,11 @@ export class Messaging {
   promptMembers(): string[] {
     const now = this.#system.now()
     return this.connected().filter((member) => (this.#machine.overdueMs(member, now) ?? Infinity) < REPLACE_AFTER_MS)
+  }
+
+  /** @internal Returns the delay of a member's responses that its link's latency and congestion explain. */
+  toleranceMs(member: string): number {
+    return this.#machine.toleranceMs(member, this.#system.now())
   }
 
   /** Members with an open connection. */

@@ -31,6 +31,8 @@ export interface RetainedCallsHost {
   readonly system: MessagingSystem
   /** How long the member's connection has awaited an acknowledgement; `undefined` without a connection. */
   overdueMs(member: string): number | undefined
+  /** The delay of the member's acknowledgements that its link explains. */
+  toleranceMs(member: string): number
   /** Whether the member's connection uses a link that drops large packets. */
   usesBlackHole(member: string): boolean
   /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
@@ -149,12 +151,13 @@ export class RetainedCalls {
   }
 
   #timeoutMs(member: string): number {
-    return this.#host.usesBlackHole(member) ? BLACK_HOLE_MS : UNRESPONSIVE_MS
+    return this.#host.usesBlackHole(member) ? BLACK_HOLE_MS : UNRESPONSIVE_MS + this.#host.toleranceMs(member)
   }
 
   #checkAfter(member: string, recipient: Recipient, remainingMs: number): void {
     const { system } = this.#host
-    const delayMs = Math.max(remainingMs, READ_SOCKETS_MS)
+    // The timeout shrinks when a congestion ends.
+    const delayMs = Math.max(Math.min(remainingMs, UNRESPONSIVE_MS), READ_SOCKETS_MS)
     const dueAtMs = system.now() + delayMs
     recipient.disarm = system.arm(delayMs, () => {
       recipient.disarm = undefined

@@ -214,6 +214,17 @@ export class Connection<Call> {
     this.#isAckSent = false
   }
 
+  /** Records that a batch is arriving slowly. The next flush tells the peer, by repeating the last acknowledgement. */
+  progressed(now: number): void {
+    this.session.congestedAtMs = now
+    this.#isAckSent = false
+  }
+
+  /** Whether an acknowledgement repeats the previous one, which reports that a batch is arriving slowly. */
+  isProgressReport(count: number | undefined): boolean {
+    return count === this.#acknowledgedCount
+  }
+
   /**
    * Applies a cumulative acknowledgement. Returns the calls that it completes, or `undefined` if it covers batches that
    * were never sent.
@@ -226,8 +237,8 @@ export class Connection<Call> {
       // The estimate rises slowly, so that a single pause of the peer is not mistaken for a slow network.
       const sampleMs = now - this.#unconfirmed.first!.writtenAtMs
       this.roundTripMs = Math.min(sampleMs, 2 * (this.roundTripMs ?? sampleMs) + 100)
-      this.waitsSinceMs = now
     }
+    this.waitsSinceMs = now
     let ofPackets: Call[] | undefined
     let last = 0
     for (; newly > 0; newly--) {

@@ -20,7 +20,7 @@ import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admiss
 import { Connection } from './connection.ts'
 import { failCallsWithHeaders } from './header-support.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
-import { isCongested, isOverdue, judge, needsPathTest, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
+import { isOverdue, judge, needsPathTest, overdueMs, REPLACE_AFTER_MS, STALL_MS, toleranceMs } from './liveness.ts'
 import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
 import {
   endRequests,
@@ -95,6 +95,9 @@ export class Connections<Call> {
         break
       case 'batch':
         this.#read(input.connection, input.bytes)
+        break
+      case 'progress':
+        this.#progressed(input.connection)
         break
       case 'flush':
         this.#flush()
@@ -177,6 +180,12 @@ export class Connections<Call> {
     const { current, overdueSinceMs } = this.#peers.find(member) ?? {}
     if (!current?.session.isResumable) return current && 0
     return overdueSinceMs === undefined ? overdueMs(current, now) : now - overdueSinceMs
+  }
+
+  /** The delay of the member's acknowledgements that its link explains. */
+  toleranceMs(member: string, now: number): number {
+    const connection = this.#peers.find(member)?.current
+    return connection ? toleranceMs(connection, now) : 0
   }
 
   /** Whether a connection has shown that the member is a hearsay process. */
@@ -387,6 +396,7 @@ export class Connections<Call> {
     const { session } = connection
     const peer = this.#peers.get(session.member)
     const read = readFrames(bytes, session.isResumable, connection.hasClocks)
+    if (connection.isProgressReport(read?.taken)) this.#congested(connection)
     const calls = read?.taken === undefined ? noCalls : connection.confirmed(read.taken, this.#now)
     if (read === undefined || calls === undefined) return this.#close(connection, 'malformed')
     if (calls.length > 0) this.#effects.push({ kind: 'taken', calls })
@@ -406,6 +416,21 @@ export class Connections<Call> {
     if (read.packets) this.#readPackets(connection, read.packets)
     if (read.isClosing) connection.isPeerClosing = true
     if (connection.hasWork) this.#flushSoon(connection)
+  }
+
+  #progressed(id: number): void {
+    const connection = this.#byId.get(id)
+    if (!connection?.session.isResumable) return
+    connection.progressed(this.#now)
+    this.#flushSoon(connection)
+  }
+
+  /** The bottleneck may be this member's uplink, on which another bulk transfer can starve before its first byte. */
+  #congested({ session }: Connection<Call>): void {
+    session.congestedAtMs = this.#now
+    // mutant: share-congestion
+    for (const other of this.#byId.values())
+      if (other.unconfirmedBytes >= MAX_GATHERED_BYTES) other.session.congestedAtMs = this.#now
   }
 
   #readData(session: Session<Call>, read: FramesRead): CloseReason | undefined {
@@ -628,9 +653,7 @@ export class Connections<Call> {
     if (previous && session.isResumable) previous.isWriting = false
     const silentMs = previous ? overdueMs(previous, this.#now) : 0
     peer.wasSilent ||= silentMs >= REPLACE_AFTER_MS
-    // On a congested uplink the replacement needs time too, and callers that stop waiting would overflow the queue.
-    const staysOverdue = silentMs >= REPLACE_AFTER_MS && ![previous!, ...this.#byId.values()].some(isCongested)
-    if (staysOverdue) peer.overdueSinceMs ??= this.#now - silentMs // mutant: stay-overdue
+    if (silentMs >= REPLACE_AFTER_MS) peer.overdueSinceMs ??= this.#now - silentMs // mutant: stay-overdue
     // Without data to retransmit, no acknowledgement would arrive to clear it.
     if (connection && !previous && !session.hasPendingData) peer.overdueSinceMs = undefined
     peer.current = connection

@@ -98,6 +98,8 @@ export type ConnectionsInput<Call> =
     }
   /** The frames of one batch. */
   | { readonly kind: 'batch'; readonly connection: number; readonly bytes: Uint8Array }
+  /** Part of a batch has arrived, and the batch is taking long. */
+  | { readonly kind: 'progress'; readonly connection: number }
   /** The peer closed the connection, or the connection broke. */
   | { readonly kind: 'closed'; readonly connection: number }
   /** Membership reports that a member is dead or has left. */

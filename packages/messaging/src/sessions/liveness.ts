@@ -6,7 +6,7 @@ export const IDLE_MS = 60_000
 /** A connection is closed when the other side has acknowledged nothing for this long. */
 export const STALL_MS = 30_000
 /**
- * A replacement connection is dialled when an acknowledgement is overdue by this long, beyond two round trips. The
+ * A replacement connection is dialled when an acknowledgement is overdue by this long, beyond {@link toleranceMs}. The
  * timeout doubles with each consecutive replacement that receives no acknowledgement.
  */
 export const REPLACE_AFTER_MS = 1500
@@ -17,10 +17,15 @@ const KEEPALIVE_MS = 2000
  * time.
  */
 const SLOWEST_BYTES_PER_MS = 100
-/** A link is tested with large packets when an acknowledgement is overdue by this long, beyond two round trips. */
+/** A link is tested with large packets when an acknowledgement is overdue by this long, beyond {@link toleranceMs}. */
 const TEST_PATH_AFTER_MS = 1000
-/** Round-trip time from which acknowledgements are probably queued behind data. */
-const CONGESTED_ROUND_TRIP_MS = 400
+/**
+ * Additional time for an acknowledgement on a congested link, where TCP's retransmissions queue behind other data and
+ * are lost again.
+ */
+const CONGESTION_GRACE_MS = 10_000
+/** How long a link counts as congested after a batch has arrived slowly. */
+const CONGESTED_MS = 10_000
 /** The TCP segment size that every path carries. */
 const SMALL_SEGMENT_BYTES = 536
 
@@ -48,12 +53,16 @@ export function judge<Call>(
  * @param replacements Connections in a row that were replaced without an acknowledgement.
  */
 export function isOverdue<Call>(connection: Connection<Call>, replacements: number, now: number): boolean {
-  const timeoutMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** replacements
+  const timeoutMs = REPLACE_AFTER_MS * 2 ** replacements + toleranceMs(connection, now)
   return !connection.session.isQuiet && overdueMs(connection, now) >= timeoutMs
 }
 
-export const isCongested = <Call>({ roundTripMs = 0 }: Connection<Call>): boolean =>
-  roundTripMs >= CONGESTED_ROUND_TRIP_MS
+/** The delay of an acknowledgement that the link's latency and congestion explain. */
+export function toleranceMs<Call>(connection: Connection<Call>, now: number): number {
+  const { roundTripMs = 0, session, isUnconfirmed, waitsSinceMs } = connection
+  const isCongested = (isUnconfirmed ? waitsSinceMs : now) - session.congestedAtMs < CONGESTED_MS // mutant: tolerate-congestion
+  return 2 * roundTripMs + (isCongested ? CONGESTION_GRACE_MS : 0)
+}
 
 /**
  * Whether a direct connection may have stalled because its link drops large packets. A congested link must not be
@@ -63,7 +72,7 @@ export const needsPathTest = <Call>(connection: Connection<Call>, now: number): 
   !connection.isRelayed &&
   connection.session.isResumable &&
   connection.unconfirmedBytes > SMALL_SEGMENT_BYTES &&
-  overdueMs(connection, now) >= TEST_PATH_AFTER_MS + 2 * (connection.roundTripMs ?? 0)
+  overdueMs(connection, now) >= TEST_PATH_AFTER_MS + toleranceMs(connection, now)
 
 /** How long the next acknowledgement is overdue, after allowing for the transfer time of its batch. */
 export const overdueMs = <Call>(

@@ -39,6 +39,8 @@ export class Session<Call> {
   lacksStore = false
   /** Whether the process at the other side is known to send messages. */
   hasSent = false
+  /** When a batch last arrived slowly, in either direction. */
+  congestedAtMs = Number.NEGATIVE_INFINITY
   /** The remote address of the last connection that delivered a frame. */
   address = ''
   /** An identity token for the remote process, replaced when that process restarts. */

@@ -33,6 +33,8 @@ export const MAX_BROADCAST_DIALS = 64
 
 /** Time after which a half-closed stream is destroyed if the peer has not ended it too. */
 const FINISH_MS = 10_000
+/** Interval between progress reports for a batch that arrives slowly. */
+const PROGRESS_MS = 300
 
 interface Open {
   readonly stream: TransportStream
@@ -40,6 +42,8 @@ interface Open {
   readonly reader: BatchReader
   /** The reader's buffered bytes, as last counted in the total for all streams. */
   heldBytes: number
+  /** When progress on the partially received batch is reported next. */
+  reportAtMs?: number | undefined
 }
 
 type Dial = Extract<ConnectionsEffect<never>, { readonly kind: 'connect' }>
@@ -170,7 +174,10 @@ export class Streams {
       hasClocks: hasClocks(hello) && hasClocks(ownHello),
     })
     const { remote } = stream
-    const take = (bytes: Uint8Array): void => onBatch(id, bytes, remote)
+    const take = (bytes: Uint8Array): void => {
+      open.reportAtMs = undefined
+      onBatch(id, bytes, remote)
+    }
     stream.receive({
       onData: (chunk) => {
         if (!this.#open.has(id)) return
@@ -182,6 +189,7 @@ export class Streams {
         open.heldBytes = open.reader.heldBytes
         if (problem) this.#abort(id, problem)
         else if (this.#heldBytes > MAX_UNFINISHED_BYTES) this.#abortLargest()
+        else if (open.heldBytes > 0) this.#reportProgress(id, open) // mutant: report-progress
       },
       onEnd: () => {
         this.#lost(id)
@@ -193,6 +201,14 @@ export class Streams {
         this.#finishing.delete(stream)
       },
     })
+  }
+
+  #reportProgress(id: number, open: Open): void {
+    const now = this.#options.system.now()
+    open.reportAtMs ??= now + PROGRESS_MS
+    if (now < open.reportAtMs) return
+    open.reportAtMs = now + PROGRESS_MS
+    this.#options.input({ kind: 'progress', connection: id })
   }
 
   #lost(id: number): void {

@@ -19,6 +19,8 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
+  /** The delay of a member's responses that its link's latency and congestion explain. */
+  toleranceMs(member: string): number
   /**
    * Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called
    * synchronously.

@@ -319,7 +319,7 @@ export class Routes {
 
   #requestSnapshot(route: Route): void {
     this.#awaitUpdate(route)
-    this.#host.ask(route.member, Uint8Array.of(UpdateFlag.wantsSnapshot), TOPIC_SYNC_MS, (reply) => {
+    this.#host.ask(route.member, Uint8Array.of(UpdateFlag.wantsSnapshot), this.#syncMs(route), (reply) => {
       if (typeof reply === 'number' || route.table !== 'unknown' || this.#routes.get(route.member) !== route) return
       if (isUnsupported(reply)) return this.unsupported(route)
       route.isUnreachable ||= reply.code !== 'TIMEOUT'
@@ -327,9 +327,13 @@ export class Routes {
     })
   }
 
+  #syncMs({ member }: Route): number {
+    return TOPIC_SYNC_MS + Math.floor(this.#host.toleranceMs(member)) // mutant: tolerate-slow-sync
+  }
+
   #awaitUpdate(route: Route): void {
     route.disarmSync?.()
-    route.disarmSync = this.#host.system.arm(TOPIC_SYNC_MS, () => {
+    route.disarmSync = this.#host.system.arm(this.#syncMs(route), () => {
       this.#stopWaiting(route)
       this.#resync(route)
     })

@@ -59,7 +59,7 @@ export const targets: Readonly<Record<string, Target>> = {
     mutants: relayMutants,
     sources: ['packages/messaging/src'],
     search: 'relays/mutant-search.ts',
-    seeds: 34,
+    seeds: 38,
     maxNodes: 8,
   },
   leases: {

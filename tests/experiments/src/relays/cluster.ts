@@ -9,6 +9,9 @@ import { advance, finish } from '../nodes/time.ts'
 /** The documented time within which calls work again. */
 export const RECOVERY_MS = 5000
 
+/** The unit in which a throttled link delivers a write. */
+const SEGMENT_BYTES = 4096
+
 export interface Member {
   readonly node: HearsayNode
   readonly process: HostProcess
@@ -31,8 +34,10 @@ export class Cluster {
   readonly doubts: string[] = []
   readonly #limitedLinks: (readonly [from: string, to: string])[] = []
   #throttle: { readonly bytesPerMs: number; readonly latencyMs: number } | undefined
-  /** The time at which each throttled link has sent its queue. */
-  readonly #freeAtMs = new Map<string, number>()
+  /** The segments and stream ends that wait on each throttled link. The first one is in transit. */
+  readonly #queues = new Map<string, { readonly sizeBytes: number; deliver(): void }[]>()
+  /** The time until which each member's inbound streams are stalled, by host. */
+  readonly #stalledUntilMs = new Map<string, number>()
 
   constructor(seed: number) {
     this.world = new World({ seed })
@@ -134,6 +139,11 @@ export class Cluster {
     this.#throttle = { bytesPerMs, latencyMs }
   }
 
+  /** Stops the throttled streams to a member for a while, as a retransmission timeout does. Packets still pass. */
+  stallStreams(to: Member, ms: number): void {
+    this.#stalledUntilMs.set(hostOf(to.node.address), this.world.now + ms)
+  }
+
   heal(): void {
     this.network.heal()
     for (const [from, to] of this.#limitedLinks.splice(0)) this.network.link(from, to, {})
@@ -148,15 +158,28 @@ export class Cluster {
     if (this.#throttle === undefined) return
     const { bytesPerMs } = this.#throttle
     const link = `${name} ${stream.remote}`
+    const queue = this.#queues.get(link) ?? []
+    this.#queues.set(link, queue)
+    const stallMs = (): number => Math.max(0, (this.#stalledUntilMs.get(hostOf(stream.remote)) ?? 0) - this.world.now)
+    const transmit = (): void =>
+      this.world.post(stallMs() + queue[0]!.sizeBytes / bytesPerMs, () => {
+        queue[0]!.deliver()
+        queue.shift()
+        if (queue.length > 0) transmit()
+      })
+    const enqueue = (sizeBytes: number, deliver: () => void): void => {
+      if (queue.push({ sizeBytes, deliver }) === 1) transmit()
+    }
     const write = stream.write.bind(stream)
     stream.write = (bytes) => {
-      const copy = new Uint8Array(bytes)
-      const { now } = this.world
-      const freeAtMs = Math.max(now, this.#freeAtMs.get(link) ?? now) + copy.length / bytesPerMs
-      this.#freeAtMs.set(link, freeAtMs)
-      this.world.post(freeAtMs - now, () => write(copy))
+      for (let at = 0; at < bytes.length; at += SEGMENT_BYTES) {
+        const segment = new Uint8Array(bytes.subarray(at, at + SEGMENT_BYTES))
+        enqueue(segment.length, () => write(segment))
+      }
     }
     const end = stream.end.bind(stream)
-    stream.end = () => this.world.post(Math.max(0, (this.#freeAtMs.get(link) ?? 0) - this.world.now), end)
+    stream.end = () => enqueue(0, end)
   }
 }
+
+const hostOf = (address: string): string => address.split(':')[0]!

@@ -90,6 +90,20 @@ const isSlow = (what: string, bytesPerMs: number): Scenario => ({
   },
 })
 
+const keepsBackpressure = (what: string, bytesPerMs: number, stall?: { afterMs: number; forMs: number }): Scenario => ({
+  name: `awaited publishes keep their backpressure on links of ${what}`,
+  async run(cluster) {
+    cluster.throttle(bytesPerMs, 80)
+    const [a, b, c] = (await cluster.start('abc')) as Trio
+    const news = await feed(cluster, a, [b, c])
+    await news.publishFor(1)
+    if (stall) cluster.world.post(stall.afterMs, () => cluster.stallStreams(b, stall.forMs))
+    await news.publishFor(30_000, 10_000 * bytesPerMs)
+    news.assertDelivered()
+    assert.deepEqual([...a.warnings, ...b.warnings, ...c.warnings], [])
+  },
+})
+
 export const largePacketScenarios: readonly Scenario[] = [
   {
     name: 'a small request is answered although its large response is dropped',
@@ -188,4 +202,19 @@ export const largePacketScenarios: readonly Scenario[] = [
   stallsOnce('with encryption', 'both', 2000, { encryptionKeys: [new Uint8Array(16).fill(7)], label: 'blue' }),
   isSlow('200 kbit/s', 25),
   isSlow('5 Mbit/s', 625),
+  keepsBackpressure('100 kbit/s, where one batch takes 5 s', 12),
+  keepsBackpressure('1 Mbit/s, one of which stalls in the middle', 125, { afterMs: 5000, forMs: 7000 }),
+  keepsBackpressure('1 Mbit/s, one of which is starved from the start', 125, { afterMs: 0, forMs: 7000 }),
+  {
+    name: 'the first publish waits for subscriptions whose request is queued behind a large message',
+    async run(cluster) {
+      cluster.throttle(75, 80)
+      const [a, b] = (await cluster.start('ab')) as [Member, Member]
+      const news = await feed(cluster, a, [b])
+      void a.node.send('b', text(1_000_000))
+      await cluster.wait(1000)
+      await news.publishFor(1)
+      news.assertDelivered()
+    },
+  },
 ]

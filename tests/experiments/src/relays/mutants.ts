@@ -82,6 +82,30 @@ export const relayMutants: readonly Mutant[] = [
     change: condition(false),
   },
   {
+    name: 'progress not reported',
+    wrong: 'publish() stops waiting for a member that is still receiving a batch',
+    at: 'report-progress',
+    change: condition(false),
+  },
+  {
+    name: 'congestion not tolerated',
+    wrong: 'publish() stops waiting during a retransmission on a congested link',
+    at: 'tolerate-congestion',
+    change: code('false'),
+  },
+  {
+    name: 'congestion not shared',
+    wrong: 'publish() stops waiting for a member whose connection another one starves',
+    at: 'share-congestion',
+    change: drop,
+  },
+  {
+    name: 'subscriptions not awaited',
+    wrong: 'the first publish() stops waiting on a congested link',
+    at: 'tolerate-slow-sync',
+    change: code('TOPIC_SYNC_MS'),
+  },
+  {
     name: 'narrow first search',
     wrong: 'a search gives up before it has tried the only relay between two zones',
     at: 'wide-search',

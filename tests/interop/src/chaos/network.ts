@@ -63,6 +63,14 @@ export class Network {
     this.#hosts[port] = host
   }
 
+  /** Limits what a port sends. Packets that would wait for more than 400 ms are dropped. */
+  async limitUplink(port: number, kbitPerSecond: number): Promise<void> {
+    // The queue would drop an offloaded burst of segments as a whole.
+    await batch(this.#namespace(port), ['link set eth0 gso_max_segs 1'])
+    const queue = `qdisc add dev eth0 root tbf rate ${kbitPerSecond}kbit burst 16kb latency 400ms`
+    await run('tc', ['-netns', this.#namespace(port), ...queue.split(' ')])
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     process.off('exit', this.#removeAtExit)
     await Promise.allSettled(this.#namespaces().map((name) => run('ip', ['netns', 'delete', name])))

@@ -77,6 +77,11 @@ export class NodeProcess extends GoPeer {
     return this.ask('sendData', { to, text })
   }
 
+  /** Resolves with the members that have not acknowledged the broadcast. */
+  broadcast(text: string): Promise<string[]> {
+    return this.ask('broadcast', { text })
+  }
+
   /** Resolves with the same text if the member answers. */
   request(to: string, text: string): Promise<string> {
     return this.ask('request', { to, text })

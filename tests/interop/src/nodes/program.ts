@@ -62,6 +62,8 @@ async function answer({ command, ...request }: Request): Promise<unknown> {
       return node.send(to, Buffer.from(request.payload, 'base64'))
     case 'sendData':
       return node.send(to, { text })
+    case 'broadcast':
+      return (await node.broadcast({ text }, { to: 'all' })).missed
     case 'request':
       return node.request(to, 'echo', text)
     case 'keyring':
