@@ -106,6 +106,19 @@ describe('a missing seed', () => {
     expect(contacts(made, SOON_MS + 0.75 * intervalMs).length).toBeLessThanOrEqual(1)
   })
 
+  it('that still responds just after its leave is contacted again soon, so that its successor is found', () => {
+    const made = bench([7])
+    made.hear(peer, aliveOf(7, 1))
+    made.give({ kind: 'set-seeds', addresses: [endpoint(7)] })
+    made.runTo(100)
+    made.hear(peer, { type: 'dead', incarnation: 1, node: 'n7', from: 'n7' })
+    made.runTo(100 + SOON_MS)
+    const [stream] = streams(made.take())
+    const message = { type: 'push-pull', join: true, nodes: [], userState: new Uint8Array() } as const
+    made.give({ kind: 'stream-reply', exchange: stream!.exchange, message })
+    expect(contacts(made, 100 + 5 * SOON_MS).length).toBeGreaterThanOrEqual(3)
+  })
+
   it('is not contacted again while an attempt is in flight', () => {
     const made = bench([7])
     made.runTo(60_000)

@@ -289,3 +289,11 @@ it("leave() does not report hearsay's own unanswered requests as unfinished work
   await cluster.finish(b.node.leave())
   expect(b.warnings).toEqual([])
 })
+
+it('a leave does not wait for store frames to a member that has just vanished', async () => {
+  const { cluster, a, b, c } = await trio()
+  await cluster.finish(b.node.kv.update('key', register<number>(), (value) => value.set(1)))
+  await cluster.wait(1000)
+  cluster.isolate(c, [a, b])
+  expect(await leave(cluster, b)).toBeLessThan(3000)
+})

@@ -216,7 +216,7 @@ export class StatusChanges {
   /** Whether several suspects may be beyond one partition, where each could accept the death of another. */
   #mayBePartitioned(): boolean {
     const { table, suspicions } = this.#context
-    return suspicions.peakSize > 1 && 4 * suspicions.peakSize >= table.size
+    return suspicions.peakSize > 1 && 4 * suspicions.peakSize >= table.size // mutant: doubt-several-suspects
   }
 
   /** Whether the suspect and dead members are at least as many as the alive ones. */

@@ -333,6 +333,13 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'no-false-death',
   },
   {
+    name: 'verdicts on several suspects gossiped',
+    wrong: 'Go members beyond one partition are told of each other’s death',
+    at: 'doubt-several-suspects',
+    change: code('false'),
+    invariant: 'no-false-death',
+  },
+  {
     name: 'Go member counted as a holder',
     wrong: 'a leaving member entrusts its store to a member that discards the values',
     at: 'require-shown-types',
