@@ -233,7 +233,7 @@ export class Connection<Call> {
     let newly = (count - this.#acknowledgedCount) >>> 0
     if (newly > this.#unconfirmed.length) return undefined
     this.#acknowledgedCount = count
-    if (newly > 0) {
+    if (this.isUnconfirmed) {
       // The estimate rises slowly, so that a single pause of the peer is not mistaken for a slow network.
       const sampleMs = now - this.#unconfirmed.first!.writtenAtMs
       this.roundTripMs = Math.min(sampleMs, 2 * (this.roundTripMs ?? sampleMs) + 100)

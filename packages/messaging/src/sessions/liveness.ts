@@ -19,13 +19,10 @@ const KEEPALIVE_MS = 2000
 const SLOWEST_BYTES_PER_MS = 100
 /** A link is tested with large packets when an acknowledgement is overdue by this long, beyond {@link toleranceMs}. */
 const TEST_PATH_AFTER_MS = 1000
-/**
- * Additional time for an acknowledgement on a congested link, where TCP's retransmissions queue behind other data and
- * are lost again.
- */
-const CONGESTION_GRACE_MS = 10_000
-/** How long a link counts as congested after a batch has arrived slowly. */
-const CONGESTED_MS = 10_000
+/** The longest delay of an acknowledgement that a slow link excuses. */
+const MAX_TOLERANCE_MS = 10_000
+/** How long a link counts as congested after the last sign of it. */
+const CONGESTED_MS = 2000
 /** The TCP segment size that every path carries. */
 const SMALL_SEGMENT_BYTES = 536
 
@@ -57,11 +54,13 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
   return !connection.session.isQuiet && overdueMs(connection, now) >= timeoutMs
 }
 
-/** The delay of an acknowledgement that the link's latency and congestion explain. */
-export function toleranceMs<Call>(connection: Connection<Call>, now: number): number {
-  const { roundTripMs = 0, session, isUnconfirmed, waitsSinceMs } = connection
-  const isCongested = (isUnconfirmed ? waitsSinceMs : now) - session.congestedAtMs < CONGESTED_MS // mutant: tolerate-congestion
-  return 2 * roundTripMs + (isCongested ? CONGESTION_GRACE_MS : 0)
+/**
+ * The delay of an acknowledgement that the link's latency and congestion explain. While other data keeps it congested,
+ * TCP's retransmissions queue behind that data and are lost again.
+ */
+export function toleranceMs<Call>({ roundTripMs = 0, session }: Connection<Call>, now: number): number {
+  const isCongested = now - session.congestedAtMs < CONGESTED_MS // mutant: tolerate-congestion
+  return isCongested ? MAX_TOLERANCE_MS : Math.min(2 * roundTripMs, MAX_TOLERANCE_MS)
 }
 
 /**
