@@ -160,6 +160,7 @@ export class Routes {
     if (route.table === 'complete') return this.#transmit(route, frame, done)
     const sizeBytes = HELD_FRAME_BYTES + frame.length
     if (route.heldBytes + sizeBytes > MAX_HELD_TOPIC_BYTES) {
+      this.#host.released(route.member)
       this.#takeHeld(route, (held) => held.done?.())
       this.#host.counters.drop('topic-messages-discarded')
       route.loss = 'unreported'
@@ -378,8 +379,8 @@ export class Routes {
       },
       retained: done,
       reject: (error) => {
-        done()
         this.#failed(route, error)
+        done()
       },
       failedLater: (error) => this.#failed(route, error),
     }
@@ -388,9 +389,12 @@ export class Routes {
 
   #failed(route: Route, error: MessagingError): void {
     if (this.#routes.get(route.member) !== route) return
-    // When the send queue is full, the session itself replaces the frame with a gap.
-    if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
+    if (error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
+    // The gap arrives only if this process survives until then.
+    this.#host.released(route.member) // mutant: warn-discarded-topic
+    // When the send queue is full, the session itself replaces the frame with a gap.
+    if (error.code === 'MEMBER_SLOW') return
     route.loss = 'unreported'
     if (route.table === 'complete') this.#resync(route)
   }
