@@ -144,7 +144,10 @@ export class StatusChanges {
     if (peer === NO_PEER) return
     if (peer === table.selfIndex) return this.#accusedSelf(message, now, from)
     const verdict = judge(table, peer, 'suspect', message.incarnation)
-    if (verdict === 'stale') return out.ignored('stale-suspect', from)
+    if (verdict === 'stale') {
+      if (source === 'gossip' && from !== undefined) this.#repeatRefutation(peer, from, now)
+      return out.ignored('stale-suspect', from)
+    }
     this.#remember(peer, message.incarnation)
     if (verdict === 'note') return out.ignored('suspect-of-dead', from)
     const suspicion = suspicions.get(peer)
@@ -160,6 +163,14 @@ export class StatusChanges {
     const isShortest = isDecisive || (policy.directGoodbye && lacksConfirmers(this.#context, peer))
     suspicions.begin(peer, message.from, this.#suspicionTimes(table.size, isShortest), now)
     out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}), ...sender(from) })
+  }
+
+  /** Replies to a member that still suspects `peer`, although the gossip of the refutation should have reached it. */
+  #repeatRefutation(peer: PeerIndex, to: string, now: number): void {
+    const { table, policy, tuning, out } = this.#context
+    const isSettled = table.status(peer) === 'alive' && now - table.statusSinceMs(peer) >= tuning.probe.intervalMs
+    if (policy.verifiedDeaths && isSettled && table.findEndpoint(to) !== NO_PEER)
+      out.send(to, [aliveOf(table, peer)], 'gossip')
   }
 
   /** Applies a dead message. A message sent in the member's own name is a graceful leave. */
@@ -439,6 +450,7 @@ export class StatusChanges {
     if (before === 'dead' && table.statusSinceMs(peer) >= 0) this.#parts.clusterMerges.returned(now)
     const neighbour = isBack && policy.provenTakeover ? table.findAt(table.address(peer), table.port(peer)) : NO_PEER
     const suspicion = before === 'suspect' ? suspicions.end(peer) : undefined // mutant: refuted
+    if (suspicion) suspicions.refutedAtMs = now
     const { node, incarnation, versions } = message
     const meta = message.meta ?? noBytes
     const ownMeta = message.meta === null || meta.length === 0 ? message.meta : meta.slice()
@@ -633,3 +645,13 @@ const isComplete = (message: Alive): message is CompleteAlive => invalidReason(m
  * measured.
  */
 const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES
+
+const aliveOf = (table: PeerTable, peer: PeerIndex): Alive => ({
+  type: 'alive',
+  incarnation: table.incarnation(peer),
+  node: table.name(peer),
+  address: table.address(peer).slice(),
+  port: table.port(peer),
+  meta: table.meta(peer),
+  versions: table.versions(peer),
+})

@@ -8,8 +8,9 @@ import { OrderedMap } from '@hearsay/runtime'
 import type { Alive, Dead, Suspect } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { DeadlineHeap, type Deadlines, deadlineOrder, type Timed } from './deadlines.ts'
+import { pickPeers } from './gossip.ts'
 import { PagedMap } from './member-index.ts'
-import { NO_PEER, type PeerIndex } from './members.ts'
+import { isAlivePeer, NO_PEER, type PeerIndex } from './members.ts'
 import { noResearch, type Research } from './policy.ts'
 import { remember } from './reaping.ts'
 import type { Tuning } from './tuning.ts'
@@ -129,6 +130,8 @@ export class Suspicions {
   readonly #shortened = new Set<Suspicion>()
   /** The highest number of concurrent suspicions since there was none. */
   peakSize = 0
+  /** When a suspicion was last refuted. */
+  refutedAtMs = Number.NEGATIVE_INFINITY
   #answeredAtMs = Number.POSITIVE_INFINITY
   #silenceEndedAtMs = Number.NEGATIVE_INFINITY
 
@@ -303,7 +306,26 @@ export function probeSuspect(context: Context, seqNo: number, now: number): Peer
   const node = table.name(peer)
   const accusation: Suspect = { type: 'suspect', incarnation: table.evidence(peer), node, from: self.name }
   out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
+  askForRefutation(context, suspicions.get(peer)!, now) // mutant: ask-for-refutation
   return peer
+}
+
+/**
+ * Broken links cause a stream of false suspicions, and gossip occasionally fails to deliver a refutation. So after a
+ * recent one, the suspicion is repeated to a few members, which reply if they know that it was refuted. It names the
+ * first accuser, so that it is no confirmation.
+ */
+function askForRefutation(context: Context, { peer, accuser, times }: Suspicion, now: number): void {
+  const { suspicions, table, policy, tuning, random, out } = context
+  if (!policy.verifiedDeaths || now - suspicions.refutedAtMs > times.maxMs) return
+  const message: Suspect = {
+    type: 'suspect',
+    incarnation: table.incarnation(peer),
+    node: table.name(peer),
+    from: accuser,
+  }
+  for (const other of pickPeers(table, tuning.probe.indirectChecks, (each) => isAlivePeer(table, each), random))
+    out.send(table.endpoint(other), [message], 'gossip')
 }
 
 /**

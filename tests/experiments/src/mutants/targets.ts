@@ -57,9 +57,9 @@ export const targets: Readonly<Record<string, Target>> = {
   },
   relays: {
     mutants: relayMutants,
-    sources: ['packages/messaging/src'],
+    sources: ['packages/messaging/src', 'packages/membership/src'],
     search: 'relays/mutant-search.ts',
-    seeds: 38,
+    seeds: 41,
     maxNodes: 8,
   },
   leases: {

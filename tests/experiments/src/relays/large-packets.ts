@@ -217,4 +217,36 @@ export const largePacketScenarios: readonly Scenario[] = [
       news.assertDelivered()
     },
   },
+  {
+    name: 'a slow message that has arrived does not delay the recovery from a later fault',
+    async run(cluster) {
+      cluster.throttle(125, 1)
+      const [a, b, c] = (await cluster.start('abc')) as Trio
+      await cluster.finish(a.node.send('b', text(100_000)))
+      const news = await feed(cluster, a, [b, c])
+      await news.publishFor(3000)
+      cluster.dropLargePackets(a, b)
+      await news.publishFor(8000)
+      news.assertOneStall(3100)
+      news.assertDelivered()
+    },
+  },
+  {
+    name: 'a publisher is warned when its queue for a slow subscriber overflows, which gets a gap if it then crashes',
+    async run(cluster) {
+      cluster.throttle(625, 1)
+      const [a, b] = (await cluster.start('abc')) as Trio
+      const heard: string[] = []
+      await cluster.finish(b.node.topic('news').subscribe(() => {}, { onGap: () => heard.push('gap') }))
+      const news = a.node.topic('news')
+      await cluster.finish(news.publish(1))
+      const publishes = Array.from({ length: 9 }, () => news.publish(new Uint8Array(8 * 1024 * 1024)))
+      await cluster.finish(publishes.at(-1)!, 1000)
+      assert.deepEqual(a.warnings, ['HEARSAY_MESSAGES_UNACKNOWLEDGED'])
+      await cluster.wait(1000)
+      a.process.crash()
+      await cluster.wait(30_000)
+      assert.ok(heard.includes('gap'))
+    },
+  },
 ]

@@ -106,6 +106,24 @@ export const relayMutants: readonly Mutant[] = [
     change: code('TOPIC_SYNC_MS'),
   },
   {
+    name: 'congestion never ends',
+    wrong: 'one slow message delays the recovery from a later fault',
+    at: 'tolerate-congestion',
+    change: code('session.congestedAtMs > 0'),
+  },
+  {
+    name: 'overflow not reported',
+    wrong: 'publish() resolves silently for a message that a full queue has discarded',
+    at: 'warn-discarded-topic',
+    change: drop,
+  },
+  {
+    name: 'missed refutation not requested',
+    wrong: 'a member that has missed a refutation declares a member of the other zone dead',
+    at: 'ask-for-refutation',
+    change: drop,
+  },
+  {
     name: 'narrow first search',
     wrong: 'a search gives up before it has tried the only relay between two zones',
     at: 'wide-search',

@@ -31,4 +31,14 @@ export const zoneScenarios: readonly Scenario[] = [
   splitsZones('reject', '000011112222', 4),
   splitsZones('drop', '00000001111112', 2),
   splitsZones('drop', '000000000011111111112222222222', 4),
+  {
+    name: 'members of two zones that a third connects do not declare each other dead',
+    async run(cluster) {
+      const members = await cluster.start(String.fromCharCode(...Array.from({ length: 30 }, (_, index) => 97 + index)))
+      for (const one of members.slice(0, 10)) for (const other of members.slice(10, 20)) cluster.drop(one, other)
+      await cluster.wait(120_000)
+      assert.ok(cluster.doubts.includes('suspect'), 'the zones are not split')
+      assert.ok(!cluster.doubts.includes('fail'), 'a member was declared dead')
+    },
+  },
 ]
