@@ -32,6 +32,8 @@ export class Cluster {
   readonly members: Member[] = []
   /** Membership events other than joins. */
   readonly doubts: string[] = []
+  /** The range of the random part of each delay. */
+  jitterMs = 1
   readonly #limitedLinks: (readonly [from: string, to: string])[] = []
   #throttle: { readonly bytesPerMs: number; readonly latencyMs: number } | undefined
   /** The segments and stream ends that wait on each throttled link. The first one is in transit. */
@@ -42,7 +44,7 @@ export class Cluster {
   constructor(seed: number) {
     this.world = new World({ seed })
     const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => (this.#throttle?.latencyMs ?? 0.2) + random() })
+    this.network = this.world.network({ delayMs: () => (this.#throttle?.latencyMs ?? 0.2) + this.jitterMs * random() })
   }
 
   static readonly address = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:7946`

@@ -18,6 +18,8 @@ export const splitsZones = (fault: 'drop' | 'reject', layout: string, callCount:
     )
     const callAll = () => Promise.all(pairs.map(([from, to]) => from.node.request(to.node.name, 'echo', 1)))
     await cluster.finish(callAll())
+    // Candidates race, so jitter alone would spread the load somewhat, whatever their order.
+    cluster.jitterMs = 0
     for (const one of left) for (const other of right) cluster[fault](one, other)
     await cluster.finish(callAll(), RECOVERY_MS)
 
@@ -32,11 +34,11 @@ export const zoneScenarios: readonly Scenario[] = [
   splitsZones('drop', '00000001111112', 2),
   splitsZones('drop', '000000000011111111112222222222', 4),
   {
-    name: 'members of two zones that a third connects do not declare each other dead',
+    name: 'members of two zones that a single member connects do not declare each other dead',
     async run(cluster) {
-      const members = await cluster.start(String.fromCharCode(...Array.from({ length: 30 }, (_, index) => 97 + index)))
-      for (const one of members.slice(0, 10)) for (const other of members.slice(10, 20)) cluster.drop(one, other)
-      await cluster.wait(120_000)
+      const members = await cluster.start('abcdefghijklmnopq')
+      for (const one of members.slice(0, 8)) for (const other of members.slice(8, 16)) cluster.drop(one, other)
+      await cluster.wait(60_000)
       assert.ok(cluster.doubts.includes('suspect'), 'the zones are not split')
       assert.ok(!cluster.doubts.includes('fail'), 'a member was declared dead')
     },
