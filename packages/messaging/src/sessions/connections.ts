@@ -32,7 +32,7 @@ import {
   restartSession,
 } from './peer.ts'
 import { Peers } from './peers.ts'
-import { Retention } from './retention.ts'
+import { MAX_RETAINED_BYTES, Retention } from './retention.ts'
 import { Session } from './session.ts'
 
 /** Calls fail when a session has had no connection for this long. */
@@ -179,7 +179,9 @@ export class Connections<Call> {
   overdueMs(member: string, now: number): number | undefined {
     const { current, overdueSinceMs } = this.#peers.find(member) ?? {}
     if (!current?.session.isResumable) return current && 0
-    return overdueSinceMs === undefined ? overdueMs(current, now) : now - overdueSinceMs
+    // Callers that do not wait would soon overflow a long queue, so each new connection gets its own time then.
+    const isBacklogged = current.session.outbox.sizeBytes > MAX_RETAINED_BYTES / 2 // mutant: wait-when-backlogged
+    return overdueSinceMs === undefined || isBacklogged ? overdueMs(current, now) : now - overdueSinceMs
   }
 
   /** The delay of the member's acknowledgements that its link explains. */

@@ -249,4 +249,17 @@ export const largePacketScenarios: readonly Scenario[] = [
       assert.ok(heard.includes('gap'))
     },
   },
+  {
+    name: 'publish() waits for a new connection that is slow to start, before the queue overflows',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('ab')) as Trio
+      const news = await feed(cluster, a, [b])
+      await news.publishFor(1)
+      cluster.network.link(a.node.address, b.node.address, { maxPacketBytes: 20_000 })
+      cluster.world.post(5500, () => cluster.network.link(a.node.address, b.node.address, {}))
+      await news.publishFor(5500, 1_000_000, 20)
+      await cluster.wait(5000)
+      news.assertDelivered()
+    },
+  },
 ]

@@ -124,6 +124,12 @@ export const relayMutants: readonly Mutant[] = [
     change: drop,
   },
   {
+    name: 'long queue ignored',
+    wrong: 'publish() does not wait for a new connection, and overflows the queue',
+    at: 'wait-when-backlogged',
+    change: code('false'),
+  },
+  {
     name: 'narrow first search',
     wrong: 'a search gives up before it has tried the only relay between two zones',
     at: 'wide-search',
