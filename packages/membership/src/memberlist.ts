@@ -624,6 +624,11 @@ export class Memberlist {
     return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
   }
 
+  /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */
+  get hasPendingMoves(): boolean {
+    return this.#machine?.hasPendingMoves ?? false
+  }
+
   /** @internal Returns the addresses of a seed that have never led to a member, or `undefined` if it is not retried. */
   unreachedAddresses(seed: string): readonly string[] | undefined {
     return this.#seeds.unreachedOf(seed)

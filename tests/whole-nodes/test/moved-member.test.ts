@@ -1,5 +1,6 @@
 // Goal: a restart at a new address after a crash loses no message and causes no gap. Method: whole nodes on virtual
 // time. The peers list the old address as alive, suspect or dead, depending on the delay.
+import { defineKey } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { Sidecar } from './sidecar.ts'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
@@ -114,3 +115,26 @@ it.each([300, 1000])('a join %i ms after a crash causes no gap when the crashed 
   await cluster.wait(25_000)
   expect([gaps, ...heard]).toEqual([[], ['before'], ['before']])
 })
+
+it.each([
+  ['lan', 'leave'],
+  ['lan', 'crash'],
+  ['wan', 'leave'],
+] as const)(
+  'under %s, a leave hands the store to the only peer, which has just moved after a %s',
+  async (profile, end) => {
+    const cluster = new Cluster()
+    const a = await cluster.start('a', undefined, { profile })
+    const b = await cluster.start('b', a, { profile })
+    await cluster.wait(5000)
+    if (end === 'leave') await cluster.finish(b.node.leave())
+    cluster.crash('b')
+    cluster.move('b')
+    await cluster.wait(3000)
+    const moved = await cluster.start('b', a, { profile })
+    const key = defineKey<number>('last')
+    await cluster.finish(a.node.kv.key(key).set(1))
+    await cluster.finish(a.node.leave())
+    expect(moved.node.kv.key(key).get()).toBe(1)
+  },
+)

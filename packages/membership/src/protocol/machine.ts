@@ -22,7 +22,7 @@ import { ProbeSweeps } from './probe-sweep.ts'
 import { PushPulls, WAVE_MEMBERS } from './push-pull.ts'
 import { Reaper } from './reaping.ts'
 import { StatusChanges } from './status-changes.ts'
-import { probeSuspect } from './suspicion.ts'
+import { askForRefutation, probeSuspect } from './suspicion.ts'
 
 const nothing: readonly Effect[] = []
 
@@ -131,6 +131,11 @@ export class Machine {
   /** Whether the local member has restarted at a new address, and peers may still list the previous one. */
   isMoving(now: number): boolean {
     return this.#previousAddress.isMoving(now)
+  }
+
+  /** Whether a member has returned at a new address, and is not listed until its old one has been checked. */
+  get hasPendingMoves(): boolean {
+    return this.#addressChanges.newEndpoints().length > 0
   }
 
   /** Whether the local member has announced its leave. */
@@ -352,7 +357,9 @@ export class Machine {
   #probeSuspect(now: number): void {
     const { table, policy, tuning } = this.#context
     const peer = probeSuspect(this.#context, this.#suspectSeqNo, now)
-    if (peer === undefined || !policy.verifiedDeaths || !tuning.probe.streamFallback) return
+    if (peer === undefined || !policy.verifiedDeaths) return
+    if (this.#detector.hasBrokenLinks) askForRefutation(this.#context, peer) // mutant: ask-for-refutation
+    if (!tuning.probe.streamFallback) return
     // mutant: refute-over-stream
     if (!this.#detector.lacksPackets(peer)) return
     const exchange = { to: table.endpoint(peer), membersOnly: true }

@@ -179,6 +179,12 @@ export class FailureDetector {
     return true
   }
 
+  /** Whether {@link lacksPackets} holds for any live member. */
+  get hasBrokenLinks(): boolean {
+    const { table } = this.#context
+    return [...this.#withoutPackets].some((peer) => table.has(peer) && isLive(table, peer))
+  }
+
   /** Whether packets may not pass between this member and another, although it could be reached. */
   lacksPackets(peer: PeerIndex): boolean {
     return this.#withoutPackets.has(peer)

@@ -450,7 +450,6 @@ export class StatusChanges {
     if (before === 'dead' && table.statusSinceMs(peer) >= 0) this.#parts.clusterMerges.returned(now)
     const neighbour = isBack && policy.provenTakeover ? table.findAt(table.address(peer), table.port(peer)) : NO_PEER
     const suspicion = before === 'suspect' ? suspicions.end(peer) : undefined // mutant: refuted
-    if (suspicion) suspicions.refutedAtMs = now
     const { node, incarnation, versions } = message
     const meta = message.meta ?? noBytes
     const ownMeta = message.meta === null || meta.length === 0 ? message.meta : meta.slice()

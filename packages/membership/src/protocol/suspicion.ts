@@ -130,8 +130,6 @@ export class Suspicions {
   readonly #shortened = new Set<Suspicion>()
   /** The highest number of concurrent suspicions since there was none. */
   peakSize = 0
-  /** When a suspicion was last refuted. */
-  refutedAtMs = Number.NEGATIVE_INFINITY
   #answeredAtMs = Number.POSITIVE_INFINITY
   #silenceEndedAtMs = Number.NEGATIVE_INFINITY
 
@@ -306,18 +304,16 @@ export function probeSuspect(context: Context, seqNo: number, now: number): Peer
   const node = table.name(peer)
   const accusation: Suspect = { type: 'suspect', incarnation: table.evidence(peer), node, from: self.name }
   out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
-  askForRefutation(context, suspicions.get(peer)!, now) // mutant: ask-for-refutation
   return peer
 }
 
 /**
- * Broken links cause a stream of false suspicions, and gossip occasionally fails to deliver a refutation. So after a
- * recent one, the suspicion is repeated to a few members, which reply if they know that it was refuted. It names the
- * first accuser, so that it is no confirmation.
+ * Broken links cause a stream of false suspicions, and gossip occasionally fails to deliver a refutation. This repeats
+ * a suspicion to a few members, which reply if they know that it was refuted. It names the first accuser, so that it is
+ * no confirmation.
  */
-function askForRefutation(context: Context, { peer, accuser, times }: Suspicion, now: number): void {
-  const { suspicions, table, policy, tuning, random, out } = context
-  if (!policy.verifiedDeaths || now - suspicions.refutedAtMs > times.maxMs) return
+export function askForRefutation({ suspicions, table, tuning, random, out }: Context, peer: PeerIndex): void {
+  const { accuser } = suspicions.get(peer)!
   const message: Suspect = {
     type: 'suspect',
     incarnation: table.incarnation(peer),
