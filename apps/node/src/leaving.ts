@@ -12,7 +12,7 @@ import { HANDOVER_TIMEOUT_MS, type Presences, type Topics, type Witness } from '
 import type { Ring, RingError } from '@hearsay/ring'
 import { leaveRing } from '@hearsay/ring/internal'
 import { OptionProblems } from '@hearsay/runtime'
-import { abortSignal, type Checks, checkOptions, must, pause, TimeLimit } from '@hearsay/runtime/internal'
+import { abortSignal, type Checks, checkOptions, must, TimeLimit } from '@hearsay/runtime/internal'
 import type { SerfMember } from '@hearsay/serf/internal'
 import { throwIfInvalid } from './errors.ts'
 import type { LeaveOptions } from './node.ts'
@@ -20,7 +20,6 @@ import type { Settings } from './options.ts'
 
 /** How long to broadcast Serf's leave intent before leaving the memberlist. */
 const SERF_LEAVE_TIMEOUT_MS = 5000
-const MOVE_POLL_MS = 50
 
 const leaveChecks: Checks<LeaveOptions> = {
   timeoutMs: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
@@ -73,10 +72,7 @@ export async function leaveCluster(
     new TimeLimit(limit.timers, limit.atMost(timeoutMs || Number.POSITIVE_INFINITY), limit.signal)
   const flushLimit = limitOf(flushTimeoutMs)
   // A member that has just restarted at a new address is still listed as left, and may be the only one that stays.
-  if (memberlist.hasPendingMoves)
-    await within(flushLimit, async (signal) => {
-      while (memberlist.hasPendingMoves && !signal.aborted) await pause(limit.timers, MOVE_POLL_MS, signal)
-    })
+  if (memberlist.hasPendingMoves) await within(flushLimit, (signal) => memberlist.finishMoves(signal))
   // Peers reject a member whose name is in use, so there is nobody to hand the store to.
   const storeHandover = isNameInUse ? undefined : new StoreHandover(store, memberlist, limitOf(transferTimeoutMs))
   const confirmContact = async (): Promise<void> => {

@@ -2,6 +2,7 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 import { droppable } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import { assertDelegate, bytes, Calls, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
@@ -627,6 +628,12 @@ export class Memberlist {
   /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */
   get hasPendingMoves(): boolean {
     return this.#machine?.hasPendingMoves ?? false
+  }
+
+  /** @internal Resolves when {@link hasPendingMoves} is false, or the signal aborts. */
+  async finishMoves(signal: AbortSignal): Promise<void> {
+    const { system, tuning } = this.#settings
+    while (this.hasPendingMoves && !signal.aborted) await pause(system, tuning.probe.timeoutMs / 10, signal)
   }
 
   /** @internal Returns the addresses of a seed that have never led to a member, or `undefined` if it is not retried. */
