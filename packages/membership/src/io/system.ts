@@ -156,10 +156,6 @@ export function nodeSystem(): NodeSystem {
     random: randomNumbers(),
     resolver: nameResolver(),
     hostAddresses: () =>
-      Object.values(networkInterfaces())
-        .flatMap((addresses) => addresses ?? [])
-        // Other addresses on the loopback interface are usually a load balancer's, and are shared with other hosts.
-        .filter(({ address, internal }) => !internal || address.startsWith('127.') || address === '::1')
-        .map(({ address }) => address),
+      Object.values(networkInterfaces()).flatMap((addresses) => addresses?.map(({ address }) => address) ?? []),
   }
 }
