@@ -25,6 +25,8 @@ export async function singlePublishes({ rounds, quick, ours, profile }) {
   try {
     const groups = { plain: await start('hearsay-topics'), encrypted: await start('encrypted-topics') }
     if (!ours) {
+      groups.bare = await start('bare-topics')
+      groups.bareEncrypted = await start('bare-encrypted-topics')
       groups.nats = await start('nats-topics', {})
       groups.tls = await start('nats-topics', { tls: true })
     }
@@ -47,6 +49,8 @@ function comparedRows(found) {
     row({ what, other: 'NATS', aim: { most: 1 } }, found.plain, found.nats),
     row({ what: encrypted, other: 'NATS, TLS', aim: { most: 1.2 } }, found.encrypted, found.tls),
     row({ what: encrypted, other: 'NATS, no TLS', aim: { most: 1.2 } }, found.encrypted, found.nats),
+    row({ what, other: 'bare sockets' }, found.plain, found.bare),
+    row({ what: encrypted, other: 'bare sockets, encrypted' }, found.encrypted, found.bareEncrypted),
   ]
 }
 

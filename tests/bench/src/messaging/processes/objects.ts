@@ -28,6 +28,8 @@ const systems: Readonly<Record<string, () => Promise<Connect>>> = {
   'hearsay-topics': async () => (await import('./objects/hearsay.ts')).connectTopics,
   'encrypted-topics': async () => (await import('./objects/hearsay.ts')).connectEncryptedTopics,
   'nats-topics': async () => (await import('./objects/nats.ts')).connectTopics,
+  'bare-topics': async () => (await import('./objects/bare.ts')).connectTopicsWith(undefined),
+  'bare-encrypted-topics': async () => (await import('./objects/bare.ts')).connectTopicsWith(new Uint8Array(32)),
   moleculer: async () => (await import('./objects/moleculer.ts')).connect,
   tcp: async () => (await import('./objects/tcp.ts')).connect,
   undici: async () => (await import('./objects/undici.ts')).connect,
