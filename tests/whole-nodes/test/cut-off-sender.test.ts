@@ -477,3 +477,12 @@ it('a member of a pair gets a gap if a sender came and went in its absence, and 
   await cluster.wait(15_000)
   expect(heard).toEqual(['gap of witness', 'gap of job'])
 })
+
+it('a publish without subscribers causes no warning after peers have closed their connections to a leaving member', async () => {
+  const { cluster, sender, warningsOf } = await setUp(3)
+  const left = sender.node.leave()
+  while (sender.node.metrics().messaging.openConnections > 0) await cluster.wait(1)
+  await cluster.publish(sender, 'unused', 1)
+  await cluster.finish(left)
+  expect([...warningsOf(UNACKNOWLEDGED), ...warningsOf(UNDELIVERED)]).toEqual([])
+})
