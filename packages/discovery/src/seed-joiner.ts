@@ -81,7 +81,7 @@ export class SeedJoiner {
   #isSeed = false
   /** When a seed first led back to this node from another address, as a load balancer does. */
   #behindSeedSinceMs: number | undefined
-  #balancers: readonly string[] = []
+  readonly #balancers = new Set<string>()
   #roundsInFlight = 0
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
@@ -147,7 +147,7 @@ export class SeedJoiner {
 
   /** @internal Returns the seeds that have led back to this node. With client affinity, they can hide other members. */
   get balancers(): readonly string[] {
-    return this.#balancers // mutant: doubt-balancer
+    return [...this.#balancers] // mutant: doubt-balancer
   }
 
   /** Returns the IP addresses of the seeds that resolve within {@link SEED_IPS_TIMEOUT_MS}. */
@@ -310,13 +310,27 @@ export class SeedJoiner {
     if (list === this.#seeds && result) {
       this.#isSeed ||= result.includesSelf === true
       const balancers = result.seeds.flatMap((each) => (!each.ok && each.reachedSelf ? [each.seed] : []))
-      if (balancers.length > 0) {
-        this.#behindSeedSinceMs ??= this.#system.now()
-        this.#balancers = balancers
-      }
+      if (balancers.length > 0) this.#behindSeedSinceMs ??= this.#system.now()
+      for (const seed of balancers) this.#balancers.add(seed)
+      if (result.includesSelf && isAlone(this.#memberlist)) this.#noteAliases(seeds)
     }
     for (const seed of seeds) this.#note(list, seed, result)
     return (result?.reachedCount ?? 0) + Number(result?.includesSelf ?? false)
+  }
+
+  /**
+   * With direct server return, every replica has the load balancer's address on loopback and reaches only itself. The
+   * alias may also be this host's alone, so the node still counts as a seed.
+   */
+  #noteAliases(seeds: readonly string[]): void {
+    for (const seed of seeds) {
+      if (this.#balancers.has(seed) || !this.#memberlist.isLoopbackAlias(seed)) continue
+      this.#balancers.add(seed)
+      this.#settings.logger?.warn(
+        "a seed is a loopback alias of this host, so the node runs alone: if it is a load balancer's address, list the members' own addresses",
+        { seed, code: 'HEARSAY_SEED_ON_LOOPBACK' },
+      )
+    }
   }
 
   #note(list: SeedList, seed: string, result: JoinResult | undefined): void {

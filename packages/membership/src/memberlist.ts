@@ -22,7 +22,7 @@ import { PortRangeJoiner } from './port-range.ts'
 import type { BroadcastEnd } from './protocol/broadcast-queue.ts'
 import { clockIncarnation } from './protocol/clock-incarnation.ts'
 import type { Effect, Input, SeedOutcome } from './protocol/inputs-effects.ts'
-import { ownEndpoints } from './protocol/local-member.ts'
+import { isOfHost, ownEndpoints } from './protocol/local-member.ts'
 import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
 import { MAX_PING_PAYLOAD_BYTES } from './protocol/tuning.ts'
@@ -623,6 +623,14 @@ export class Memberlist {
     const machine = this.#machine
     if (!machine?.hasJoined) return false
     return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
+  }
+
+  /** @internal Whether a seed leads to this member through a loopback alias that it does not advertise. */
+  isLoopbackAlias(seed: string): boolean {
+    const aliases = this.#settings.system.loopbackAliases?.() ?? []
+    const isAlias = (address: string): boolean =>
+      address !== this.address && this.#isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
+    return this.#seeds.addressesOf(seed).some(isAlias)
   }
 
   /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */

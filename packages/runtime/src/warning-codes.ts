@@ -445,6 +445,11 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_TOKENS_TAKEN'
   /**
+   * A seed is an alias on this host's loopback interface, as a load balancer's address is with direct server return. It
+   * leads to no other member. Fix: list the members' own addresses, or advertise the alias if only this host has it.
+   */
+  | 'HEARSAY_SEED_ON_LOOPBACK'
+  /**
    * A seed on this machine has no port, so it resolves to this member itself and no peer was joined. Fix: use
    * `127.0.0.1:PORT` with the port of another member.
    */

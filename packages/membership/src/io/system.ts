@@ -21,6 +21,8 @@ export interface NodeSystem extends System {
    * loopback.
    */
   readonly hostAddresses?: () => readonly string[]
+  /** @internal Routable addresses on the loopback interface, which other hosts may have too. */
+  readonly loopbackAliases?: () => readonly string[]
 }
 
 /** Random numbers generated per call to the system. One call per number would take six times as long. */
@@ -157,5 +159,9 @@ export function nodeSystem(): NodeSystem {
     resolver: nameResolver(),
     hostAddresses: () =>
       Object.values(networkInterfaces()).flatMap((addresses) => addresses?.map(({ address }) => address) ?? []),
+    loopbackAliases: () =>
+      Object.values(networkInterfaces())
+        .flatMap((addresses) => addresses ?? [])
+        .flatMap(({ address, internal }) => (internal && !/^(127\.|::1$|fe80:)/.test(address) ? [address] : [])),
   }
 }
