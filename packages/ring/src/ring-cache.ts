@@ -4,8 +4,8 @@ import type { Ring } from './ring.ts'
 export class RingCache {
   /** The rings by key and options. */
   readonly #rings = new Map<string, Ring>()
-  /** The newest ring of each key. */
-  readonly #latest = new Map<string, Ring>()
+  /** The rings of each key, oldest first. */
+  readonly #byKey = new Map<string, readonly Ring[]>()
 
   /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
   get(key: string, options: object, create: () => Ring): Ring {
@@ -18,7 +18,7 @@ export class RingCache {
     if (known) return known
     const ring = create()
     this.#rings.set(id, ring)
-    this.#latest.set(key, ring)
+    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), ring])
     return ring
   }
 
@@ -27,8 +27,9 @@ export class RingCache {
   }
 
   #usual(key: string): Ring | undefined {
-    const latest = this.#latest.get(key)
+    const rings = this.#byKey.get(key) ?? []
+    const latest = rings.at(-1)
     if (latest === undefined || latest.isJoined) return latest
-    return this.all().find((ring) => ring.key === key && ring.isJoined) ?? latest
+    return rings.find((ring) => ring.isJoined) ?? latest
   }
 }
