@@ -26,6 +26,8 @@ export interface EntryShard {
   readonly isServing: boolean
   /** Called when an entry has neither state nor pending work. */
   remove(entry: Entry): void
+  /** Called when an entry's `usedAtMs` has advanced. */
+  used(entry: Entry): void
 }
 
 export interface Invocation {
@@ -371,6 +373,7 @@ export class Entry implements CallSource {
     const { system, save, durable } = this.#host.settings
     frame.isFinished = true
     this.usedAtMs = system.now()
+    this.#shard.used(this)
     if (!frame.isDiscarding) return
     const cause = new Error(DISCARDED)
     for (const { reject } of this.#batch?.replies ?? []) reject(notSaved(cause))

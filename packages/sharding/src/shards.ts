@@ -1,5 +1,6 @@
 /** The shards of this member, and their keys. */
 import type { HearsayNode } from '@hearsay/node'
+import { OrderedMap } from '@hearsay/runtime'
 import { Checkpoints } from './checkpoints.ts'
 import { Entry, type EntryHost, type EntryShard } from './entry.ts'
 import type { Settings } from './options.ts'
@@ -61,7 +62,7 @@ export class Shard implements EntryShard {
     if (entry === undefined) {
       entry = new Entry(key, this, this.#table)
       this.entries.set(key, entry)
-      this.#table.keyCount++
+      this.#table.byLastUse.set(entry, this)
     }
     return entry
   }
@@ -69,7 +70,12 @@ export class Shard implements EntryShard {
   remove(entry: Entry): void {
     if (this.entries.get(entry.key) !== entry) return
     this.entries.delete(entry.key)
-    this.#table.keyCount--
+    this.#table.byLastUse.delete(entry)
+  }
+
+  used(entry: Entry): void {
+    const { byLastUse } = this.#table
+    if (byLastUse.has(entry)) byLastUse.set(entry, this)
   }
 
   setHeld(isHeld: boolean): void {
@@ -99,7 +105,8 @@ export class Shards implements EntryHost {
   readonly all: readonly Shard[]
   readonly rows: RowComparison = new RowComparison()
   readonly unsavedStates: WeakSet<object> = new WeakSet()
-  keyCount = 0
+  /** Every key with its shard, least recently used first. */
+  readonly byLastUse: OrderedMap<Entry, Shard> = new OrderedMap()
   version = 0
   nestedCallCount = 0
   savedAtMs = Number.NEGATIVE_INFINITY
@@ -134,6 +141,10 @@ export class Shards implements EntryHost {
       for (const shard of this.all) if (shard.isHeld && (wasDead || !shard.isKept)) shard.setHeld(false)
       released()
     })
+  }
+
+  get keyCount(): number {
+    return this.byLastUse.size
   }
 
   get isDraining(): boolean {

@@ -27,20 +27,18 @@ export class Unloading {
   }
 
   async run(): Promise<void> {
-    const { all, keyCount, checkpoints, settings } = this.#shards
+    const { byLastUse, keyCount, checkpoints, settings } = this.#shards
     const { idleMs, maxKeys, system } = settings
     if (this.#isRunning || (idleMs === Number.POSITIVE_INFINITY && !this.#isFull)) return
     const startMs = system.now()
     const excess = this.#isFull ? keyCount - Math.floor(LOW_WATER * maxKeys) : 0
     const isIdle = ({ usedAtMs }: Entry): boolean => startMs - usedAtMs >= idleMs
     const mayGo = (entry: Entry): boolean => !checkpoints.isFailing(entry) && !entry.store.isNeeded
-    const candidates: Entry[] = []
-    for (const { entries } of all.filter((shard) => shard.entries.size > 0 && shard.isServing))
-      for (const entry of entries.values())
-        if (!entry.isBusy && (excess > 0 || isIdle(entry)) && mayGo(entry)) candidates.push(entry)
-    const chosen = candidates
-      .sort((a, b) => a.usedAtMs - b.usedAtMs)
-      .filter((entry, at) => at < excess || isIdle(entry))
+    const chosen: Entry[] = []
+    for (const [entry, { isServing }] of byLastUse) {
+      if (chosen.length >= excess && !isIdle(entry)) break
+      if (isServing && !entry.isBusy && mayGo(entry)) chosen.push(entry)
+    }
     const queue = chosen.values()
     const yieldIfBusy = timeSlices(system)
     let unloadedCount = 0
