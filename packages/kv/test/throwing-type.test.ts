@@ -52,6 +52,21 @@ describe('a type that throws', () => {
     expect(peer.store.metrics().typeErrors).toBe(1)
   })
 
+  it.each(['written', 'restored'])(
+    'keeps a %s value in snapshots once its successors cannot be encoded',
+    async (how) => {
+      const encode: typeof orSet.encode = (state) => (state.size > 1 ? fail() : orSet.encode(state))
+      const [first, second, last] = await Promise.all([1, 2, 3].map(() => withBroken({ encode })))
+      await first!.peer.store.update('key', first!.broken, (set) => set.add('saved'))
+      second!.peer.store.restore(first!.peer.store.snapshot())
+      const { peer, broken, failed } = how === 'written' ? first! : second!
+      for (const element of ['a', 'b']) await peer.store.update('key', broken, (set) => set.add(element))
+      last!.peer.store.restore(peer.store.snapshot())
+      expect([...(last!.peer.store.get('key', last!.broken) ?? [])]).toEqual(['saved'])
+      expect(failed).toEqual(['key broken Error: a fault of the type'])
+    },
+  )
+
   it('is skipped by watchers, which still get other values', async () => {
     const { dropTombstones } = orSet<string>()
     const { peer, broken, failed, add } = await withBroken({

@@ -291,6 +291,7 @@ export class EntryTable {
     this.revision++
     this.byKey.set(key, entry)
     if (before === undefined) this.byPrefix.add(key)
+    else entry.succeed(before)
     entry.trackDecoding(this.decoded.onDecoded)
     for (const listener of this.keyListeners) listener(key)
     this.digests.changed(entry, before)

@@ -5,7 +5,16 @@ import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { hasOnlyTombstones } from '../rules/states.ts'
 import type { TypeRules } from '../rules/type-rules.ts'
-import { borrowValue, encodePooledPair, type KvPair, packBytes, unpackBytes, valueIn } from './codec.ts'
+import {
+  borrowValue,
+  type EncodedPair,
+  encodePair,
+  encodePooledPair,
+  type KvPair,
+  packBytes,
+  unpackBytes,
+  valueIn,
+} from './codec.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
 
 interface EntryFields {
@@ -63,6 +72,8 @@ export class Entry implements EntryFields {
   #visible: unknown
   /** The encoded pair; see `packBytes`. */
   #pair: string | undefined
+  /** The version that snapshots keep if this one cannot be encoded, and the time until which it was current. */
+  #fallback: { readonly entry: Entry; readonly untilMs: UnixMs } | undefined
   #isPacked = false
   /** Set once the application has the state: `true` while it is retained, and a weak reference after its release. */
   #held: true | WeakRef<object> | undefined
@@ -173,6 +184,25 @@ export class Entry implements EntryFields {
     return this.#pair!
   }
 
+  /** Records the previous version. A custom type may encode two states, and yet fail on their merge. */
+  succeed(before: Entry): void {
+    const { isPackable, isSoftState } = this.#rules
+    if (this.isEncoded || isPackable || isSoftState || this.deleted || before.type !== this.type) return
+    this.#fallback = before.#fallback ?? { entry: before, untilMs: this.updatedAt }
+  }
+
+  /** Returns the pair for a snapshot. After an encoding error, that is the last encoded version, with its age. */
+  savedPair(onError: (cause: unknown) => void): EncodedPair | undefined {
+    try {
+      return this.encoded
+    } catch (cause) {
+      onError(cause)
+      if (this.#fallback?.entry.savedPair(() => {}) === undefined) return undefined
+      const { entry, untilMs } = this.#fallback
+      return encodePair({ ...pairOf(entry, entry.value), savedAtMs: untilMs })
+    }
+  }
+
   /** A copy of the encoded pair. Throws as {@link encoded} does. */
   get pair(): Uint8Array {
     return unpackBytes(this.encoded)
@@ -227,6 +257,7 @@ export class Entry implements EntryFields {
   cache(pair: Uint8Array, sizeBytes: number): void {
     if (this.#pair !== undefined) return
     this.#pair = packBytes(pair)
+    this.#fallback = undefined
     this.#sizeBytes = sizeBytes
   }
 

@@ -252,7 +252,9 @@ export class KvMachine {
 
   /** Like {@link pairs}, but returns packed pairs without copying them. */
   encodedPairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly EncodedPair[] {
-    const entries = this.#fullStates.encodable(onSkipped, () => true).map((entry) => entry.encoded)
+    const entries = [...this.entries()].flatMap(
+      (entry) => entry.savedPair((cause) => onSkipped?.(entry.key, cause)) ?? [],
+    )
     return [...(log ? [log] : []), ...entries, ...this.#restorer.unmerged.all.map(encodePair)]
   }
 

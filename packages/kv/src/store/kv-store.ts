@@ -381,8 +381,8 @@ export class KvStore {
 
   /**
    * Serializes the store for {@link restore} in a later process. Includes restored values that could not be merged
-   * because their type is undeclared or failed to decode them. A value that fails to encode is omitted and reported as
-   * a `type-failed` event.
+   * because their type is undeclared or failed to decode them. A value that fails to encode is reported as a
+   * `type-failed` event, and its last encoded version is saved instead.
    */
   snapshot(): Uint8Array {
     return this.#snapshot()

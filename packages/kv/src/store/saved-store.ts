@@ -41,15 +41,11 @@ export interface CapturedValues {
 }
 
 export function savedValues(machine: KvMachine, subscribers: Subscribers, system: KvSystem): SavedValues {
-  function encodeEntry(entry: Entry): EncodedPair | undefined {
-    try {
-      return entry.encoded
-    } catch (cause) {
+  const encodeEntry = (entry: Entry): EncodedPair | undefined =>
+    entry.savedPair((cause) => {
       subscribers.note({ kind: 'type-failed', failure: { key: entry.key, codecId: entry.type.codecId, cause } })
       subscribers.flush()
-      return undefined
-    }
-  }
+    })
   const captured = (entries: readonly Entry[], unmerged: readonly KvPair[]): CapturedValues => ({
     takenAt: system.wallNow(),
     *encode(onPair) {
