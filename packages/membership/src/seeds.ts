@@ -292,7 +292,7 @@ export const noAnswer = (seed: string): string =>
   `${seed} did not answer in time; start that member, or open its port for TCP`
 
 const stillTransferring = (address: string): string =>
-  `${address} answered, but the state is still being transferred; the join continues, and a longer joinTimeoutMs waits for it`
+  `${address} answered, but the state is still being transferred; raise joinTimeoutMs to wait for it`
 
 function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<string, SeedOutcome>): JoinedSeed {
   const answers = [...addresses].flatMap((address) => outcomes.get(address) ?? [])
