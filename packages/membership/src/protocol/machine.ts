@@ -15,6 +15,7 @@ import { join, type RejoinCounts, Rejoins } from './join.ts'
 import { LocalMember } from './local-member.ts'
 import { snapshot } from './member-table.ts'
 import { indices, isLivePeer, type Member, NO_PEER, nameAt, type PeerTable } from './members.ts'
+import { MissedRefutations } from './missed-refutations.ts'
 import { MissingSeeds } from './missing-seeds.ts'
 import { AddressChanges, PreviousAddress } from './name-conflict.ts'
 import { answerPing, FailureDetector, Relays, replyAddress } from './probe.ts'
@@ -42,6 +43,7 @@ export class Machine {
   readonly #sweeps: ProbeSweeps
   readonly #pushPulls: PushPulls
   readonly #inquiries: Inquiries
+  readonly #missedRefutations: MissedRefutations
   readonly #rejoins: Rejoins
   readonly #missingSeeds: MissingSeeds
   readonly #commands: Commands
@@ -80,6 +82,7 @@ export class Machine {
     this.#gossip = new Gossip(context)
     this.#pushPulls = new PushPulls(context, this.#changes, localState, hooks?.asksBeforeMerge ?? false)
     this.#inquiries = new Inquiries(context)
+    this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
     this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
     this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
@@ -295,6 +298,7 @@ export class Machine {
       this.#addressChanges,
       this.#previousAddress,
       this.#inquiries,
+      this.#missedRefutations,
       this.#rejoins,
       this.#missingSeeds,
       this.#clusterMerges,
@@ -373,6 +377,7 @@ export class Machine {
   #packet(messages: readonly PacketMessage[], from: string, now: number): void {
     const pingsLast = messages.length > 1 && this.#context.policy.hearings
     let isAccused = false
+    let isSuspectAck = false
     this.#sweeps.heardFrom(from, now)
     for (const message of messages) {
       if (pingsLast && message.type === 'ping') continue
@@ -380,7 +385,9 @@ export class Machine {
         this.#context.suspicions.answered(now, this.#context.tuning)
       this.#message(message, from, now)
       isAccused ||= (message.type === 'suspect' || message.type === 'dead') && message.node === this.#context.self.name
+      isSuspectAck ||= message.type === 'ack' && message.seqNo === this.#suspectSeqNo
     }
+    if (isSuspectAck) this.#missedRefutations.acked(from, now)
     if (isAccused) this.#answerDeadAccuser(from)
     if (pingsLast)
       for (const message of messages) if (message.type === 'ping') this.#pinged(message, from, isAccused, now)

@@ -91,7 +91,7 @@ export interface Suspicion extends Timed {
   confirmedBy: readonly string[]
   /** When the suspect is probed next. */
   probe: SuspectProbe | undefined
-  /** When data from the suspect last arrived on a persistent connection. */
+  /** When the suspect last acknowledged a probe, or sent data on a persistent connection. */
   heardAtMs: number
 }
 
@@ -294,8 +294,8 @@ export class Suspicions {
 
 /**
  * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest
- * known incarnation, because peers would ignore a refutation below that. All these pings share `seqNo`, since only the
- * refutation matters, not the ack. Returns the suspect.
+ * known incarnation, because peers would ignore a refutation below that. All these pings share `seqNo`, since an ack
+ * alone ends no suspicion. Returns the suspect.
  */
 export function probeSuspect(context: Context, seqNo: number, now: number): PeerIndex | undefined {
   const { suspicions, table, self, out } = context

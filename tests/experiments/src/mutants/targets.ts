@@ -59,7 +59,7 @@ export const targets: Readonly<Record<string, Target>> = {
     mutants: relayMutants,
     sources: ['packages/messaging/src', 'packages/membership/src'],
     search: 'relays/mutant-search.ts',
-    seeds: 42,
+    seeds: 43,
     maxNodes: 8,
   },
   leases: {

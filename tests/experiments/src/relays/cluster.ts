@@ -1,6 +1,6 @@
 /** Whole nodes with default timing on virtual time, whose links can drop or reject traffic. */
 import assert from 'node:assert/strict'
-import { Memberlist } from '@hearsay/membership'
+import { Memberlist, type MemberlistOptions } from '@hearsay/membership'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
@@ -98,10 +98,10 @@ export class Cluster {
   }
 
   /** Starts a member for each letter that speaks only memberlist's protocol, as a Go program does. */
-  async startPlain(names: string): Promise<void> {
+  async startPlain(names: string, policy: MemberlistOptions['policy'] = {}): Promise<void> {
     for (const name of names) {
       const { options } = new Host(this.world, this.network, Cluster.address(name)).spawn()
-      const plain = new Memberlist({ name, ...options })
+      const plain = new Memberlist({ name, policy, ...options })
       await this.finish(plain.start().then(() => plain.join([this.members[0]!.node.address])))
     }
   }

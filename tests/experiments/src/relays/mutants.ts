@@ -130,6 +130,12 @@ export const relayMutants: readonly Mutant[] = [
     change: code('false'),
   },
   {
+    name: 'refutation of a Go member not fetched',
+    wrong: 'a Go member that answers probes stays suspect, and is declared dead',
+    at: 'fetch-refutation',
+    change: drop,
+  },
+  {
     name: 'narrow first search',
     wrong: 'a search gives up before it has tried the only relay between two zones',
     at: 'wide-search',

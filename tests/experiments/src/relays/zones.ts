@@ -1,6 +1,7 @@
 /** Scenarios in which the link between two hosts or zones breaks, and with it every link between their members. */
 import assert from 'node:assert/strict'
-import { type Member, RECOVERY_MS } from './cluster.ts'
+import { faithful } from '@hearsay/membership'
+import { Cluster, type Member, RECOVERY_MS } from './cluster.ts'
 import type { Scenario } from './scenarios.ts'
 
 /**
@@ -41,6 +42,21 @@ export const zoneScenarios: readonly Scenario[] = [
       await cluster.wait(60_000)
       assert.ok(cluster.doubts.includes('suspect'), 'the zones are not split')
       assert.ok(!cluster.doubts.includes('fail'), 'a member was declared dead')
+    },
+  },
+  {
+    name: 'a Go member whose refutation was lost is not declared dead',
+    async run(cluster) {
+      const [a] = await cluster.start('a')
+      await cluster.startPlain('g', faithful)
+      await cluster.wait(3000)
+      // The suspicion reaches the Go member, which gossips its refutation only while the way back is cut.
+      cluster.network.cut(Cluster.address('g'), a!.node.address, 'one')
+      await cluster.finish(new Promise((resolve) => a!.node.once('member', resolve)))
+      await cluster.wait(1500)
+      cluster.heal()
+      await cluster.wait(1500)
+      assert.deepEqual(cluster.doubts, ['suspect', 'alive'])
     },
   },
 ]

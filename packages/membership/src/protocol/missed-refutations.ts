@@ -1,0 +1,48 @@
+/**
+ * Fetches a refutation that gossip has not delivered. A Go member refutes each incarnation only once, and acknowledges
+ * later probes without repeating its alive message.
+ */
+import type { Context } from './context.ts'
+import type { Inquiries } from './inquiries.ts'
+import { NO_PEER, StateNumber } from './members.ts'
+import type { StatusChanges } from './status-changes.ts'
+
+/** Concurrent requests for the state of suspects that answer probes. A Go member replies with its whole store. */
+const MAX_REFUTATION_FETCHES = 4
+
+export class MissedRefutations {
+  readonly #context: Context
+  readonly #changes: StatusChanges
+  readonly #inquiries: Inquiries
+  readonly #inFlight = new Set<string>()
+
+  constructor(context: Context, changes: StatusChanges, inquiries: Inquiries) {
+    this.#context = context
+    this.#changes = changes
+    this.#inquiries = inquiries
+  }
+
+  /** Called after a packet that acknowledges the probe of a suspect, and may have refuted the suspicion. */
+  acked(from: string, now: number): void {
+    const { table, policy, suspicions } = this.#context
+    const peer = policy.verifiedDeaths ? table.findEndpoint(from) : NO_PEER
+    if (peer === NO_PEER || table.status(peer) !== 'suspect') return
+    suspicions.heard(peer, now)
+    if (this.#inFlight.has(from) || this.#inFlight.size >= MAX_REFUTATION_FETCHES) return
+    this.#inFlight.add(from)
+    const node = table.name(peer)
+    // A push/pull would spread this member's other suspicions, which may be just as outdated.
+    this.#inquiries.ask(from, (state, answeredAt) => {
+      this.#inFlight.delete(from)
+      const entry = state && this.#inquiries.senderEntry(state, node, from)
+      if (entry?.state !== StateNumber.alive) return
+      const { incarnation, address, port, meta, versions } = entry
+      const alive = { type: 'alive', incarnation, node, address, port, meta, versions } as const
+      this.#changes.alive(alive, 'push-pull', answeredAt, from) // mutant: fetch-refutation
+    })
+  }
+
+  stop(): void {
+    this.#inFlight.clear()
+  }
+}
