@@ -539,6 +539,18 @@ describe('a deleted key of a type without writtenAfter', () => {
     },
   )
 
+  it('keeps a write after the purge if its writer restarts before a peer purges it', async () => {
+    const { stores, early, late } = await deleted()
+    await stores.system.advance(4.5 * MINUTE_MS)
+    await early.mergeIn('k', growOnlySet, ['old'])
+    const restarted = stores.start('restarted', { types })
+    restarted.restore(early.snapshot())
+    await stores.exchange(late, restarted)
+    await stores.system.advance(10 * MINUTE_MS)
+    await stores.exchange(restarted, late)
+    expect([restarted.get('k'), late.get('k')]).toEqual([['old'], ['old']])
+  })
+
   it.each([
     ['replaced by a new value', 'new', false],
     ['kept for a stale copy', 'old', true],
@@ -568,6 +580,28 @@ describe('a deleted key of a type without writtenAfter', () => {
     await key.delete()
     expect([key.get(), (await values.next()).value]).toEqual([[], []])
   })
+})
+
+it('keeps a saved value whose merge with that of a peer cannot be encoded, also with a fractional clock', async () => {
+  const encode: typeof growOnlySet.encode = (state) => {
+    if (state.length > 1) throw new Error('too long')
+    return growOnlySet.encode(state)
+  }
+  const limited = { ...growOnlySet, encode }
+  const stores = new Stores()
+  const start = (name: string) => stores.start(name, { types: [limited] })
+  const [first, peer] = [start('first'), start('peer')]
+  await first.mergeIn('k', limited, ['a'])
+  const snapshot = first.snapshot()
+  await stores.system.advance(6 * MINUTE_MS + 0.5)
+  await peer.mergeIn('k', limited, ['b'])
+  const second = start('second')
+  second.restore(snapshot)
+  await stores.send(peer, second)
+  const repaired = stores.start('repaired', { types: [growOnlySet] })
+  repaired.restore(second.snapshot())
+  await stores.system.advance(2 * MINUTE_MS)
+  expect(repaired.get('k')).toEqual(['a', 'b'])
 })
 
 it('warns when a prefix watcher misses a change', async () => {

@@ -601,8 +601,8 @@ export type WarningCode =
    */
   | 'HEARSAY_VALUE_SKIPPED'
   /**
-   * A method of an application-defined value type threw. The value is unchanged. Fix: correct the type; the stack trace
-   * is in the warning's detail.
+   * A method of an application-defined value type threw. The value is unchanged in memory. If `encode` threw, its
+   * latest changes are not saved. Fix: correct the type; the stack trace is in the warning's detail.
    */
   | 'HEARSAY_VALUE_TYPE_FAILED'
 

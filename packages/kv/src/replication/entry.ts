@@ -1,6 +1,6 @@
 /** The stored form of one version of a key. */
 import { equalBytes } from '@hearsay/encoding'
-import type { UnixMs } from '../contract/system.ts'
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { hasOnlyTombstones } from '../rules/states.ts'
@@ -199,7 +199,7 @@ export class Entry implements EntryFields {
       onError(cause)
       if (this.#fallback?.entry.savedPair(() => {}) === undefined) return undefined
       const { entry, untilMs } = this.#fallback
-      return encodePair({ ...pairOf(entry, entry.value), savedAtMs: untilMs })
+      return encodePair({ ...pairOf(entry, entry.value), savedAtMs: asUnixMs(Math.floor(untilMs)) })
     }
   }
 

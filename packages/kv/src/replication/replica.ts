@@ -190,6 +190,7 @@ export class Replica {
     const refusal = payload && !received && !isRewrite ? this.capacity.admitEdit(merged, payload.length) : undefined
     if (refusal) return refusal
     if (payload && received && this.entries.evictableCount > 0) this.capacity.makeRoom(entry, payload.length)
+    if (current === undefined) this.noteCreated(entry, this.wallNow)
     if (!received) this.record(merged, current)
     if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
       entry.cache(payload, sizeBytes)
@@ -202,6 +203,16 @@ export class Replica {
     }
     if (isRewrite && !received) return { outcome: 'unchanged' }
     return { outcome, change: incoming.deleted ? change : watcherChange }
+  }
+
+  /**
+   * Called with the first version of a key, which was live at `atMs`. It follows a logged deletion that was due for its
+   * purge by then, even if an earlier process or another member has done the purging.
+   */
+  noteCreated({ key, rules, deleted }: Entry, atMs: UnixMs): void {
+    if (!rules.guardsRecreatedKeys || deleted) return
+    const deletedAt = this.staleData.keyDeletedAt(key, this.wallNow)
+    if (deletedAt + this.retentionMs < atMs) this.#purgedDeletions.add(key, deletedAt, this.wallNow)
   }
 
   /** Whether an entry was created after this store had stopped applying a deletion of its key. */

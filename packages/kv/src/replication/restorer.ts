@@ -229,6 +229,9 @@ export class Restorer {
     if (typeof merged === 'string') return merged
     if (rules.logs === 'parts' && this.unmerged.isOld(pair, replica.wallNow))
       replica.staleData.restoredOld(pair.savedAtMs)
+    // The pair remains the only saved copy of its data if the result cannot be encoded.
+    if (current && !rules.isPackable) merged.entry.savedPair(() => this.unmerged.keep(pair))
+    if (current === undefined) replica.noteCreated(merged.entry, pair.savedAtMs)
     replica.record(merged, current)
     if (current === undefined && pair.value.length < LARGE_VALUE_BYTES && rules.isPackable) merged.entry.pack()
     replica.store(merged, 'snapshot', replica.maySend(pair.codecId) ? pairBytes(pair) : 0)
