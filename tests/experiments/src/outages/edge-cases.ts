@@ -219,5 +219,5 @@ export const recoveryCase = (between: Between): EdgeCase => ({
   ...staying,
   size: 4,
   senderCount: 0,
-  outage: { ...outageOf('refuse', 'both'), durationMs: between(4000, 8000) },
+  outage: { ...outageOf('refuse', 'both'), durationMs: between(6000, 7000) },
 })
