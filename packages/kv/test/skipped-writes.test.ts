@@ -551,6 +551,17 @@ describe('a deleted key of a type without writtenAfter', () => {
     expect([restarted.get('k'), late.get('k')]).toEqual([['old'], ['old']])
   })
 
+  it('stays deleted if a restarted member receives a stale copy, and then the deletion', async () => {
+    const { stores, early, late } = await deleted()
+    const stale = stores.start('stale', { types })
+    await stale.mergeIn('k', growOnlySet, ['old'])
+    await stores.system.advance(4.5 * MINUTE_MS)
+    const restarted = stores.start('restarted', { types })
+    restarted.restore(early.snapshot())
+    for (const peer of [stale, late]) await stores.send(peer, restarted)
+    expect(restarted.entry('k')!.deleted).toBe(true)
+  })
+
   it.each([
     ['replaced by a new value', 'new', false],
     ['kept for a stale copy', 'old', true],

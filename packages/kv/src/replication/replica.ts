@@ -190,7 +190,7 @@ export class Replica {
     const refusal = payload && !received && !isRewrite ? this.capacity.admitEdit(merged, payload.length) : undefined
     if (refusal) return refusal
     if (payload && received && this.entries.evictableCount > 0) this.capacity.makeRoom(entry, payload.length)
-    if (current === undefined) this.noteCreated(entry, this.wallNow)
+    if (current === undefined && !received) this.noteCreated(entry, this.wallNow)
     if (!received) this.record(merged, current)
     if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
       entry.cache(payload, sizeBytes)
@@ -206,8 +206,8 @@ export class Replica {
   }
 
   /**
-   * Called with the first version of a key, which was live at `atMs`. It follows a logged deletion that was due for its
-   * purge by then, even if an earlier process or another member has done the purging.
+   * Called with a key that this member created or saved at `atMs`. It follows a logged deletion that was due for its
+   * purge by then. A received value proves no such order, because it may be a stale copy.
    */
   noteCreated({ key, rules, deleted }: Entry, atMs: UnixMs): void {
     if (!rules.guardsRecreatedKeys || deleted) return
