@@ -199,7 +199,7 @@ export class SeedJoiner {
     this.#seeds.watch(() => void detached(() => this.#round()), this.#stopped.signal)
     // mutant: joined-later
     if (this.#hasTargets && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
-    if (this.#needsRound && rejoinIntervalMs > 0) this.#memberlist.on('member', this.#onFirstPeer)
+    if (!this.joined && rejoinIntervalMs > 0) this.#memberlist.on('member', this.#onFirstPeer)
     if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#rejoinPeriodically()
   }
 
@@ -214,12 +214,7 @@ export class SeedJoiner {
     if (isAlone(this.#memberlist)) return
     this.#memberlist.off('member', this.#onFirstPeer)
     // mutant: join-at-first-peer
-    if (this.#needsRound && this.#roundsInFlight === 0) void detached(() => this.#round())
-  }
-
-  /** A load balancer counts as unreached until it has led this node to a peer, even if a peer has come through it. */
-  get #needsRound(): boolean {
-    return !this.joined || (this.#isBehindSeed && this.unreached().size > 0)
+    if (!this.joined && this.#roundsInFlight === 0) void detached(() => this.#round())
   }
 
   get #isBehindSeed(): boolean {

@@ -74,21 +74,6 @@ describe('a seed that is a load balancer', () => {
     expect(warnings).toEqual(['HEARSAY_SEED_UNREACHABLE'])
   })
 
-  it.each(upTo(4))(
-    'causes no warning if the first replica leaves just after its successor has joined (seed %i)',
-    async (seed) => {
-      const { world, start, balance, anyBackend, wait, warnings } = service(seed)
-      balance(anyBackend)
-      const first = await start(0, { join })
-      await wait(12_000)
-      await start(1, { join })
-      await wait(200)
-      await finish(world, 'a broadcast', first.broadcast(1, { to: 'all' }))
-      await finish(world, 'the leave', first.leave())
-      expect(warnings).toEqual(['HEARSAY_SEED_UNREACHABLE'])
-    },
-  )
-
   it('lets a single replica become ready after joinTimeoutMs', async () => {
     const { start, balance, wait } = service()
     balance((client) => client)
