@@ -66,6 +66,19 @@ describe('a gossiped death', () => {
   })
 })
 
+it.each([2, 77])('a suspect whose ack comes from host %i is asked for its state, and gets time to reply', (host) => {
+  const bench = cluster()
+  bench.hear(endpoint(3), death)
+  bench.runTo(MIN_TIMEOUT_MS / 2 - 1)
+  bench.take()
+  bench.runTo(MIN_TIMEOUT_MS / 2)
+  const { seqNo } = messages(bench.take()).find((message) => message.type === 'ping')!
+  const effects = bench.hear(endpoint(host), { type: 'ack', seqNo, payload: null })
+  expect(streams(effects)).toMatchObject([{ to: endpoint(2), message: { type: 'push-pull', nodes: [] } }])
+  bench.runTo(MIN_TIMEOUT_MS)
+  expect(bench.status('n2')).toBe('suspect')
+})
+
 describe('a member that all others refuse', () => {
   it('declares them dead within 15 s, but gossips no death', () => {
     const bench = cluster()

@@ -105,7 +105,9 @@ describe('the end of a pass over the member list', () => {
 
   it('skips probes when the table holds dead members with the faithful policy, and none with the improved one', () => {
     const withDead = (options: BenchOptions): number => {
-      const bench = known([2], { ...options, tuning: { ...tuning, gossip: { ...tuning.gossip, toTheDeadMs: 1e9 } } })
+      // With verifiedDeaths, a gossiped death makes a member only suspect.
+      const policy = { ...options.policy, verifiedDeaths: false }
+      const bench = known([2], { policy, tuning: { ...tuning, gossip: { ...tuning.gossip, toTheDeadMs: 1e9 } } })
       for (let host = 3; host < 13; host++) bench.known(host, host % 2 ? 'dead' : 'left', 1)
       return run(bench, 200_500).length
     }

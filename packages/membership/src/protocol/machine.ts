@@ -38,7 +38,8 @@ export class Machine {
   readonly #detector: FailureDetector
   readonly #ackPayload: (() => Uint8Array) | undefined
   readonly #localMember: LocalMember
-  readonly #suspectSeqNo: number
+  /** The sequence number of the next probe of a suspect. It counts down, away from those of other pings. */
+  #suspectSeqNo: number
   readonly #relays: Relays
   readonly #sweeps: ProbeSweeps
   readonly #pushPulls: PushPulls
@@ -360,8 +361,11 @@ export class Machine {
    */
   #probeSuspect(now: number): void {
     const { table, policy, tuning } = this.#context
-    const peer = probeSuspect(this.#context, this.#suspectSeqNo, now)
-    if (peer === undefined || !policy.verifiedDeaths) return
+    const seqNo = this.#suspectSeqNo-- >>> 0
+    const peer = probeSuspect(this.#context, seqNo, now)
+    if (peer === undefined) return
+    this.#missedRefutations.probed(seqNo, table.name(peer), now)
+    if (!policy.verifiedDeaths) return
     if (this.#detector.hasBrokenLinks) askForRefutation(this.#context, peer) // mutant: ask-for-refutation
     if (!tuning.probe.streamFallback) return
     // mutant: refute-over-stream
@@ -377,7 +381,7 @@ export class Machine {
   #packet(messages: readonly PacketMessage[], from: string, now: number): void {
     const pingsLast = messages.length > 1 && this.#context.policy.hearings
     let isAccused = false
-    let isSuspectAck = false
+    let suspect: string | undefined
     this.#sweeps.heardFrom(from, now)
     for (const message of messages) {
       if (pingsLast && message.type === 'ping') continue
@@ -385,9 +389,9 @@ export class Machine {
         this.#context.suspicions.answered(now, this.#context.tuning)
       this.#message(message, from, now)
       isAccused ||= (message.type === 'suspect' || message.type === 'dead') && message.node === this.#context.self.name
-      isSuspectAck ||= message.type === 'ack' && message.seqNo === this.#suspectSeqNo
+      if (message.type === 'ack') suspect ??= this.#missedRefutations.suspectOf(message.seqNo)
     }
-    if (isSuspectAck) this.#missedRefutations.acked(from, now)
+    if (suspect !== undefined) this.#missedRefutations.acked(suspect, now)
     if (isAccused) this.#answerDeadAccuser(from)
     if (pingsLast)
       for (const message of messages) if (message.type === 'ping') this.#pinged(message, from, isAccused, now)
@@ -425,7 +429,7 @@ export class Machine {
           !this.#sweeps.acked(message.seqNo) &&
           !this.#changes.keepAddress(message.seqNo) &&
           !this.#previousAddress.acked(message.seqNo) &&
-          message.seqNo !== this.#suspectSeqNo &&
+          this.#missedRefutations.suspectOf(message.seqNo) === undefined &&
           !this.#commands.acked(message.seqNo, now)
         )
           out.ignored('ack-unknown', from)

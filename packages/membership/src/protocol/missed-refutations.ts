@@ -2,9 +2,11 @@
  * Fetches a refutation that gossip has not delivered. A Go member refutes each incarnation only once, and acknowledges
  * later probes without repeating its alive message.
  */
+import { OrderedMap } from '@hearsay/runtime'
 import type { Context } from './context.ts'
 import type { Inquiries } from './inquiries.ts'
 import { NO_PEER, StateNumber } from './members.ts'
+import { remember } from './reaping.ts'
 import type { StatusChanges } from './status-changes.ts'
 
 /** Concurrent requests for the state of suspects that answer probes. A Go member replies with its whole store. */
@@ -14,6 +16,8 @@ export class MissedRefutations {
   readonly #context: Context
   readonly #changes: StatusChanges
   readonly #inquiries: Inquiries
+  /** The recent probes of suspects, by sequence number. */
+  readonly #probes = new OrderedMap<string, { readonly node: string; readonly untilMs: number }>()
   readonly #inFlight = new Set<string>()
 
   constructor(context: Context, changes: StatusChanges, inquiries: Inquiries) {
@@ -22,15 +26,25 @@ export class MissedRefutations {
     this.#inquiries = inquiries
   }
 
+  /** Records the probe of a suspect. Its ack may come from another address than the advertised one. */
+  probed(seqNo: number, node: string, now: number): void {
+    remember(this.#probes, String(seqNo), { node, untilMs: now + this.#context.tuning.streamTimeoutMs }, now)
+  }
+
+  /** Returns the suspect that an ack belongs to, if any. */
+  suspectOf(seqNo: number): string | undefined {
+    return this.#probes.size === 0 ? undefined : this.#probes.get(String(seqNo))?.node
+  }
+
   /** Called after a packet that acknowledges the probe of a suspect, and may have refuted the suspicion. */
-  acked(from: string, now: number): void {
+  acked(node: string, now: number): void {
     const { table, policy, suspicions } = this.#context
-    const peer = policy.verifiedDeaths ? table.findEndpoint(from) : NO_PEER
+    const peer = policy.verifiedDeaths ? table.find(node) : NO_PEER
     if (peer === NO_PEER || table.status(peer) !== 'suspect') return
+    const from = table.endpoint(peer)
     suspicions.heard(peer, now)
     if (this.#inFlight.has(from) || this.#inFlight.size >= MAX_REFUTATION_FETCHES) return
     this.#inFlight.add(from)
-    const node = table.name(peer)
     // A push/pull would spread this member's other suspicions, which may be just as outdated.
     this.#inquiries.ask(from, (state, answeredAt) => {
       this.#inFlight.delete(from)

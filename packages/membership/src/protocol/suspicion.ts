@@ -294,8 +294,7 @@ export class Suspicions {
 
 /**
  * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest
- * known incarnation, because peers would ignore a refutation below that. All these pings share `seqNo`, since an ack
- * alone ends no suspicion. Returns the suspect.
+ * known incarnation, because peers would ignore a refutation below that. Returns the suspect.
  */
 export function probeSuspect(context: Context, seqNo: number, now: number): PeerIndex | undefined {
   const { suspicions, table, self, out } = context
