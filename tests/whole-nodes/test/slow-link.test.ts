@@ -2,7 +2,7 @@
 // Method: two whole nodes on virtual time, whose streams carry 200 kB per second. The store has 600 kB.
 import { randomBytes } from 'node:crypto'
 import { createNode, type NodeOptions, register } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
+import { Host, LoadBalancer, World } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 
@@ -80,7 +80,7 @@ function slowLink() {
     await world.advance(10_000)
     return node
   }
-  return { world, link, reasons, start, startWithStore }
+  return { world, network, link, reasons, start, startWithStore }
 }
 
 it('a join receives a store once, although the transfer outlasts the stream timeout', async () => {
@@ -92,6 +92,16 @@ it('a join receives a store once, although the transfer outlasts the stream time
   await world.advance(10_000)
   expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)
   expect(reasons).toEqual([])
+})
+
+it('a join through a load balancer receives a store once, and retries of that seed do not copy it', async () => {
+  const { world, network, link, start, startWithStore } = slowLink()
+  await startWithStore(SEED)
+  new LoadBalancer(network, '10.0.1.1:7946', () => SEED)
+  const joiner = await start('10.0.0.2:7946', { join: ['10.0.1.1:7946'], joinTimeoutMs: 1000 })
+  await world.advance(70_000)
+  expect(joiner.kv.keys()).toHaveLength(KEYS)
+  expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)
 })
 
 it('a join uploads a store, although the transfer outlasts the stream timeout', async () => {

@@ -129,22 +129,40 @@ export class MissingSeeds {
     seed.isInFlight = true
     // A seed still answers for a moment after it has announced its leave, and its successor must be found promptly.
     const mayBeLeaving = seed.name !== undefined && now - seed.missingSinceMs! < LEAVING_MS
-    const onEnd = (end: AttemptEnd): void => {
+    let isOwnCluster = false
+    const onEnd = (attempt: AttemptEnd): void => {
+      const end = isOwnCluster ? 'joined' : attempt
       seed.isInFlight = false
       seed.hasAnswered = (end === 'joined' && !mayBeLeaving) || end === 'declined'
       seed.hasJoined ||= end === 'joined'
       seed.hasReachedSelf ||= end === 'self'
     }
-    // An inquiry comes first, so that the only member behind a load balancer does not keep sending itself its state.
-    if (seed.hasReachedSelf && table.liveCount === 1) return this.#rejoins.attemptIf(address, () => true, onEnd)
     // An isolated member has no cluster that could be merged by mistake, so it trusts its seeds.
-    if (seed.name === undefined || table.liveCount === 1) return this.#rejoins.attempt(address, onEnd)
+    const isAlone = table.liveCount === 1
+    if (isAlone && !seed.hasReachedSelf) return this.#rejoins.attempt(address, onEnd)
     const mayJoin = (state: PushPull, answeredAt: number): boolean => {
+      // A load balancer always counts as missing. Each join through it would copy the whole store in both directions.
+      isOwnCluster = seed.name === undefined && this.#isOwnCluster(state)
+      if (seed.name === undefined || isAlone) return !isOwnCluster
       const isForeign = this.#isOtherCluster(state, address, seed.missingSinceMs ?? answeredAt, seed.name)
       if (isForeign) out.ignored('address-reused', address)
       return !isForeign
     }
     this.#rejoins.attemptIf(address, mayJoin, onEnd)
+  }
+
+  /** Returns whether a state lists this member as alive, and otherwise only members that it knows to be live. */
+  #isOwnCluster(state: PushPull): boolean {
+    const { table } = this.#context
+    let isListed = false
+    for (const entry of state.nodes) {
+      if (entry.state !== StateNumber.alive) continue
+      const peer = table.find(entry.name)
+      if (peer === NO_PEER || !this.#inquiries.isAt(entry, table.endpoint(peer))) return false
+      if (peer === table.selfIndex) isListed = true
+      else if (!isLivePeer(table, peer)) return false
+    }
+    return isListed && table.liveCount > 1
   }
 
   /**

@@ -231,9 +231,14 @@ export class PushPulls {
    * Returns whether the application state of the remote cluster is being, or has just been, fetched from another of its
    * members.
    */
-  #isStateKnown(remote: PushPull, now: number): boolean {
+  #isStateKnown({ remote, from }: HeldMerge, sawUs: boolean, now: number): boolean {
     const source = this.#stateSource
     if (source === undefined || now > source.knownUntil) return false
+    // No member advertises the address of a load balancer.
+    if (sawUs && from === source.to) {
+      source.isReliedOn = true
+      return true
+    }
     for (const { state, address, port } of remote.nodes) {
       if (state !== StateNumber.alive || address === null) continue
       if (formatAddress(address, portOf(this.#context, port)) !== source.to) continue
@@ -318,7 +323,7 @@ export class PushPulls {
       const member = isAnswer ? nameAt(table, from) : undefined
       out.push({ kind: 'remote-state', state: remote.userState, join, source: { from, channel: 'stream', member } })
     }
-    onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(remote, now), remote })
+    onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(merge, sawUs, now), remote })
   }
 
   /** Returns whether an entry with the local member's name lists it as alive at its current address. */
