@@ -94,11 +94,12 @@ it('a join receives a store once, although the transfer outlasts the stream time
   expect(reasons).toEqual([])
 })
 
-it('a join through a load balancer receives a store once, and retries of that seed do not copy it', async () => {
+it.each([1, 3])('a join and its retries through %i addresses of a load balancer copy a store once', async (count) => {
   const { world, network, link, start, startWithStore } = slowLink()
   await startWithStore(SEED)
-  new LoadBalancer(network, '10.0.1.1:7946', () => SEED)
-  const joiner = await start('10.0.0.2:7946', { join: ['10.0.1.1:7946'], joinTimeoutMs: 1000 })
+  const join = Array.from({ length: count }, (_, index) => `10.0.1.${index + 1}:7946`)
+  for (const address of join) new LoadBalancer(network, address, () => SEED)
+  const joiner = await start('10.0.0.2:7946', { join, joinTimeoutMs: 1000 })
   await world.advance(70_000)
   expect(joiner.kv.keys()).toHaveLength(KEYS)
   expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)

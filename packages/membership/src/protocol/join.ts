@@ -84,13 +84,13 @@ function contact(
     if (end.ok) done({ address: to, ok: true, confirmed: end.sawUs })
     else done({ address: to, ok: false, reason: end.reason, ...(selfConnections > 0 && { reachedSelf: true }) })
   }
-  const exchange = (membersOnly: boolean, onEnd: (end: ExchangeEnd) => void): void => {
+  const exchange = (membersOnly: boolean, onEnd: (end: ExchangeEnd) => void, seen?: PushPull): void => {
     const unlessSelf = (end: ExchangeEnd): void => {
       const triesAgain = !end.ok && end.reachedSelf && ++selfConnections < MAX_SELF_CONNECTIONS
-      if (triesAgain) exchange(membersOnly, onEnd)
+      if (triesAgain) exchange(membersOnly, onEnd, seen)
       else onEnd(end)
     }
-    pushPulls.begin({ to, join: true, membersOnly, onEnd: unlessSelf })
+    pushPulls.begin({ to, join: true, membersOnly, seen, onEnd: unlessSelf })
   }
   const { confirmedJoin } = context.policy
   const unlessInUse = (end: ExchangeEnd, goOn: () => void): void => {
@@ -107,14 +107,19 @@ function contact(
   }
   const onEnd = (first: ExchangeEnd): void =>
     unlessInUse(first, () => {
-      const membersOnly = first.ok && first.isStateKnown && !context.needsState()
+      let membersOnly = first.ok && first.isStateKnown && !context.needsState()
       if (!confirmedJoin || (first.ok && first.sawUs && membersOnly)) return settle(first)
       const onSecondEnd = (second: ExchangeEnd): void => {
         // The join fails if the exchange that should have transferred the application state failed.
         const end = second.ok || !membersOnly ? second : first
         unlessInUse(end, () => settle(end))
       }
-      sampleBackends(context, pushPulls, to, () => exchange(membersOnly, onSecondEnd))
+      sampleBackends(context, pushPulls, to, () => {
+        const seen = first.ok ? first.remote : undefined
+        // Another address of the same load balancer may have begun the transfer meanwhile.
+        membersOnly ||= seen !== undefined && !context.needsState() && pushPulls.isFetchingStateOf(seen)
+        exchange(membersOnly, onSecondEnd, seen)
+      })
     })
   exchange(confirmedJoin, onEnd)
 }

@@ -49,7 +49,12 @@ interface Exchange {
 }
 
 /** Options for starting a push/pull. With `membersOnly`, neither side sends application state. */
-type ExchangeOptions = Pick<Exchange, 'to'> & Partial<Exchange> & { readonly membersOnly?: boolean }
+type ExchangeOptions = Pick<Exchange, 'to'> &
+  Partial<Exchange> & {
+    readonly membersOnly?: boolean
+    /** An earlier answer from the same address. */
+    readonly seen?: PushPull | undefined
+  }
 
 /** How long after a join the application's state is not fetched again from another member of the same cluster. */
 const STATE_KNOWN_MS = 2000
@@ -57,7 +62,8 @@ const STATE_KNOWN_MS = 2000
 /** The latest join push/pull that included application state. */
 interface StateSource {
   readonly exchange: number
-  readonly to: string
+  /** The endpoints of the members that may be answering. There can be several behind a load balancer. */
+  readonly candidates: ReadonlySet<string>
   /** Time until which the state need not be fetched from other members of the same cluster. */
   knownUntil: number
   /** Whether the fetch from another member was skipped in favour of this push/pull. */
@@ -112,6 +118,11 @@ export class PushPulls {
     return this.#exchanges.size > 0
   }
 
+  /** Returns whether the application state of a cluster is in flight, and relies on that transfer if so. */
+  isFetchingStateOf(remote: PushPull): boolean {
+    return this.#isStateKnown(remote, Number.POSITIVE_INFINITY)
+  }
+
   start(now: number): void {
     const { tuning, policy, random } = this.#context
     if (tuning.pushPull.intervalMs <= 0) return
@@ -156,8 +167,11 @@ export class PushPulls {
     const { out, tuning } = this.#context
     const exchange = this.#context.nextExchange()
     this.#exchanges.set(exchange, { to, join, onEnd, isPeriodic })
-    if (join && !membersOnly)
-      this.#stateSource = { exchange, to, knownUntil: Number.POSITIVE_INFINITY, isReliedOn: false }
+    if (join && !membersOnly) {
+      const peers = options.seen ? this.#peersIn(options.seen) : []
+      const candidates = new Set(peers.includes(to) ? [to] : [to, ...peers])
+      this.#stateSource = { exchange, candidates, knownUntil: Number.POSITIVE_INFINITY, isReliedOn: false }
+    }
     const timeoutMs = tuning.streamTimeoutMs
     const message = this.#state(join, membersOnly)
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs })
@@ -188,8 +202,12 @@ export class PushPulls {
   /** Handles a stream failure. Returns true if the stream belongs to a locally initiated push/pull. */
   failed(exchange: number, reason: string, now: number, reachedSelf = false): boolean {
     const ours = this.#take(exchange, now)
-    this.#refetchState(exchange)
+    const source = this.#stateSource
+    if (!reachedSelf) this.#refetchState(exchange)
     ours?.onEnd?.({ ok: false, reason, reachedSelf })
+    // A join retries a connection that has led back to this member, and that attempt takes over as the source.
+    if (reachedSelf && source?.isReliedOn && this.#stateSource) this.#stateSource.isReliedOn = true
+    this.#refetchState(exchange)
     return ours !== undefined
   }
 
@@ -231,21 +249,21 @@ export class PushPulls {
    * Returns whether the application state of the remote cluster is being, or has just been, fetched from another of its
    * members.
    */
-  #isStateKnown({ remote, from }: HeldMerge, sawUs: boolean, now: number): boolean {
+  #isStateKnown(remote: PushPull, now: number): boolean {
     const source = this.#stateSource
     if (source === undefined || now > source.knownUntil) return false
-    // No member advertises the address of a load balancer.
-    if (sawUs && from === source.to) {
-      source.isReliedOn = true
-      return true
-    }
-    for (const { state, address, port } of remote.nodes) {
-      if (state !== StateNumber.alive || address === null) continue
-      if (formatAddress(address, portOf(this.#context, port)) !== source.to) continue
-      source.isReliedOn = true
-      return true
-    }
-    return false
+    const isKnown = this.#peersIn(remote).some((peer) => source.candidates.has(peer))
+    source.isReliedOn ||= isKnown
+    return isKnown
+  }
+
+  /** Returns the endpoints of the other alive members in a state. */
+  #peersIn({ nodes }: PushPull): string[] {
+    const peers: string[] = []
+    for (const { name, state, address, port } of nodes)
+      if (state === StateNumber.alive && address !== null && name !== this.#context.self.name)
+        peers.push(formatAddress(address, portOf(this.#context, port)))
+    return peers
   }
 
   /** Merges a state if its versions are compatible, or holds it if the application must approve it first. */
@@ -323,7 +341,7 @@ export class PushPulls {
       const member = isAnswer ? nameAt(table, from) : undefined
       out.push({ kind: 'remote-state', state: remote.userState, join, source: { from, channel: 'stream', member } })
     }
-    onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(merge, sawUs, now), remote })
+    onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(remote, now), remote })
   }
 
   /** Returns whether an entry with the local member's name lists it as alive at its current address. */
