@@ -17,7 +17,7 @@ function slowLink() {
   const world = new World({ seed: 1 })
   const network = world.network({ delayMs: 1 })
   /** Streams stall once `sentBytes` has reached `stallsAfterBytes`. */
-  const link = { sentBytes: 0, stallsAfterBytes: Number.POSITIVE_INFINITY }
+  const link = { sentBytes: 0, stallsAfterBytes: Number.POSITIVE_INFINITY, losesOpenTransfers: false }
   const reasons: unknown[] = []
 
   async function start(address: string, options: NodeOptions = {}) {
@@ -25,10 +25,12 @@ function slowLink() {
     const throttled = (stream: TransportStream): TransportStream => {
       let freeAt = 0
       let isDestroyed = false
+      let isLost = false
       const queue = (sizeBytes: number, send: () => void): void => {
         freeAt = Math.max(freeAt, system.now()) + Math.ceil((CHUNK_MS * sizeBytes) / CHUNK_BYTES + 0.1)
         system.arm(freeAt - system.now(), () => {
-          if (isDestroyed || link.sentBytes >= link.stallsAfterBytes) return
+          isLost ||= link.losesOpenTransfers && sizeBytes === CHUNK_BYTES
+          if (isLost || isDestroyed || link.sentBytes >= link.stallsAfterBytes) return
           link.sentBytes += sizeBytes
           send()
         })
@@ -45,7 +47,7 @@ function slowLink() {
         end: () => queue(0, () => stream.end()),
         destroy() {
           isDestroyed = true
-          stream.destroy()
+          if (!isLost) stream.destroy()
         },
       }
     }
@@ -103,6 +105,18 @@ it.each([1, 3])('a join and its retries through %i addresses of a load balancer 
   await world.advance(70_000)
   expect(joiner.kv.keys()).toHaveLength(KEYS)
   expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)
+})
+
+it('a leave hands over the store while the stream of a join is half open', async () => {
+  const { world, link, start, startWithStore } = slowLink()
+  const old = await startWithStore(SEED)
+  const tuning = { streamTimeoutMs: 60_000 }
+  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000, tuning })
+  link.losesOpenTransfers = true
+  await world.advance(100)
+  link.losesOpenTransfers = false
+  await world.finish(old.leave())
+  expect(joiner.kv.keys()).toHaveLength(KEYS)
 })
 
 it('a join uploads a store, although the transfer outlasts the stream timeout', async () => {

@@ -9,6 +9,8 @@ import { LARGE_TRANSFER_BYTES, SLOWEST_BYTES_PER_MS } from './transfer-timeout.t
 export const PROGRESS_NOTICE: Uint8Array = Uint8Array.of(0x83)
 /** Minimum interval between the progress notices of one transfer. */
 const PROGRESS_INTERVAL_MS = 500
+/** Silence after which a reply no longer counts as arriving. Its stream may have been reset at the sender only. */
+const SILENT_MS = 3000
 
 /** A snapshot of a large push/pull. */
 export interface StateTransferStatus {
@@ -37,6 +39,7 @@ export class StateTransfer {
   onProgress: (() => void) | undefined
   #reportedAtMs: number
   #reportedBytes = 0
+  #receivedAtMs = 0
 
   constructor(peer: string, isInbound: boolean, now: number) {
     this.peer = peer
@@ -46,6 +49,10 @@ export class StateTransfer {
 
   get isLarge(): boolean {
     return this.sentBytes + this.receivedBytes >= LARGE_TRANSFER_BYTES
+  }
+
+  isReceivingLargeState(now: number): boolean {
+    return this.receivedBytes >= LARGE_TRANSFER_BYTES && now - this.#receivedAtMs < SILENT_MS
   }
 
   sent(sizeBytes: number, now: number): void {
@@ -58,6 +65,7 @@ export class StateTransfer {
   /** Records received bytes. Returns whether enough has arrived since the last time to report it as progress. */
   received(sizeBytes: number, now: number): boolean {
     this.receivedBytes += sizeBytes
+    this.#receivedAtMs = now
     // A reply shows that the peer has read the request.
     this.isSending = false
     this.allowanceMs = 0

@@ -71,7 +71,7 @@ export class Streams {
 
   /** Whether a large state is arriving for a join. */
   get isReceivingState(): boolean {
-    return [...this.#joins].some(({ receivedBytes }) => receivedBytes >= LARGE_TRANSFER_BYTES)
+    return [...this.#joins].some((transfer) => transfer.isReceivingLargeState(this.#settings.system.now()))
   }
 
   /** Whether a join is transferring a large state to or from an address. */
