@@ -66,9 +66,11 @@ describe('direct notifications that supplement gossip', () => {
     const numbers = (): number[] =>
       tap.messagesTo(go.address).flatMap((message) => (message.type === 'ping' ? [message.seqNo] : []))
     let suspicions = 0
-    // Direct notifications share one sequence number, while probes never do. A suspicion that a probe resolves first
-    // causes no notification.
-    while (new Set(numbers()).size === numbers().length) {
+    // Direct notifications have descending sequence numbers, and probes ascending ones. A suspicion that a probe
+    // resolves first causes no notification.
+    const hasNotifiedTwice = (): boolean =>
+      numbers().some((seqNo, at, all) => all.includes((seqNo - 1) >>> 0, at) && all.includes((seqNo - 2) >>> 0, at))
+    while (!hasNotifiedTwice()) {
       const incarnation = incarnationOf(node, 'go-1')
       crowd.slanderer.say(node.address, { type: 'suspect', incarnation, node: 'go-1', from: 'in-0' })
       suspicions++
