@@ -4,7 +4,14 @@ import { isIPv6 } from 'node:net'
 import { type Admin, createAdmin } from '@hearsay/admin'
 import { type HttpServer, serveHttp } from '@hearsay/admin/internal'
 import { type Config, nodeOptions, problemLines } from '@hearsay/config'
-import { effectiveConfig, flagProblem, hostName, profileHint, watchKeys, withFreeName } from '@hearsay/config/internal'
+import {
+  effectiveConfig,
+  flagProblem,
+  hostName,
+  profileHint,
+  watchKeys,
+  withOwnIdentity,
+} from '@hearsay/config/internal'
 import {
   createNode,
   type HearsayNode,
@@ -88,7 +95,7 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
   })
   const stores = ringStoresOf(config, log)
   try {
-    config = await withFreeName(config, log)
+    config = await withOwnIdentity(config, log)
     node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
     // The API calls `node.ring(key)` without options, which reuses the options that are set here.
     for (const { key, ...options } of config.rings) node.ring(key, options)

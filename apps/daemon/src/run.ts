@@ -2,7 +2,7 @@
 
 import { exitCodes, printable } from '@hearsay/cli'
 import { nodeOptions, parseConfig, problemLines } from '@hearsay/config'
-import { watchKeys, withFreeName } from '@hearsay/config/internal'
+import { watchKeys, withOwnIdentity } from '@hearsay/config/internal'
 import { createNode, type HearsayNode, type MemberEvent, type UserEvent } from '@hearsay/node'
 import { joinFailure, loggerOf, startError } from './daemon.ts'
 import { check, type MainIo, untilSignalled } from './main.ts'
@@ -46,7 +46,10 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
     const { failed, onJoinFailed } = joinFailure(config.values['memberlist.abort-if-join-fails'])
     let node: HearsayNode
     try {
-      node = await (io.createNode ?? createNode)({ ...nodeOptions(await withFreeName(config, log), log), onJoinFailed })
+      node = await (io.createNode ?? createNode)({
+        ...nodeOptions(await withOwnIdentity(config, log), log),
+        onJoinFailed,
+      })
     } catch (error) {
       throw startError(error)
     }

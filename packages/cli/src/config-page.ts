@@ -1,13 +1,9 @@
 /** Reads the `/config` page of a running Mimir, Loki or Tempo, which includes the server's flags and defaults. */
-import { isIngesterRing } from '@hearsay/admin/internal'
-import type { Config } from '@hearsay/config'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 
 /** Maximum size of a server's configuration page. */
 const MAX_CONFIG_PAGE_BYTES = 4 * 1024 * 1024
-
-export const isUrl = (text: string): boolean => /^https?:\/\//i.test(text)
 
 /**
  * Downloads a server's configuration page. `timeoutMs` covers the whole download. Rejects with a {@link CommandError}.
@@ -46,20 +42,4 @@ export async function fetchConfigPage(address: string, timeoutMs: number): Promi
   const text = Buffer.concat(chunks).toString()
   if (text.trim() === '') throw failure(`is empty; ${remedy}`)
   return text
-}
-
-/** Settings that identify a `/config` page: every page lists them, and a handwritten file rarely sets all of them. */
-const pageSettings = ['memberlist.gossip-nodes', 'memberlist.leave-timeout', 'memberlist.message-history-buffer-bytes']
-
-/**
- * Drops the unconfigured `kvstore` blocks of a `/config` page if the ingesters gossip. The page lists those blocks with
- * dskit's default store, Consul on localhost, which does not exist in such a cluster.
- */
-export function withoutUnusedStores(config: Config): Config {
-  const { kvstores = [], given } = config
-  const isPage = pageSettings.every((name) => given.has(name))
-  const ingestersGossip = kvstores.some(({ store, keys }) => store === 'memberlist' && keys.some(isIngesterRing))
-  if (!isPage || !ingestersGossip) return config
-  const used = kvstores.filter(({ store, consul }) => store !== 'consul' || consul?.address !== 'localhost:8500')
-  return { ...config, kvstores: used, kvstore: used.find(({ store }) => store !== 'memberlist') }
 }

@@ -1,8 +1,8 @@
 /** The options with which `observe`, `doctor` and `forget` reach a cluster without a daemon. */
-import { type Config, type Environment, nodeOptions, parseConfig } from '@hearsay/config'
-import { parseDuration } from '@hearsay/config/internal'
+import { type Config, type Environment, nodeOptions } from '@hearsay/config'
+import { avoidsGossip, isUrl, parseDuration, parseSources } from '@hearsay/config/internal'
 import type { Logger, ObserveOptions } from '@hearsay/node'
-import { fetchConfigPage, isUrl, withoutUnusedStores } from './config-page.ts'
+import { fetchConfigPage } from './config-page.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 import { type RingFlags, type RingOverrides, ringOverrides } from './ring-settings.ts'
@@ -35,8 +35,8 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 export interface Connection {
   /** The seeds from the command line, or otherwise from the configuration. May be empty. */
   readonly seeds: readonly string[]
-  /** Whether the command line named the seeds. */
-  readonly hasOwnSeeds: boolean
+  /** Whether the seeds need not answer, because they come from a configuration in which no ring uses memberlist. */
+  readonly areSeedsOptional: boolean
   readonly config: Config
   readonly overrides: RingOverrides
   readonly options: MemberOptions & { readonly timeoutMs: number }
@@ -58,7 +58,7 @@ export async function connectionOf(
   const config = configured(flags, environment, page)
   return {
     seeds: seeds.length > 0 ? seeds : config.values['memberlist.join'],
-    hasOwnSeeds: seeds.length > 0,
+    areSeedsOptional: seeds.length === 0 && avoidsGossip(config.kvstores),
     config,
     overrides,
     options: { ...memberOptions(config), timeoutMs },
@@ -66,16 +66,16 @@ export async function connectionOf(
 }
 
 function configured(flags: ConnectionFlags, environment: Environment, page: string | undefined): Config {
-  // Variables in a file are always expanded. A `/config` page is already expanded, and must not read this machine's
-  // variables.
-  const expand = flags.config === undefined ? [] : [`-config.expand-env=${page === undefined}`]
+  // A `/config` page is already expanded, and must not read this machine's variables.
+  const expand = page === undefined ? [] : ['-config.expand-env=false']
+  const expands = flags.config === undefined ? false : 'infer'
   const given = Object.entries(sameAs).flatMap(([name, flag]) =>
     [flags[name as keyof typeof sameAs] ?? []].flat().map((value) => `-${flag}=${value}`),
   )
   // Default to the mimir profile, because a file with TLS usually belongs to Mimir, Loki or Tempo. Only its transport
   // matters here.
-  const request = parseConfig([...given, ...expand], environment, 'mimir', page)
-  if (request.kind === 'run') return withoutUnusedStores(request.config)
+  const request = parseSources([...given, ...expand], 'mimir', { environment, expands, fileText: page })
+  if (request.kind === 'run') return request.config
   const problems = request.kind === 'invalid' ? request.problems : []
   const named = (flag: string): string => {
     const own = Object.entries(sameAs).find(([, same]) => `-${same}` === flag)?.[0]

@@ -132,8 +132,12 @@ const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly s
 /**
  * Queries the seeds in order until one responds, and reads the configured stores. Rejects with a {@link CommandError}.
  */
-export async function observeCommand({ seeds, config, options }: Connection, view: View): Promise<string> {
-  const fail = (error: NodeError): never => {
+export async function observeCommand(
+  { seeds, areSeedsOptional, config, options }: Connection,
+  view: View,
+): Promise<string> {
+  const fail = (error: NodeError): undefined => {
+    if (areSeedsOptional && error.code !== 'CONFIG_INVALID') return undefined
     throw new CommandError(
       printable(error.message),
       error.code === 'CONFIG_INVALID' ? exitCodes.usage : exitCodes.failed,

@@ -73,8 +73,12 @@ async function readBlocks(blocks: readonly Block[], assumedPrimary: Stored['assu
         if (block.keys.includes(key) || key === `${block.prefix}ring`)
           stored.failures.set(key, describeStoreError(error))
     } catch (error) {
-      for (const key of block.keys.length > 0 ? block.keys : [`${block.prefix}ring`])
-        stored.failures.set(key, describeStoreError(error))
+      // An earlier block may place some of these keys in another store, which has not failed.
+      const keys = (block.keys.length > 0 ? block.keys : [`${block.prefix}ring`]).filter(
+        (key) => blockOf(key) === block,
+      )
+      if (keys.length === 0 && block.coversPrefix) keys.push(`${block.prefix}*`)
+      for (const key of keys) stored.failures.set(key, describeStoreError(error))
     }
   }
   await Promise.all(blocks.filter(isRemote).map(read))

@@ -7,8 +7,19 @@ import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
-import { isFileOfMimir, isReadForRings, keysOfMimir, serverSettings, unreadParts } from './mimir.ts'
+import {
+  isFileOfMimir,
+  isReadForRings,
+  keysOfMimir,
+  type Origin,
+  originOf,
+  serverSettings,
+  unreadParts,
+  variableSyntaxOf,
+} from './mimir.ts'
+import { isServerOnly } from './setting-scopes.ts'
 import { readAtMost } from './system.ts'
+import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 import { indentContinuations } from './yaml-continuations.ts'
 
@@ -35,6 +46,7 @@ export interface ConfigFile extends Source {
   readonly elsewhere: readonly Elsewhere[]
   /** Whether the file has a block that only Mimir, Loki or Tempo use. */
   readonly isOfMimir: boolean
+  readonly origin: Origin
   readonly warnings: readonly ConfigWarning[]
   /** Whether unusual line endings or spaces were replaced. */
   readonly isRepaired: boolean
@@ -48,33 +60,41 @@ export const noConfigFile: ConfigFile = {
   ignored: [],
   elsewhere: [],
   isOfMimir: false,
+  origin: 'own',
   warnings: [],
   isRepaired: false,
   root: { kind: 'nothing' },
 }
 
-/**
- * Reads a configuration file. Never throws: problems are returned with their line numbers.
- * `environment` supplies the values of `${NAME}` and `$NAME`; without it, a variable in the file is reported as a
- * problem. `repairs` enables normalizing unusual line endings and spaces. `fileText` is the content, if it has already
- * been read.
- */
-export function readConfigFile(
-  file: string,
-  table: FlagTable,
-  environment: Environment | undefined,
-  repairs = true,
-  fileText?: string,
-): ConfigFile {
+export interface FileOptions {
+  readonly environment: Environment
+  /** Whether to expand variables. `infer` expands them unless a server's file shows no sign of needing it. */
+  readonly expands: boolean | 'infer'
+  /** Whether to normalize unusual line endings and spaces. */
+  readonly repairs: boolean
+  /** The content, if it has already been read. */
+  readonly fileText: string | undefined
+}
+
+/** Reads a configuration file. Never throws: problems are returned with their line numbers. */
+export function readConfigFile(file: string, table: FlagTable, options: FileOptions): ConfigFile {
+  const { repairs, fileText } = options
   const read = fileText === undefined ? readText(file) : { text: fileText }
   if ('problem' in read) return { ...noConfigFile, problems: [{ flag: '-config.file', message: read.problem }] }
   const { text: written, oddSpaceLine } = repairs ? repairWhitespace(read.text) : { ...read, oddSpaceLine: undefined }
-  const { text, missing } = environment ? expandVariables(written, environment) : { text: written, missing: [] }
-  const { root, hasMore, problems, lineOf } = readYaml(withoutPageHeading(text))
   const place = (line: number, path: string) => [`${file}:${line}`, path].filter(Boolean).join(': ')
+  const yaml = withoutPageHeading(written)
+  const expansion = expansionOf(yaml, options)
+  const { text = yaml, missing = [], malformedLine } = expansion ?? {}
+  if (malformedLine) {
+    const message = 'has a variable that Loki and Tempo cannot expand; correct it, or write $$ for a literal $'
+    return { ...noConfigFile, problems: [{ flag: place(malformedLine, ''), message }] }
+  }
+  const { root, hasMore, problems, lineOf } = readYaml(text)
+  const origin = isUrl(file) ? 'page' : originOf(root)
   const missingOn = ({ line, lastLine }: Pick<Entry, 'line' | 'lastLine'>) =>
     missing.filter(({ offset }) => line <= lineOf(offset) && lineOf(offset) <= lastLine)
-  const settings = readSettings(root, table, place, environment && missingOn)
+  const settings = readSettings(root, origin, table, place, expansion && missingOn)
   const inText = problems.map(({ line, message }) => {
     const [variable] = message.startsWith(NOT_YAML) ? missingOn({ line, lastLine: line }) : []
     const cause = variable ? `; the environment has no value for ${variable.name}` : ''
@@ -102,6 +122,7 @@ export function readConfigFile(
     isRepaired: written !== read.text,
     assignments: settings.assignments,
     isOfMimir: isFileOfMimir(root),
+    origin,
     problems: all,
     elsewhere: settings.elsewhere.slice(0, MAX_SHOWN_PROBLEMS),
     root,
@@ -127,48 +148,17 @@ function readText(file: string): { readonly text: string } | { readonly problem:
   }
 }
 
-/**
- * How far to search backwards from a variable for the start of a comment. Bounds the work on very long lines with many
- * variables.
- */
-const MAX_COMMENT_LENGTH = 256
+export const isUrl = (file: string): boolean => /^https?:\/\//i.test(file)
 
-/** A variable that has neither a value nor a default, and was expanded to the empty string. */
-interface MissingVariable {
-  readonly name: string
-  /** Whether the variable is unset, as opposed to set but empty. */
-  readonly isUnset: boolean
-  /** Whether the variable is in a comment, that is, after a `#` on its line. */
-  readonly isComment: boolean
-  /** The variable's offset in the expanded text. */
-  readonly offset: number
-}
-
-/**
- * Expands `${NAME}` and `$NAME` before the text is parsed, as Mimir does. An unset or empty variable expands to its
- * default, if any. Mimir writes defaults as `${NAME:default}`, and Loki as `${NAME:-default}` or `${NAME:=default}`. A
- * `$` without a name is kept.
- */
-function expandVariables(
-  text: string,
-  environment: Environment,
-): { readonly text: string; readonly missing: readonly MissingVariable[] } {
-  const missing: MissingVariable[] = []
-  let growth = 0
-  const expanded = text.replace(
-    /\$\{([^{}:\s]+)(?::[-=]?([^}]*))?\}|\$([A-Za-z_][A-Za-z0-9_]*)/g,
-    (written: string, braced?: string, fallback?: string, bare?: string, at = 0) => {
-      const name = (braced ?? bare)!
-      const value = environment[name] || fallback
-      if (value === undefined) {
-        const isComment = /(^|\s)#[^\n]*$/.test(text.slice(Math.max(0, at - MAX_COMMENT_LENGTH), at))
-        missing.push({ name, isUnset: environment[name] === undefined, isComment, offset: at + growth })
-      }
-      growth += (value ?? '').length - written.length
-      return value ?? ''
-    },
-  )
-  return { text: expanded, missing }
+/** Expands the variables of a file as its program would, or returns `undefined` if the text is used as written. */
+function expansionOf(text: string, { environment, expands }: FileOptions): Expansion | undefined {
+  if (!expands || !/[$\\]/.test(text)) return undefined
+  // The keys identify the program, but a text such as `[${SEED}]` is valid YAML only after some expansion.
+  let { root } = readYaml(text)
+  for (const syntax of ['mimir', 'envsubst'] as const)
+    if (root.kind === 'nothing') root = readYaml(expandVariables(text, syntax, environment).text).root
+  const expansion = expandVariables(text, variableSyntaxOf(root), environment)
+  return expands === true || expansion.isIntended || originOf(root) === 'own' ? expansion : undefined
 }
 
 /** A key-value pair in a YAML mapping. */
@@ -364,10 +354,11 @@ interface Block {
  */
 function readSettings(
   root: Value,
+  origin: Origin,
   table: FlagTable,
   place: (line: number, path: string) => string,
   missingOn: ((entry: Entry) => readonly MissingVariable[]) | undefined,
-): Omit<ConfigFile, 'root' | 'isOfMimir' | 'isRepaired'> {
+): Omit<ConfigFile, 'root' | 'origin' | 'isOfMimir' | 'isRepaired'> {
   const assignments: Assignment[] = []
   const problems: FlagProblem[] = []
   const ignored: string[] = []
@@ -435,10 +426,12 @@ function readSettings(
     for (const item of value.kind === 'list' ? value.items() : [value]) {
       if (item.kind === 'nothing') continue
       if (item.kind !== 'scalar') return complain(line, path, `must be a list of plain values${withoutSpace(item)}`)
-      if (!missingOn && item.text.includes('${'))
-        return complain(line, path, 'contains a variable; set -config.expand-env=true to expand it')
       texts.push(kind.isBoolean && !item.isQuoted ? plainBoolean(item.text) : item.text)
     }
+    if (origin !== 'own' && isServerOnly(path, texts, origin === 'page'))
+      return void ignored.unshift(`${path} (the server's own; set -${name} for this member)`)
+    if (!missingOn && texts.some((text) => text.includes('${')))
+      return complain(line, path, 'contains a variable; set -config.expand-env=true to expand it')
     const gap = SEED_LISTS.includes(name)
       ? gapInSeeds(
           value,

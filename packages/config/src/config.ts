@@ -11,7 +11,7 @@ import {
 import type { KvstoreSettings } from '@hearsay/ring-stores'
 import { nearest } from '@hearsay/runtime'
 import { Document, type Node } from 'yaml'
-import { type ConfigWarning, noConfigFile, readConfigFile } from './config-file.ts'
+import { type ConfigWarning, type FileOptions, noConfigFile, readConfigFile } from './config-file.ts'
 import {
   type Assignment,
   defaultOf,
@@ -28,9 +28,10 @@ import {
   type Source,
   yamlPath,
 } from './flags/flag.ts'
-import { flags, profileNames, type Values } from './flags/flags.ts'
+import { flags, isFromFile, profileNames, type Values } from './flags/flags.ts'
 import { kvstoreFlags } from './flags/kvstore.ts'
 import { tlsVersions } from './flags/memberlist.ts'
+import { withServerJoining } from './joining.ts'
 import { kvstoreNote, readKvstores } from './kvstore.ts'
 import { type ComponentRing, componentRings, isFlagOfMimir, otherNames, serverSettings } from './mimir.ts'
 import type { ServerSettings } from './products.ts'
@@ -111,11 +112,20 @@ export function parseConfig(
   usualProfile?: Profile,
   fileText?: string,
 ): Request {
-  const { request, isRepaired } = readRequest(argv, environment, usualProfile, true, fileText)
+  return parseSources(argv, usualProfile, { environment, fileText, expands: false })
+}
+
+/** Like {@link parseConfig}. `options.expands` applies unless `-config.expand-env` is set. */
+export function parseSources(
+  argv: readonly string[],
+  usualProfile: Profile | undefined,
+  options: Omit<FileOptions, 'repairs'>,
+): Request {
+  const { request, isRepaired } = readRequest(argv, usualProfile, { ...options, repairs: true })
   if (request.kind !== 'invalid' || !isRepaired) return request
   // Unusual whitespace can hide errors. For compatibility, a file that is valid without the whitespace repair still
   // starts a member.
-  const { request: literal } = readRequest(argv, environment, usualProfile, false, fileText)
+  const { request: literal } = readRequest(argv, usualProfile, { ...options, repairs: false })
   if (literal.kind !== 'run') return request
   const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
   const warning: ConfigWarning = {
@@ -125,24 +135,20 @@ export function parseConfig(
   return { ...literal, config: { ...literal.config, warnings: [warning] } }
 }
 
-/**
- * Parses all sources once. `repairs` enables normalizing the file's whitespace, and `isRepaired` reports whether that
- * changed it.
- */
+/** Parses all sources once. `isRepaired` reports whether the file's whitespace was normalized. */
 function readRequest(
   argv: readonly string[],
-  environment: Environment,
   usualProfile: Profile | undefined,
-  repairs: boolean,
-  fileText: string | undefined,
+  options: FileOptions,
 ): { readonly request: Request; readonly isRepaired?: boolean } {
+  const { environment } = options
   const line = readCommandLine(argv)
   const isSet = (...names: string[]) =>
     line.assignments.some(({ name, text }) => names.includes(name) && /^(1|t|true)$/i.test(text))
   if (isSet('help', 'h')) return { request: { kind: 'help', text: helpText(flags, profileNames, intro) } }
   if (isSet('version')) return { request: { kind: 'version' } }
   const variables = readEnvironment(flags, environment)
-  const file = configFile([variables.assignments, line.assignments], environment, repairs, fileText)
+  const file = configFile([variables.assignments, line.assignments], options)
   const sources = [file.assignments, variables.assignments, line.assignments]
   const profileText = sources.flat().findLast(({ name }) => name === 'profile')?.text
   // The file does not select the mimir profile automatically, because hearsay-only clusters also use such files.
@@ -152,7 +158,7 @@ function readRequest(
   const token = readToken(values['server.api-token-file'])
   const encryption = configuredKeys(values['memberlist.encryption-key'], values['memberlist.encryption-key-file'])
   const elsewhere = [...line.elsewhere, ...file.elsewhere]
-  const stores = readKvstores({ root: file.root, argv, values, given, environment })
+  const stores = readKvstores({ root: file.root, isPage: file.origin === 'page', argv, values, given, environment })
   const ignored = [
     ...Object.keys(kvstoreFlags).flatMap((name) => given.get(name) ?? []),
     ...elsewhere.map(({ setting }) => setting),
@@ -166,7 +172,7 @@ function readRequest(
   const config: Config = {
     profile,
     lacksProfile,
-    isServerFile: file.isOfMimir,
+    isServerFile: file.isOfMimir || file.origin !== 'own',
     values,
     given,
     ignored: [...new Set(ignored)],
@@ -192,7 +198,8 @@ function readRequest(
   if (lacksProfile && problems.length > 0) problems.unshift({ flag: '-profile', message: profileHint })
   // Problems are sorted by line number, after those that do not come from the file.
   const lineOf = ({ flag }: FlagProblem) => Number(/:(\d+)(: |$)/.exec(flag)?.[1] ?? 0)
-  if (problems.length === 0) return { request: { kind: values['config.check'] ? 'check' : 'run', config } }
+  const kind = values['config.check'] ? 'check' : 'run'
+  if (problems.length === 0) return { request: { kind, config: withServerJoining(config, file.origin) } }
   const sorted = problems.toSorted((a, b) => lineOf(a) - lineOf(b))
   return { request: { kind: 'invalid', problems: sorted }, isRepaired: file.isRepaired }
 }
@@ -209,23 +216,13 @@ function readCommandLine(argv: readonly string[]): ReturnType<typeof readArgumen
 }
 
 /** Reads the configuration file that the arguments or environment variables name. */
-function configFile(
-  sources: readonly (readonly Assignment[])[],
-  environment: Environment,
-  repairs: boolean,
-  fileText: string | undefined,
-) {
+function configFile(sources: readonly (readonly Assignment[])[], options: FileOptions) {
   const table = { 'config.file': flags['config.file'], 'config.expand-env': flags['config.expand-env'] }
   // Ignore problems here. They are reported later, when all flags are resolved.
-  const { values } = resolveFlags(table, sources, 'lan')
+  const { values, given } = resolveFlags(table, sources, 'lan')
   if (values['config.file'] === '') return noConfigFile
-  return readConfigFile(
-    values['config.file'],
-    flags,
-    values['config.expand-env'] ? environment : undefined,
-    repairs,
-    fileText,
-  )
+  const expands = given.has('config.expand-env') ? values['config.expand-env'] : options.expands
+  return readConfigFile(values['config.file'], flags, { ...options, expands })
 }
 
 /**
@@ -495,10 +492,9 @@ function setAt(options: Record<string, unknown>, [name = '', ...rest]: readonly 
  * Whether `-memberlist.advertise-port` takes effect. Its default, Mimir's 7946, is never used, because another port may
  * be bound. In a file, it applies only together with an advertise address, as in dskit.
  */
-function hasOwnPort({ values, given }: Config): boolean {
-  const place = given.get('memberlist.advertise-port')
-  const isInFile = place?.startsWith(`${values['config.file']}:`) ?? false
-  return place !== undefined && (!isInFile || values['memberlist.advertise-addr'] !== '')
+function hasOwnPort(config: Config): boolean {
+  const name = 'memberlist.advertise-port'
+  return config.given.has(name) && (!isFromFile(config, name) || config.values['memberlist.advertise-addr'] !== '')
 }
 
 /** Converts a problem with a node option to a problem with the flag that sets the option or its parent. */

@@ -9,6 +9,8 @@ import { readAtMost } from './system.ts'
 
 /** Maximum size of a certificate or key file for etcd, or of a token file for Consul. */
 const MAX_PEM_FILE_BYTES = 4 * 1024 * 1024
+/** dskit's default address of Consul. */
+export const DEFAULT_CONSUL = 'localhost:8500'
 /** The longest timeout that the stores accept. */
 const LONGEST_TIMEOUT_MS = 3_600_000
 
@@ -180,7 +182,7 @@ export function readBlock(
   const readConsul = (): NonNullable<KvstoreSettings['consul']> => {
     // dskit has a default host, so CONSUL_HTTP_ADDR applies only if the host is explicitly empty.
     const isHostEmpty = texts['consul.hostname']?.text === ''
-    const address = read('consul.hostname', text) ?? ((isHostEmpty && environment.CONSUL_HTTP_ADDR) || 'localhost:8500')
+    const address = read('consul.hostname', text) ?? ((isHostEmpty && environment.CONSUL_HTTP_ADDR) || DEFAULT_CONSUL)
     if (!isHostEmpty) ignoreVariables(['CONSUL_HTTP_ADDR'], 'as in dskit, unless consul.host is ""')
     ignoreVariables(unusedConsulVariables, 'as in dskit')
     const hasTls = address.startsWith('https://')

@@ -4,11 +4,15 @@ import type { Value } from './config-file.ts'
 import type { Environment, Given } from './flags/flag.ts'
 import type { Values } from './flags/flags.ts'
 import { list } from './flags/kinds.ts'
-import { type BlockTexts, blockSettings, keyOf, readBlock } from './kvstore-block.ts'
+import { type BlockTexts, blockSettings, DEFAULT_CONSUL, keyOf, readBlock } from './kvstore-block.ts'
 import { ringBlocks, valueAt } from './mimir.ts'
+import type { ClusterSetting } from './setting-scopes.ts'
 
 const USUAL_PREFIX = 'collectors/'
 const LOKI_INGESTER = 'ingester.lifecycler.ring'
+
+/** The settings that name the runtime configuration files, in decreasing order of precedence. */
+const runtimeSettings: readonly ClusterSetting[] = ['runtime_config.file', 'limits_config.per_tenant_override_config']
 
 /** The YAML paths and default keys of the partition rings, which `ringBlocks` does not list. */
 const partitionBlocks = [['ingester.partition_ring', 'collectors/ingester-partitions']] as const
@@ -24,6 +28,8 @@ const flagPrefixes: Readonly<Record<string, string>> = {
 
 export interface KvstoreSources {
   readonly root: Value
+  /** Whether the file is a `/config` page, which also lists the blocks that nobody configured. */
+  readonly isPage: boolean
   readonly argv: readonly string[]
   readonly values: Values
   readonly given: Given
@@ -50,13 +56,18 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
   const blocks: KvstoreSettings[] = []
   const used: string[] = []
   const ignored: string[] = []
+  // A page lists unconfigured blocks with dskit's default store. That store exists only if the ingesters use it.
+  const hasUnusedDefaults =
+    sources.isPage && !['ingester.ring', LOKI_INGESTER].some((path) => isDefaultStore(fileTexts(root, path)))
   const textsAt = (path: string): BlockTexts => {
     const inFile = fileTexts(root, path)
     const inFlags = flagTexts(sources.argv, flagPrefixes[path] ?? path.replaceAll('_', '-'))
     // dskit adds the endpoints of flags to those of the file.
     if (inFile['etcd.endpoints']?.text && inFlags['etcd.endpoints'])
       ignored.push(`${inFile['etcd.endpoints'].place} (replaced by ${inFlags['etcd.endpoints'].place})`)
-    return { ...inFile, ...inFlags }
+    return hasUnusedDefaults && isDefaultStore(inFile) && Object.keys(inFlags).length === 0
+      ? {}
+      : { ...inFile, ...inFlags }
   }
   const add = (
     path: string,
@@ -99,14 +110,19 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
 
   const hasMulti = blocks.some(({ multi }) => multi)
   const files =
-    values['runtime-config.file'] ||
-    textOf(valueAt(root, 'runtime_config.file')) ||
-    textOf(valueAt(root, 'limits_config.per_tenant_override_config'))
+    values['runtime-config.file'] || runtimeSettings.map((path) => textOf(valueAt(root, path))).find(Boolean)
   const reading = list.read((hasMulti && files) || '')
   if (hasMulti) used.push('runtime_config.file', sources.given.get('runtime-config.file') ?? '')
   if (hasMulti) ignored.push(...keysAt(root, 'runtime_config'))
   return { blocks: merged(blocks), runtimeConfigFiles: 'value' in reading ? reading.value : [], used, ignored }
 }
+
+const isDefaultStore = ({ store, 'consul.hostname': host }: BlockTexts): boolean =>
+  store?.text === 'consul' && (host?.text ?? DEFAULT_CONSUL) === DEFAULT_CONSUL
+
+/** Whether all blocks select etcd or Consul. The servers then never start to gossip, and ignore their seeds. */
+export const avoidsGossip = (blocks: readonly KvstoreSettings[] = []): boolean =>
+  blocks.length > 0 && blocks.every(({ store }) => store === 'etcd' || store === 'consul')
 
 /** Merges adjacent blocks with identical store settings, so that they share connections. */
 function merged(blocks: readonly KvstoreSettings[]): readonly KvstoreSettings[] {

@@ -3,6 +3,8 @@ import type { Value } from './config-file.ts'
 import { duration, integer, type Kind, list } from './flags/kinds.ts'
 import { yamlBool } from './kvstore-block.ts'
 import { productDefaults, productOfFile, type ServerSettings } from './products.ts'
+import { type ClusterSetting, hearsaySettings } from './setting-scopes.ts'
+import type { VariableSyntax } from './variables.ts'
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
 
@@ -91,6 +93,36 @@ const blocksOfMimir = words(`
 /** Whether a file belongs to Mimir, Loki or Tempo, judging by its top-level blocks. */
 export const isFileOfMimir = (root: Value): boolean =>
   root.kind === 'block' && root.entries().some(({ key }) => blocksOfMimir.has(key))
+
+/** Settings that identify a `/config` page: every page lists them, and a handwritten file rarely sets all of them. */
+const pageSettings = ['memberlist.gossip_nodes', 'memberlist.leave_timeout', 'memberlist.message_history_buffer_bytes']
+
+/** Settings that identify a server's file even if it has no component's block. */
+const serverMarkers = [
+  'target',
+  'auth_enabled',
+  'multitenancy_enabled',
+  'server.grpc_listen_port',
+  'common.instance_addr',
+]
+
+/** Whom a file describes: hearsayd, a server, or a server with all its defaults, as its `/config` page does. */
+export type Origin = 'own' | 'server' | 'page'
+
+export function originOf(root: Value): Origin {
+  const isSet = (path: string): boolean => has(root, path)
+  if (!serverSettings(root) && !serverMarkers.some(isSet)) return 'own'
+  if (pageSettings.every(isSet)) return 'page'
+  return hearsaySettings.some(isSet) ? 'own' : 'server'
+}
+
+/** Returns the expansion rules of a file's program, or hearsayd's if the program is unknown. */
+export function variableSyntaxOf(root: Value): VariableSyntax {
+  if (originOf(root) === 'own') return 'hearsay'
+  const product = productOfFile((path) => valueAt(root, path))
+  if (product === 'mimir') return 'mimir'
+  return product || has(root, 'ingester.lifecycler') || has(root, 'auth_enabled') ? 'envsubst' : 'hearsay'
+}
 
 /** Maps Tempo's flag names to the equivalent hearsayd flags. */
 export const otherNames: Readonly<Record<string, string>> = { 'memberlist.host-port': 'memberlist.join' }
@@ -220,14 +252,14 @@ function textAt(root: Value, path: string): string | undefined {
   return value.kind === 'scalar' ? value.text : undefined
 }
 
-function readAt<T>(root: Value, kind: Kind<T>, path: string): T | undefined {
+function readAt<T>(root: Value, kind: Kind<T>, path: ClusterSetting): T | undefined {
   const text = textAt(root, path)
   const reading = text === undefined ? undefined : kind.read(text)
   return reading && 'value' in reading ? reading.value : undefined
 }
 
 function ringOptions(block: Value): Omit<ComponentRing, 'key'> {
-  const read = <T>(kind: Kind<T>, path: string): T | undefined => readAt(block, kind, path)
+  const read = <T>(kind: Kind<T>, path: ClusterSetting): T | undefined => readAt(block, kind, path)
   const timeoutMs = read(duration, 'heartbeat_timeout')
   const options = {
     // In dskit, 0 disables the timeout.

@@ -6,8 +6,8 @@ import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
 import { nearest } from '@hearsay/runtime'
 import { decodeTextFile, messageOf, readFailure } from '@hearsay/runtime/internal'
-import { NOT_YAML, readYaml, type Value } from './config-file.ts'
-import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
+import { isUrl, NOT_YAML, readYaml, type Value } from './config-file.ts'
+import { gunzipAtMost, hasDirectory, pollFile, readAtMost } from './system.ts'
 
 /** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
 const MAX_RUNTIME_CONFIG_BYTES = 16 * 1024 * 1024
@@ -23,14 +23,45 @@ interface Setting {
   readonly place: string
 }
 
+/** Matches the suffix with which dskit marks a file that may be absent. Any other `;` is part of the path. */
+const OPTIONAL = /;optional-(on-startup|keep-last-value-on-failure)$/
+
+const pathOf = (entry: string): string => entry.replace(OPTIONAL, '')
+
+/** The content of each entry of `runtime_config.file`, or `undefined` for an optional file that is absent. */
+type Texts = readonly (string | undefined)[]
+
 /**
- * Reads `multi_kv_config`. Each key of a later file replaces that of an earlier one, even if it is empty. Throws if a
- * file is unreadable or invalid.
+ * Reads `multi_kv_config` as a server does at startup. Each key of a later file replaces that of an earlier one, even
+ * if it is empty. Throws if a file is unreadable or invalid.
  *
  * @param onIgnored Receives a description of each block that dskit does not read either.
  */
 export function readMultiSwitch(files: readonly string[], onIgnored?: (problem: string) => void): MultiSwitch {
-  const settings = new Map(files.flatMap((file) => settingsIn(file, onIgnored)))
+  return switchOf(files, readTexts(files, undefined), onIgnored)
+}
+
+/** Reads all files. `last` is the result of the last valid load, and is absent at startup. */
+function readTexts(files: readonly string[], last: Texts | undefined): Texts {
+  return files.map((entry, index) => {
+    const file = pathOf(entry)
+    if (file === '' || OPTIONAL.test(file))
+      throw new Error('runtime_config.file: each entry must have a path, and at most one ;optional- suffix')
+    try {
+      return readText(file)
+    } catch (error) {
+      const isOptional = file !== entry && !(last && entry.endsWith('startup'))
+      // The servers may be able to read a URL, a protected file, or directories that exist only on their machines.
+      const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException
+      const isAbsent = code === 'ENOENT' || code === 'EISDIR' || code === 'ENOTDIR'
+      if (isOptional && isAbsent && files.some(hasDirectory)) return last?.[index]
+      throw error
+    }
+  })
+}
+
+function switchOf(files: readonly string[], texts: Texts, onIgnored?: (problem: string) => void): MultiSwitch {
+  const settings = new Map(files.flatMap((entry, index) => settingsIn(pathOf(entry), texts[index] ?? '', onIgnored)))
   const primary = primaryOf(settings.get('primary'))
   const mirror = mirrorOf(settings.get('mirror_enabled'))
   return { ...(primary && { primary }), ...(mirror !== undefined && { mirror }) }
@@ -57,8 +88,11 @@ function mirrorOf(setting: Setting | undefined): boolean | undefined {
   throw new Error(`${place} must be true or false, without quotes`)
 }
 
-function settingsIn(file: string, onIgnored: ((problem: string) => void) | undefined): [string, Setting][] {
-  const text = readText(file)
+function settingsIn(
+  file: string,
+  text: string,
+  onIgnored: ((problem: string) => void) | undefined,
+): [string, Setting][] {
   const { root, hasMore, problems } = readYaml(text)
   const [problem] = problems
   // The parser's message quotes the file, which may hold secrets.
@@ -87,8 +121,6 @@ function settingsIn(file: string, onIgnored: ((problem: string) => void) | undef
   })
 }
 
-const isUrl = (file: string): boolean => /^https?:\/\//.test(file)
-
 function readText(file: string): string {
   // The URL is not shown, since it may contain credentials.
   if (isUrl(file))
@@ -100,7 +132,7 @@ function readText(file: string): string {
   } catch (error) {
     const reason =
       error instanceof RangeError ? `larger than ${MAX_RUNTIME_CONFIG_BYTES} bytes` : readFailure(error, file)
-    throw new Error(`${file}: cannot be read${file.endsWith('.gz') ? ' as gzip' : ''} (${reason})`)
+    throw new Error(`${file}: cannot be read${file.endsWith('.gz') ? ' as gzip' : ''} (${reason})`, { cause: error })
   }
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new Error(`${file}: is compressed, so its name must end with .gz`)
   try {
@@ -121,6 +153,7 @@ export function watchMultiSwitch(
   log: Logger,
 ): () => void {
   let applied = '{}'
+  let last: Texts | undefined
   const warn = (error: string): void =>
     log.warn('the runtime configuration cannot be used', {
       files: files.filter((file) => !isUrl(file)).join(),
@@ -129,7 +162,9 @@ export function watchMultiSwitch(
     })
   const reload = (): void => {
     try {
-      const change = readMultiSwitch(files, warn)
+      const texts = readTexts(files, last)
+      const change = switchOf(files, texts, warn)
+      last = texts
       if (JSON.stringify(change) === applied) return
       applied = ''
       // Apply the mirror setting first, because dskit applies it even if the named primary store is unknown.
@@ -141,7 +176,7 @@ export function watchMultiSwitch(
       warn(messageOf(error))
     }
   }
-  const stops = files.map((file) => pollFile(file, POLL_MS, reload))
+  const stops = files.map((file) => pollFile(pathOf(file), POLL_MS, reload))
   reload()
   return () => {
     for (const stop of stops) stop()

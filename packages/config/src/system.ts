@@ -1,11 +1,31 @@
-/** Host access for the configuration: the host name, random numbers and files. */
+/** Host access for the configuration: the host's name and addresses, random numbers and files. */
 import { randomBytes } from 'node:crypto'
-import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
-import { hostname } from 'node:os'
+import { closeSync, existsSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
+import { BlockList, isIPv6 } from 'node:net'
+import { hostname, networkInterfaces } from 'node:os'
+import { dirname } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { isAccessDenied } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
+
+/** Whether this machine can listen on an address. */
+export function isLocalAddress(address: string): boolean {
+  if (/^(localhost|0\.0\.0\.0|::1?|127(\.\d+){3})$/.test(address)) return true
+  const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIPv6(ip) ? 'ipv6' : 'ipv4')
+  const local = new BlockList()
+  try {
+    for (const each of Object.values(networkInterfaces()).flat())
+      if (each) local.addAddress(each.address, familyOf(each.address))
+  } catch {
+    // Some sandboxes hide the interfaces. Listening then reports a wrong address.
+    return true
+  }
+  return local.check(address, familyOf(address))
+}
+
+/** Whether the directory that would contain a file exists. */
+export const hasDirectory = (file: string): boolean => existsSync(dirname(file))
 
 /** Returns eight random hex digits, like the suffix that dskit adds to member names. */
 export const randomSuffix = (): string => randomBytes(4).toString('hex')

@@ -79,7 +79,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     hasDskit: hasGoMember && crawled.options.transport === 'tcp',
     views,
     silences,
-    areSeedsUnused: views.length === 0 && !connection.hasOwnSeeds && avoidsGossip(config),
+    areSeedsUnused: views.length === 0 && connection.areSeedsOptional,
     unaskedCount,
     rings,
     expectedRings,
@@ -138,10 +138,3 @@ function productOfRings(keys: readonly string[]): Product | undefined {
   const products = new Set(keys.flatMap((key) => productOf(key) ?? []))
   return products.size === 1 && products.has('Tempo') ? 'tempo' : undefined
 }
-
-/**
- * Whether the configuration puts every ring that it mentions into etcd or Consul. The servers then never start to
- * gossip.
- */
-const avoidsGossip = ({ kvstores = [] }: Config): boolean =>
-  kvstores.length > 0 && kvstores.every(({ store }) => store === 'etcd' || store === 'consul')

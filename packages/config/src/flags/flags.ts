@@ -1,7 +1,7 @@
 /** The table of all hearsayd flags. The general, HTTP server and hash ring flags are defined in this file. */
 import { isIP } from 'node:net'
 import type { Profile } from '@hearsay/node'
-import { type FlagValues, flagGroup } from './flag.ts'
+import { type FlagValues, flagGroup, type Given } from './flag.ts'
 import { bool, duration, integer, list, oneOf, port, text } from './kinds.ts'
 import { kvstoreFlags } from './kvstore.ts'
 import { addressProblem, fileProblem, memberlistFlags, zeroProblem } from './memberlist.ts'
@@ -62,7 +62,7 @@ const configuration = flagGroup('Configuration', {
   'config.expand-env': {
     kind: bool,
     yaml: false,
-    help: `Expand \${NAME} and \${NAME:default} in the file from environment variables`,
+    help: `Expand \${NAME} and \${NAME:default} in the file from environment variables; a Mimir, Loki or Tempo file follows that program's rules`,
   },
   'config.check': {
     kind: bool,
@@ -205,3 +205,9 @@ export const flags = { ...general, ...configuration, ...memberlistFlags, ...ring
 
 /** The values of all flags. */
 export type Values = FlagValues<typeof flags>
+
+/** Whether the value of a flag comes from the configuration file. */
+export const isFromFile = (
+  { values, given }: { readonly values: Values; readonly given: Given },
+  name: keyof Values,
+): boolean => given.get(name)?.startsWith(`${values['config.file']}:`) ?? false

@@ -157,7 +157,7 @@ const joining = flagGroup('Joining and leaving', {
     kind: list,
     option: 'join',
     yaml: 'memberlist.join_members',
-    help: "Seeds to join through: host (with this member's port), host:port, dns+host:port, dnssrv+name, dnssrvnoa+name; repeatable",
+    help: "Seeds to join through: host (with this member's port; among Mimir, Loki or Tempo, 7946), host:port, dns+host:port, dnssrv+name, dnssrvnoa+name; repeatable",
     check: seedsProblem,
   },
   'memberlist.abort-if-fast-join-fails': {
