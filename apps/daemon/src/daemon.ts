@@ -244,7 +244,8 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     hasDefaultId: values['ring.instance-id'] === '',
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
     zone: values['ring.instance-availability-zone'],
-    replicationFactor: values['ring.replication-factor'],
+    // The ring has the same default. Left unset, it lets the live page assume what `doctor` assumes.
+    replicationFactor: given.has('ring.replication-factor') ? values['ring.replication-factor'] : undefined,
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],
     heartbeatPeriodMs: values['ring.heartbeat-period'],
