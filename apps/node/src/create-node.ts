@@ -16,6 +16,7 @@ import {
 } from '@hearsay/membership'
 import {
   alertmanagerRelay,
+  alertmanagerStateRelay,
   hasTags,
   startedAtMs,
   type TaggedMember,
@@ -198,7 +199,8 @@ class ClusterNode implements HearsayNode {
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
-    if (otherProgram(settings) === 'alertmanager') this.#memberlist.use(alertmanagerRelay())
+    if (otherProgram(settings) === 'alertmanager')
+      this.#memberlist.use(alertmanagerRelay()).use(alertmanagerStateRelay(this.#memberlist, system))
     this.#listeners = new NodeListeners(this.#memberlist, this.#messages, {
       isOfStore: ({ payload }) => settings.kvTraffic && isStorePair(payload),
       withTags: (event) => this.#members.event(event),

@@ -3,7 +3,7 @@
  * every release.
  */
 
-export { alertmanagerRelay } from './alertmanager-relay.ts'
+export { alertmanagerRelay, alertmanagerStateRelay } from './alertmanager-relay.ts'
 export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeDecisionsOptions } from './delegates.ts'
 export { checkEncryptionKeys, encryptionOf } from './encryption-options.ts'
 export { demandListener } from './events.ts'

@@ -1,6 +1,14 @@
-// Tests which messages the relay forwards. tests/interop runs it against real Alertmanagers.
-import { expect, it } from 'vitest'
-import { alertmanagerRelay, MAX_FORWARDED_HASHES } from '../src/alertmanager-relay.ts'
+// Tests which messages and states the relays forward. tests/interop runs them against real Alertmanagers.
+import { setImmediate as settle } from 'node:timers/promises'
+import { expect, it, vi } from 'vitest'
+import {
+  alertmanagerRelay,
+  alertmanagerStateRelay,
+  MAX_FORWARDED_HASHES,
+  MAX_FORWARDED_PARTS,
+  MAX_FORWARDED_STATE_BYTES,
+  MAX_FORWARDED_STATES,
+} from '../src/alertmanager-relay.ts'
 import { delegateHost } from '../src/delegates.ts'
 
 function relay() {
@@ -36,4 +44,89 @@ it('the Alertmanager relay remembers only a bounded number of the latest message
   forwarded.length = 0
   for (const id of [1, MAX_FORWARDED_HASHES, 0]) receive(message(id))
   expect(forwarded).toEqual([message(0)])
+})
+
+function stateRelay(names = ['A', 'B', '~hearsay-1']) {
+  const sent: [string, Uint8Array][] = []
+  const clock = { now: () => 0 }
+  const memberlist = {
+    resumedAtMs: Number.NEGATIVE_INFINITY,
+    ping: vi.fn(async () => 1),
+    send: async (to: unknown, payload: Uint8Array) => void sent.push([String(to), payload]),
+  }
+  const delegate = alertmanagerStateRelay(memberlist, clock)
+  const host = delegateHost(
+    () => undefined,
+    () => {},
+  )
+  delegate.attach?.({ ...host, memberNames: () => names })
+  const receive = (state: Uint8Array, member?: string) => {
+    delegate.mergeRemoteState?.(state, false, { from: '127.0.0.1:1', channel: 'stream', member })
+    // The buffer is borrowed.
+    state.fill(0)
+    return settle()
+  }
+  return { sent, clock, memberlist, receive }
+}
+
+const varint = (value: number): number[] => (value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...varint(value >> 7)])
+const stateOf = (...parts: Uint8Array[]): Uint8Array =>
+  Buffer.concat(parts.flatMap((part) => [Uint8Array.of(0x0a, ...varint(part.length)), part]))
+
+it('the state relay sends a copy of each part to the Alertmanagers other than the sender', async () => {
+  const { sent, receive } = stateRelay()
+  const parts = [message(1), message(2, 20_000)]
+  await receive(stateOf(...parts), 'A')
+  expect(sent).toEqual(parts.map((part) => ['B', part]))
+})
+
+it('the state relay forwards a state of the maximum size', async () => {
+  const { sent, receive } = stateRelay()
+  await receive(stateOf(message(1, MAX_FORWARDED_STATE_BYTES - 5)))
+  expect(sent.map(([name]) => name)).toEqual(['A', 'B'])
+})
+
+it.each([
+  ['another field', Uint8Array.of(0x12, 1, 0x0a)],
+  ['a truncated length', Uint8Array.of(0x0a, 0x80)],
+  ['an overlong length', Uint8Array.of(0x0a, 0x81, 0x80, 0x80, 0x80, 0, 0x0a)],
+  ['a truncated part', stateOf(message(1), message(2)).subarray(0, -1)],
+  ['a part without a key', stateOf(new Uint8Array(), message(1))],
+  ['too many parts', stateOf(...Array.from({ length: MAX_FORWARDED_PARTS + 1 }, () => message(1)))],
+  ['too many bytes', stateOf(message(1, MAX_FORWARDED_STATE_BYTES - 4))],
+])('the state relay ignores a state with %s', async (_, state) => {
+  const { sent, receive } = stateRelay()
+  await receive(state)
+  expect(sent.length).toBe(0)
+})
+
+it('the state relay skips a member that does not acknowledge a ping, and does not retry', async () => {
+  const { sent, memberlist, receive } = stateRelay(['A'])
+  memberlist.ping.mockRejectedValueOnce(new Error('no answer'))
+  for (const id of [1, 2]) await receive(stateOf(message(id)))
+  expect(sent).toEqual([['A', message(2)]])
+})
+
+it('the state relay drops a state that is delayed, or arrives soon after a pause', async () => {
+  const { sent, clock, memberlist, receive } = stateRelay(['A'])
+  const delayed = receive(stateOf(message(1)))
+  clock.now = () => 60_000
+  await delayed
+  // A socket may be read before the pause is detected.
+  const buffered = receive(stateOf(message(2)))
+  memberlist.resumedAtMs = 60_001
+  await buffered
+  clock.now = () => 65_000
+  await receive(stateOf(message(3)))
+  clock.now = () => 75_000
+  await receive(stateOf(message(4)))
+  expect(sent).toEqual([['A', message(4)]])
+})
+
+it('the state relay limits the states in flight, and continues when they have been sent', async () => {
+  const { sent, receive } = stateRelay()
+  await Promise.all(Array.from({ length: MAX_FORWARDED_STATES }, () => receive(stateOf(message(1)))))
+  expect(sent).toHaveLength(MAX_FORWARDED_STATES)
+  await receive(stateOf(message(2)))
+  expect(sent).toHaveLength(MAX_FORWARDED_STATES + 2)
 })

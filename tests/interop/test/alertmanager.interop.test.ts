@@ -71,6 +71,30 @@ it('two Alertmanagers among four hearsay members share every silence, and send o
   expect([...first.lines, ...second.lines].filter((line) => /level=(warn|error)/.test(line))).toEqual([])
 })
 
+it('silences that gossip has missed spread through push/pulls with a hearsay member, but not to a replaced cluster', async () => {
+  const flags = ['--cluster.pushpull-interval=1000h']
+  await using first = await Alertmanager.start({ flags })
+  await using second = await Alertmanager.start({ flags })
+  // A silence of this size is never gossiped. It is sent once to the current members, and there are none yet.
+  await Promise.all([first.silence('a'.repeat(1000)), second.silence('b'.repeat(20_000))])
+  await using node = await ourNode(undefined, {
+    profile: 'alertmanager',
+    join: [first.address, second.address],
+    tuning: { pushPull: { intervalMs: 200 } },
+  })
+  for (const each of [first, second])
+    await waitFor('each has both silences', async () => (await each.silences()).length === 2)
+  expect([...first.complaints(), ...second.complaints()]).toEqual([])
+
+  await Promise.all([first.kill(), second.kill()])
+  await using replacement = await Alertmanager.start({ flags, join: node.address })
+  await waitFor(
+    'the replacement has taken part in three push/pulls',
+    async () => (await replacement.metric('alertmanager_cluster_messages_sent_total{msg_type="full_state"}')) >= 3,
+  )
+  expect(await replacement.silences()).toEqual([])
+})
+
 it('a member with the profile serf is refused by Alertmanagers, and logged', async () => {
   await using alertmanager = await Alertmanager.start()
   await using node = await ourNode('ours', { profile: 'serf', join: [alertmanager.address] })

@@ -86,7 +86,7 @@ export class Alertmanager extends Agent {
     if (!response.ok) throw new Error(`alerts: ${response.status} ${await response.text()}`)
   }
 
-  /** The value of a metric without labels. */
+  /** The value of a metric. `name` includes the labels, if there are any. */
   async metric(name: string): Promise<number> {
     const text = await (await fetch(new URL('/metrics', this.#url))).text()
     return Number(new RegExp(`^${name} (.*)$`, 'm').exec(text)?.[1])
