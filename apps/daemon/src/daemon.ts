@@ -9,6 +9,7 @@ import {
   flagProblem,
   hostName,
   profileHint,
+  warnIgnored,
   watchKeys,
   withOwnIdentity,
 } from '@hearsay/config/internal'
@@ -142,19 +143,6 @@ export function loggerOf(config: Config, { stderr, colour = false }: DaemonIo): 
   for (const { message, code } of config.warnings ?? []) log.warn(message, { code })
   warnIgnored(config, log)
   return log
-}
-
-/**
- * Logs one warning that lists all settings without effect. A file shared with Mimir, Loki or Tempo usually has some.
- */
-export function warnIgnored({ ignored, values }: Config, log: Logger): void {
-  const file = values['config.file'] === '' ? {} : { file: values['config.file'] }
-  if (ignored.length > 0)
-    log.warn('these settings have no effect here', {
-      ...file,
-      settings: ignored.join(' '),
-      code: 'HEARSAY_SETTINGS_IGNORED',
-    })
 }
 
 /**

@@ -522,6 +522,19 @@ export const configNotes = ({ ignored, lacksProfile, warnings = [], kvstores = [
   warnings.map(({ message, code }) => `${message} (${code})\n`).join('') +
   (ignored.length === 0 ? '' : `these settings have no effect here: ${ignored.join(' ')}\n`)
 
+/**
+ * Logs one warning that lists all settings without effect. A file shared with Mimir, Loki or Tempo usually has some.
+ */
+export function warnIgnored({ ignored, values }: Config, log: Logger): void {
+  const file = values['config.file'] === '' ? {} : { file: values['config.file'] }
+  if (ignored.length > 0)
+    log.warn('these settings have no effect here', {
+      ...file,
+      settings: ignored.join(' '),
+      code: 'HEARSAY_SETTINGS_IGNORED',
+    })
+}
+
 /** A JSON value. */
 export type Plain = string | number | boolean | null | readonly string[] | { readonly [key: string]: Plain }
 

@@ -1,5 +1,13 @@
 /** Internal exports for `@hearsay/daemon` and `@hearsay/cli`. They may change in any release. */
-export { configNotes, configYaml, effectiveConfig, flagProblem, parseSources, profileHint } from './config.ts'
+export {
+  configNotes,
+  configYaml,
+  effectiveConfig,
+  flagProblem,
+  parseSources,
+  profileHint,
+  warnIgnored,
+} from './config.ts'
 export { isUrl } from './config-file.ts'
 export type { Flag, FlagTable } from './flags/flag.ts'
 export { flags, profileNames } from './flags/flags.ts'

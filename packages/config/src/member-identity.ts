@@ -1,7 +1,7 @@
 /** Prevents a member that is started with a server's file or flags from announcing that server's name or address. */
 import { type Logger, type Member, observe } from '@hearsay/node'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
-import { type Config, nodeOptions } from './config.ts'
+import { type Config, nodeOptions, warnIgnored } from './config.ts'
 import { isFromFile, type Values } from './flags/flags.ts'
 import { isFlagOfMimir } from './mimir.ts'
 import { hostName } from './system.ts'
@@ -48,13 +48,8 @@ function withFreeAddress(config: Config, members: readonly Member[], log: Logger
   )
   if (!holder) return config
   const names = ['memberlist.advertise-addr', 'memberlist.advertise-port']
-  log.warn(
-    `the advertised address belongs to the server ${holder.name}, so this member uses its own; remove these settings`,
-    {
-      settings: names.flatMap((name) => config.given.get(name) ?? []).join(' '),
-      code: 'HEARSAY_SETTINGS_IGNORED',
-    },
-  )
+  const places = names.flatMap((name) => config.given.get(name) ?? [])
+  warnIgnored({ ...config, ignored: [...places, `(the address of the server ${holder.name})`] }, log)
   const given = new Map([...config.given].filter(([name]) => !names.includes(name)))
   return { ...config, given, values: { ...config.values, 'memberlist.advertise-addr': '' } }
 }

@@ -8,7 +8,7 @@ export type Scope =
   | 'identity'
   /** The server's identity. Used only if this machine can listen on the address. */
   | 'identity-if-local'
-  /** The server's identity. Used unless it conflicts: the seeds are asked about a name, and a taken port is an error. */
+  /** The server's identity. Used if free: the seeds are queried for a name, and a taken port is an error. */
   | 'identity-if-free'
   /** Exists only in hearsayd. Servers reject unknown keys, so a file that has it is hearsayd's own. */
   | 'hearsay'

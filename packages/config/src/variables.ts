@@ -25,7 +25,7 @@ export interface MissingVariable {
 export interface Expansion {
   readonly text: string
   readonly missing: readonly MissingVariable[]
-  /** Whether the text is evidently meant to be expanded: outside comments, it has `${NAME…}` or a `$NAME` that is set. */
+  /** Whether the text is meant to be expanded: outside comments, it has `${NAME…}` or a `$NAME` that is set. */
   readonly isIntended: boolean
   /** The line of a malformed expression, at which the expansion stopped. */
   readonly malformedLine?: number
