@@ -17,7 +17,7 @@ export function setup(): void {
   })
   etcdProgram('3.4')
   consulProgram()
-  for (const program of ['dskit-peer', 'ring-oracle']) goBinary(program)
+  for (const program of ['dskit-peer', 'ring-oracle', 'expansion-oracle']) goBinary(program)
   buildMemberlistPeers('v0.7.0', 'v0.6.0', 'v0.5.4', 'v0.5.0', 'grafana')
   goMemberBinary()
 }
