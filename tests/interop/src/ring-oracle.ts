@@ -80,6 +80,11 @@ export class RingOracle extends GoPeer {
     return this.ask('label-tokens', { tenant, sets })
   }
 
+  /** The Unicode version of Go's tables, and the inclusive ranges of code points that `strconv.Quote` escapes. */
+  unprintable(): Promise<{ version: string; ranges: Record<'unassigned' | 'unprintable', [number, number][]> }> {
+    return this.ask('unprintable')
+  }
+
   /** Merges rings one after the other: the end state, and what the last one changed. */
   async mergeRings(rings: readonly RingDesc[]): Promise<{ state: RingDesc; change: RingDesc | undefined }> {
     const encoded = rings.map((ring) => base64(ringDesc.encode(ring)))

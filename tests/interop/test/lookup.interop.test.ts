@@ -5,6 +5,7 @@ import { createAdmin, type LookupJson } from '@hearsay/admin'
 import { serveHttp } from '@hearsay/admin/internal'
 import { createNode } from '@hearsay/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { lookupKey } from '../../../packages/admin/src/api/lookup-key.ts'
 import { DskitPeer } from '../src/dskit-peer.ts'
 import { type CommandResult, hearsay } from '../src/hearsay-command.ts'
 import { RingOracle } from '../src/ring-oracle.ts'
@@ -83,6 +84,43 @@ it.each(['loki', 'mimir'] as const)(
     }
   },
 )
+
+// To move to the tables of a newer Go, run this test with `--update`.
+it("has Go's table of unprintable characters", async () => {
+  const { version, ranges } = await oracle.unprintable()
+  const escaped = (code: number): string => `\\u{${code.toString(16)}}`
+  const classes = Object.entries(ranges).map(([name, list]) => {
+    const items = list.map((range) => [...new Set(range)].map(escaped).join('-'))
+    return `export const ${name}: RegExp = /[${items.join('')}]/u\n`
+  })
+  const header = "// Generated from Go's strconv.IsPrint by tests/interop/test/lookup.interop.test.ts. Do not edit.\n"
+  await expect(`${header}export const unicodeVersion: string = '${version}'\n${classes.join('')}`).toMatchFileSnapshot(
+    '../../../packages/admin/src/api/generated/go-unicode.ts',
+  )
+})
+
+it('hashes ASCII, and the characters on both sides of each boundary in that table, as Go does', async () => {
+  const ranges = Object.values((await oracle.unprintable()).ranges).flat()
+  const isScalar = (code: number): boolean => (code >= 0 && code < 0xd800) || (code > 0xdfff && code <= 0x10ffff)
+  const blocks = [[...Array(128).keys()], ...ranges.map(([first, last]) => [first - 1, first, last, last + 1])].map(
+    (codes) => ({ text: String.fromCodePoint(...codes.filter(isScalar)) }),
+  )
+  const ours = blocks.map(({ text }) =>
+    lookupKey(new URLSearchParams({ hash: 'loki', tenant: 'fake', labels: `{text=${JSON.stringify(text)}}` })),
+  )
+  expect(ours.map(({ key }) => key)).toEqual((await oracle.labelTokens('fake', blocks)).map(({ loki }) => loki))
+})
+
+it.each([
+  ['loki', 'an emoji of Unicode 16', '\u{1fae9}', true],
+  ['loki', 'an emoji of Unicode 15 and a zero-width space', '\u{1fae8}\u200b', false],
+  ['mimir', 'an emoji of Unicode 16', '\u{1fae9}', false],
+] as const)("says whether the server's Go version matters when %s hashes %s", async (hash, _, mood, matters) => {
+  const [answer] = await oracle.labelTokens('fake', [{ mood }])
+  const { out } = await lookup(RING, `--hash=${hash}`, '--tenant=fake', `--labels={mood="${mood}"}`)
+  expect(out).toContain(`hash to ${answer![hash]}\n`)
+  expect(/^assumed: .*Unicode/m.test(out)).toBe(matters)
+})
 
 it('reads a metric name before the braces', async () => {
   const [answer] = await oracle.labelTokens('anonymous', [{ __name__: 'up', job: 'web' }])

@@ -3,6 +3,7 @@
  * Mimir do.
  */
 import { ProblemError } from '../http/requests.ts'
+import { unassigned, unicodeVersion, unprintable } from './generated/go-unicode.ts'
 
 /** Maximum length of a label set, in characters. */
 const MAX_LABELS_LENGTH = 16_384
@@ -11,23 +12,27 @@ type Label = readonly [name: string, value: string]
 
 const invalid = (detail: string): ProblemError => new ProblemError('query-invalid', detail)
 
-/**
- * Returns the string to hash, or a ring token. Throws a {@link ProblemError} unless the query specifies exactly one
- * key.
- */
-export function lookupKey(query: URLSearchParams): string | number {
+interface LookupKey {
+  /** The string to hash, or a ring token. */
+  readonly key: string | number
+  /** What the token assumes about the servers. */
+  readonly assumed?: readonly string[]
+}
+
+/** Throws a {@link ProblemError} unless the query specifies exactly one key. */
+export function lookupKey(query: URLSearchParams): LookupKey {
   const [key, token, labels] = [query.get('key'), query.get('token'), query.get('labels')]
   if ([key, token, labels].filter((each) => each !== null).length !== 1)
     throw invalid('specify exactly one of key, token and labels, for example ?key=job-42')
   if (labels !== null) return labelsToken(query.get('hash'), query.get('tenant'), labels)
   if (query.has('tenant') || query.has('hash')) throw invalid('tenant and hash have no effect without labels')
-  if (key !== null) return key
+  if (key !== null) return { key }
   if (!/^\d{1,10}$/.test(token ?? '') || Number(token) >= 2 ** 32)
     throw invalid('token must be a whole number from 0 to 4294967295')
-  return Number(token)
+  return { key: Number(token) }
 }
 
-function labelsToken(hash: string | null, tenant: string | null, text: string): number {
+function labelsToken(hash: string | null, tenant: string | null, text: string): LookupKey {
   if (hash !== 'loki' && hash !== 'mimir') throw invalid('labels need hash=loki or hash=mimir')
   if (!tenant)
     throw invalid('labels need a tenant; without multi-tenancy it is "fake" in Loki and "anonymous" in Mimir')
@@ -36,8 +41,22 @@ function labelsToken(hash: string | null, tenant: string | null, text: string): 
     .filter(([, value]) => value !== '')
     .sort(([left], [right]) => Buffer.compare(Buffer.from(left), Buffer.from(right)))
   if (labels.length === 0) throw invalid('labels must have at least one label with a value')
-  if (hash === 'mimir') return fnv1(tenant + labels.flat().join(''))
-  const pairs = labels.map(([name, value]) => `${/^[A-Za-z_]\w*$/.test(name) ? name : goQuote(name)}=${goQuote(value)}`)
+  if (hash === 'mimir') return { key: fnv1(tenant + labels.flat().join('')) }
+  const key = lokiToken(tenant, labels, ESCAPED)
+  const laterKey = lokiToken(tenant, labels, ALWAYS_ESCAPED)
+  if (key === laterKey) return { key }
+  const assumption = `Loki's Go version has Unicode ${unicodeVersion}, which lacks characters of these labels; with a later one that has them all, the token is ${laterKey}`
+  return { key, assumed: [assumption] }
+}
+
+/** The characters that every Go version escapes. Node's `\p{…}` classes would follow its own Unicode version. */
+const ALWAYS_ESCAPED = new RegExp(`["\\\\]|${unprintable.source}`, 'gu')
+const ESCAPED = new RegExp(`${ALWAYS_ESCAPED.source}|${unassigned.source}`, 'gu')
+
+function lokiToken(tenant: string, labels: readonly Label[], escaped: RegExp): number {
+  // Loki hashes the form that Go's `strconv.Quote` returns.
+  const quote = (text: string): string => `"${text.replace(escaped, goEscape)}"`
+  const pairs = labels.map(([name, value]) => `${/^[A-Za-z_]\w*$/.test(name) ? name : quote(name)}=${quote(value)}`)
   return fnv1(`${tenant}{${pairs.join(', ')}}`)
 }
 
@@ -91,14 +110,14 @@ function unquote(literal: string): string {
   )
 }
 
-/** Quotes a string as Go's `strconv.Quote` does, because Loki hashes that form. */
-function goQuote(text: string): string {
-  const escaped = text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
-    const letter = [...escapes].find(([, meaning]) => meaning === character)?.[0]
-    if (letter !== undefined) return `\\${letter}`
-    const code = character.codePointAt(0)!
-    const [prefix, digits] = code < 0x80 ? ['x', 2] : code < 0x10000 ? ['u', 4] : ['U', 8]
-    return `\\${prefix}${code.toString(16).padStart(digits, '0')}`
-  })
-  return `"${escaped}"`
+const escapeLetters: ReadonlyMap<string, string> = new Map(
+  Array.from(escapes, ([letter, meaning]) => [meaning, letter]),
+)
+
+function goEscape(character: string): string {
+  const letter = escapeLetters.get(character)
+  if (letter !== undefined) return `\\${letter}`
+  const code = character.codePointAt(0)!
+  const [prefix, digits] = code < 0x80 ? ['x', 2] : code < 0x10000 ? ['u', 4] : ['U', 8]
+  return `\\${prefix}${code.toString(16).padStart(digits, '0')}`
 }

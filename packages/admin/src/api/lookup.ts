@@ -5,7 +5,7 @@ import { operationMasks } from '../dskit/operations.ts'
 import { ProblemError } from '../http/requests.ts'
 import { lookupKey } from './lookup-key.ts'
 import { type DistributorSettings, lookupSettings } from './lookup-settings.ts'
-import { type ReplicaJson, viewOf } from './rings.ts'
+import { viewOf, type ReplicaJson } from './rings.ts'
 
 const operationNames = Object.keys(operationMasks) as readonly OperationName[]
 
@@ -42,14 +42,14 @@ export function lookup(
   query: URLSearchParams,
   distributors?: DistributorSettings,
 ): LookupJson {
-  // Throws if the key does not hold a ring.
   viewOf(node, ringKey)
-  const key = lookupKey(query)
+  const { key, assumed: assumedForKey = [] } = lookupKey(query)
   // The distributors of Loki and Mimir do not replace a replica that is leaving.
   const defaultOp: OperationName = query.has('hash') ? 'write-no-extend' : 'write'
   const op = operationNames.find((name) => name === (query.get('op') ?? defaultOp))
   if (!op) throw new ProblemError('query-invalid', `op must be one of ${operationNames.join(', ')}`)
-  const { reading, shard, assumed } = lookupSettings(node, ringKey, query, distributors)
+  const { reading, shard, assumed: assumedForRing } = lookupSettings(node, ringKey, query, distributors)
+  const assumed = [...assumedForRing, ...assumedForKey]
   const ring = node.ring(ringKey)
   const shardOf = (options: Reading) => shard && ring.view(options).shard?.(shard.tenant, shard.size)
   const find = (mask: number, options: Reading): ReplicationSet =>

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 type labelsRequest struct {
@@ -39,4 +40,25 @@ func hashLabels(request labelsRequest) (any, error) {
 		answers = append(answers, labelTokens{text, sum(text), sum(joined)})
 	}
 	return answers, nil
+}
+
+// listUnprintable returns the inclusive ranges of code points that strconv.Quote escapes. Unassigned ones are listed
+// separately, because a later Unicode version can make them printable.
+func listUnprintable(struct{}) (any, error) {
+	ranges := map[string][][2]rune{}
+	for code := rune(0); code <= unicode.MaxRune; code++ {
+		if strconv.IsPrint(code) {
+			continue
+		}
+		kind := "unassigned"
+		if unicode.In(code, unicode.Cc, unicode.Cf, unicode.Co, unicode.Cs, unicode.Z, unicode.Noncharacter_Code_Point) {
+			kind = "unprintable"
+		}
+		if list := ranges[kind]; len(list) > 0 && list[len(list)-1][1] == code-1 {
+			list[len(list)-1][1] = code
+		} else {
+			ranges[kind] = append(list, [2]rune{code, code})
+		}
+	}
+	return map[string]any{"version": unicode.Version, "ranges": ranges}, nil
 }

@@ -17,6 +17,7 @@ var commands = map[string]func(line json.RawMessage) (any, error){
 	"merge-partition-rings": askedOf(mergePartitionRings),
 	"requests":              askedOf(playScenes),
 	"label-tokens":          askedOf(hashLabels),
+	"unprintable":           askedOf(listUnprintable),
 	"tokens":                askedOf(generateTokens),
 	"tokens-file":           askedOf(passThroughTokensFile),
 }
