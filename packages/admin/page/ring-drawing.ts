@@ -38,10 +38,7 @@ export interface Segment {
   readonly tone: 'alive' | 'suspect' | 'dead'
 }
 
-/**
- * Returns display data for a ring's instances. An instance whose member is dead is shown as dead even if its heartbeat
- * is recent.
- */
+/** Returns display data for a ring's instances. An unhealthy instance whose member is dead is shown as dead. */
 export function segments({ instances }: RingPictureJson, members: ReadonlyMap<string, MemberJson>): readonly Segment[] {
   const zones = [...new Set(instances.map(({ zone }) => zone))]
   const places = new Map<string, number>()
@@ -49,7 +46,7 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
     const place = places.get(zone) ?? 0
     places.set(zone, place + 1)
     const colour = zones.length > 1 ? `hue${zones.indexOf(zone) % HUES} tone${place % 3}` : `hue${index % HUES} tone0`
-    const isDead = members.get(id)?.state === 'dead'
+    const isDead = !healthy && members.get(id)?.state === 'dead'
     return {
       id,
       zone,
@@ -57,7 +54,7 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
       covered: ownership,
       colour,
       condition: isDead ? 'dead' : healthy ? state.toLowerCase() : 'unhealthy',
-      tone: isDead || !healthy ? 'dead' : state === 'ACTIVE' ? 'alive' : 'suspect',
+      tone: !healthy ? 'dead' : state === 'ACTIVE' ? 'alive' : 'suspect',
     }
   })
 }

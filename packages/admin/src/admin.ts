@@ -99,7 +99,7 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
     events,
     overview(started) {
       if (closed) throw new ProblemError('not-started', 'the node is leaving')
-      overview ??= new Overview(started, system, events, () => {
+      overview ??= new Overview(started, options.distributors, system, events, () => {
         overview = undefined
       })
       return overview

@@ -1,7 +1,7 @@
 // Tests that the overview's ring shares match `ring.owner` on a real node.
 import { register } from '@hearsay/kv'
 import { createNode, memoryNetwork, type RingOptions, ringDesc } from '@hearsay/node'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Changes } from '../src/overview/changes.ts'
 import { ringFacts, ringFindings } from '../src/overview/ring-findings.ts'
 import { PIECES, ringPictures } from '../src/overview/ring-picture.ts'
@@ -45,6 +45,15 @@ it.each([
   const { node } = await survivor(key, options, versions)
   const codes = ringFindings(node, ringFacts(node)).map(({ code }) => code)
   expect(codes).toEqual([...(isLost ? ['QUORUM_LOST'] : []), 'INSTANCES_UNHEALTHY'])
+})
+
+it('the overview accepts slow heartbeats even if the clock advances while it evaluates them', async () => {
+  await using node = await createNode({ name: 'a', transport: memoryNetwork(), logger: false })
+  let nowMs = Date.now()
+  const slow = { addr: '10.9.0.1:1', state: 'ACTIVE', tokens: [1], timestamp: Math.floor(nowMs / 1000) - 100 }
+  await node.kv.mergeIn('collectors/ring', ringDesc, ringDesc.fromJson({ ingesters: { slow } }))
+  using _clock = vi.spyOn(Date, 'now').mockImplementation(() => (nowMs += 2000))
+  expect(ringFindings(node, ringFacts(node))).toEqual([])
 })
 
 it("hides the versions of a ring's entries in recent changes, but not a field of the application", async () => {

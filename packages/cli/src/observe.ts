@@ -1,6 +1,7 @@
 /** `hearsay observe SEED…`: prints the state of one member of any cluster, without joining the cluster. */
 
 import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
+import { isListedAsRunning } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import {
   type NodeError,
@@ -15,7 +16,7 @@ import { keyColumns, membersTable, ringTable } from './api-commands.ts'
 import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
-import { ringSettings } from './ring-settings.ts'
+import { evaluateRings } from './ring-settings.ts'
 import { assertPrimaryKnown, readStored, type Stored } from './stored-rings.ts'
 import { wallNow } from './system.ts'
 
@@ -102,13 +103,23 @@ function valuesOf<State>(
   return [...gossiped, ...stored]
 }
 
-/** Returns all rings, with health evaluated against each ring's configured heartbeat timeout. */
-const ringsOf = (seen: Observation | undefined, stored: Stored, config: Config): Observed['rings'] =>
-  valuesOf(seen, ringDesc, stored.rings).map(([key, ring]) => {
-    const { heartbeatTimeoutMs } = ringSettings(config, key)
+/** Returns all rings, with health evaluated as in `doctor`. */
+function ringsOf(seen: Observation | undefined, stored: Stored, config: Config): Observed['rings'] {
+  const members = seen?.members() ?? []
+  const state = {
+    rings: new Map(valuesOf(seen, ringDesc, stored.rings)),
+    storedRings: stored.rings,
+    partitionRings: new Map(valuesOf(seen, partitionRingDesc, stored.partitionRings)),
+    members,
+    liveMembers: members.filter(isListedAsRunning),
+    nowMs: wallNow(),
+  }
+  return evaluateRings(state, config).map(({ key, reading }) => {
     const store = stored.rings.has(key) ? stored.blockOf(key)?.store : undefined
-    return { ...ringViewJson(key, new RingView(ring, wallNow(), { heartbeatTimeoutMs })), ...(store && { store }) }
+    // Unlike the evaluated view, this one also lists the instances in excluded zones.
+    return { ...ringViewJson(key, new RingView(state.rings.get(key)!, state.nowMs, reading)), ...(store && { store }) }
   })
+}
 
 /** Formats each partition ring, as used by Mimir and Tempo, as a table of partitions and their owners. */
 const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly string[] =>

@@ -1,19 +1,10 @@
-/**
- * Resolves a ring's settings from the options of `doctor`, the configuration, or the product's defaults, in that order.
- */
-import { needsQuorum } from '@hearsay/admin/internal'
+/** Evaluates rings with the settings from the options of `doctor`, or else from the configuration. */
+import { type ClusterFacts, evaluateRing, isAuxiliaryRing, type RingFacts } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
-import { type Product, parseDuration, productDefaults } from '@hearsay/config/internal'
+import { type Product, parseDuration } from '@hearsay/config/internal'
+import type { UnixMs } from '@hearsay/kv'
+import { type Reading, type RingDesc, RingView, type RingViewOptions } from '@hearsay/ring'
 import { CommandError, exitCodes } from './errors.ts'
-
-export interface RingSettings {
-  readonly heartbeatTimeoutMs: number
-  /** Whether neither an option nor the configuration sets the timeout. */
-  readonly isTimeoutAssumed: boolean
-  readonly replicationFactor?: number | undefined
-  readonly zoneAwareness?: boolean | undefined
-  readonly excludedZones?: readonly string[] | undefined
-}
 
 /** The ring options, as parsed by commander. Each list item is `VALUE` or `RING=VALUE`. */
 export interface RingFlags {
@@ -32,9 +23,6 @@ export interface RingOverrides {
   readonly replicationFactor?: ByRing<number>
   readonly zoneAwareness?: ByRing<boolean>
 }
-
-/** dskit's default heartbeat timeout. */
-const HEARTBEAT_TIMEOUT_MS = 60_000
 
 /** Throws a {@link CommandError} for an invalid value. */
 export function ringOverrides(flags: RingFlags): RingOverrides {
@@ -78,27 +66,56 @@ export const overriddenRings = (overrides: RingOverrides = {}): readonly string[
     [...(values?.keys() ?? [])].filter((key) => key !== ''),
   )
 
-/**
- * Resolves a ring's settings. Configured values come from the block of the ring's component, or from hearsayd's own
- * `ring` block.
- */
-export function ringSettings({ rings, values }: Config, key: string, overrides: RingOverrides = {}): RingSettings {
-  const { key: _, ...configured } =
-    key === values['ring.key']
-      ? { key, heartbeatTimeoutMs: values['ring.heartbeat-timeout'] }
-      : (rings.find((ring) => ring.key === key) ?? { key })
-  const settings: Partial<RingSettings> = configured
-  const defaults = productDefaults(overrides.product, key)
+/** Returns the settings in the block of the ring's component, or in hearsayd's own `ring` block. */
+function configuredSettings({ rings, values, given }: Config, key: string): RingViewOptions {
+  if (key !== values['ring.key']) return rings.find((ring) => ring.key === key) ?? {}
+  return {
+    heartbeatTimeoutMs: given.has('ring.heartbeat-timeout') ? values['ring.heartbeat-timeout'] : undefined,
+    replicationFactor: given.has('ring.replication-factor') ? values['ring.replication-factor'] : undefined,
+    zoneAwareness: values['ring.zone-awareness-enabled'],
+    excludedZones: values['ring.excluded-zones'],
+  }
+}
+
+/** Returns the settings of a ring that an option or the configuration provides. */
+export function ringSettings(config: Config, key: string, overrides: RingOverrides): RingViewOptions {
+  const settings = configuredSettings(config, key)
   // Replication options without a ring name apply only to rings that need a quorum, which excludes compactors, for
   // example.
-  const option = <Value>(values: ByRing<Value> | undefined, takesUnnamed = needsQuorum(key)): Value | undefined =>
-    values?.get(key) ?? (takesUnnamed ? values?.get('') : undefined)
+  const option = <Value>(
+    values: ByRing<Value> | undefined,
+    takesUnnamed = !isAuxiliaryRing(key, []),
+  ): Value | undefined => values?.get(key) ?? (takesUnnamed ? values?.get('') : undefined)
   const timeoutMs = option(overrides.heartbeatTimeoutMs, true) ?? settings.heartbeatTimeoutMs ?? 0
   return {
-    heartbeatTimeoutMs: timeoutMs > 0 ? timeoutMs : (defaults.heartbeatTimeoutMs ?? HEARTBEAT_TIMEOUT_MS),
-    isTimeoutAssumed: timeoutMs <= 0,
-    replicationFactor: option(overrides.replicationFactor) ?? settings.replicationFactor ?? defaults.replicationFactor,
+    heartbeatTimeoutMs: timeoutMs > 0 ? timeoutMs : undefined,
+    replicationFactor: option(overrides.replicationFactor) ?? settings.replicationFactor,
     zoneAwareness: option(overrides.zoneAwareness) ?? settings.zoneAwareness,
     excludedZones: settings.excludedZones,
   }
+}
+
+/** The state that a command has read from the members and stores. */
+interface FetchedState extends Pick<ClusterFacts, 'partitionRings' | 'members' | 'liveMembers'> {
+  readonly rings: ReadonlyMap<string, RingDesc>
+  /** The subset of `rings` that was read from etcd or Consul. */
+  readonly storedRings: ReadonlyMap<string, RingDesc>
+  readonly nowMs: UnixMs
+}
+
+/** Evaluates all rings, sorted by key. */
+export function evaluateRings(
+  state: FetchedState,
+  config: Config,
+  overrides: RingOverrides = {},
+): readonly RingFacts[] {
+  const { servers } = config
+  const ringKeys = [...state.rings.keys()].sort()
+  const cluster: ClusterFacts = { ...state, ringKeys, servers, product: overrides.product ?? servers?.product }
+  return ringKeys.map((key) => {
+    const ring = state.rings.get(key)!
+    const configured = ringSettings(config, key, overrides)
+    const view = (reading: Reading): RingView => new RingView(ring, state.nowMs, { ...configured, ...reading })
+    return evaluateRing({ key, configured, gossiped: state.storedRings.has(key) ? undefined : ring, view }, cluster)
+  })
 }

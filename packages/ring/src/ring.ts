@@ -62,6 +62,10 @@ export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zo
    * as in dskit's clients. Default false.
    */
   readonly followsMembership?: boolean | undefined
+  /** @internal Evaluates heartbeats as of an earlier view, so that both views share one clock reading. */
+  readonly wallNow?: RingView['wallNow'] | undefined
+  /** @internal Determines how many replicas must be healthy. */
+  readonly strategy?: RingViewOptions['strategy']
 }
 
 /** The owner of a key. */
@@ -258,7 +262,7 @@ export class Ring {
     const deaths = followsMembership ? this.#options.deaths : undefined
     // Views with custom options skip the numeric key warning, because diagnostic tools use them to look up raw tokens.
     const options = { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks, onNumericKey: undefined }
-    return new RingView(ring, wallNow, options, view)
+    return new RingView(ring, reading.wallNow ?? wallNow, options, view)
   }
 
   /**

@@ -23,8 +23,8 @@ export interface Deployment {
   /** The component that holds recent data. */
   readonly ingesters: Component
   readonly others: readonly Component[]
-  /** Replication factor, or `undefined` if writes need no quorum of ingesters. */
-  readonly replicas?: 3
+  /** Replication factor, or `undefined` if writes go to partitions. */
+  readonly replicas?: 1 | 3
   readonly heartbeatTimeoutS: number
   /** The key of the partition ring. The n-th ingester of each zone owns partition n. */
   readonly partitionRing?: string
@@ -90,6 +90,7 @@ export const deployments: readonly Deployment[] = [
     page: { ...mimir, ingester: { ring: { kvstore, replication_factor: 1, heartbeat_timeout: '1m0s' } } },
     ingesters: component('collectors/ring', one, 15),
     others: [component('collectors/distributor', one, 15), component('rulers/ring', one, 15)],
+    replicas: 1,
     heartbeatTimeoutS: 60,
   },
   {
@@ -125,6 +126,7 @@ export const deployments: readonly Deployment[] = [
     page: lokiRing({ heartbeat_timeout: '1m0s', replication_factor: 1 }),
     ingesters: component('collectors/ring', one, 5),
     others: lokiComponents(one),
+    replicas: 1,
     heartbeatTimeoutS: 60,
   },
   {
@@ -151,6 +153,7 @@ export const deployments: readonly Deployment[] = [
     page: tempoRing({ heartbeat_timeout: '5m0s', replication_factor: 1 }),
     ingesters: component('collectors/ring', two, 5),
     others: [component('collectors/distributor', one, 5)],
+    replicas: 1,
     heartbeatTimeoutS: 300,
   },
   {

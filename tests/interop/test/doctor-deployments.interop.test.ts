@@ -1,6 +1,6 @@
 // Goal: `hearsay doctor` finds nothing in the deployments that Grafana ships, and names the cause of each fault first.
-// Method: real dskit processes hold the rings of each deployment, and an HTTP server stands in for the servers'
-// `/config` pages.
+// Every other command, page and route that shows health agrees with it. Method: real dskit processes hold the rings of
+// each deployment, dskit decides which writes fail, and an HTTP server stands in for the servers' `/config` pages.
 
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,14 +8,20 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { createAdmin, type OverviewJson } from '@hearsay/admin'
 import type { Finding } from '@hearsay/admin/internal'
+import { parseConfig } from '@hearsay/config'
+import { type Daemon, runDaemon } from '@hearsay/daemon'
 import { createNode } from '@hearsay/node'
+import { operations, ringDesc } from '@hearsay/ring'
 import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest'
 import { connectionOf } from '../../../packages/cli/src/connection.ts'
 import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
 import { type Component, type Deployment, deployments } from '../src/grafana-deployments.ts'
+import { type DirectReports, daemonReports, directReports, replicasOf } from '../src/health-reports.ts'
 import { hearsay } from '../src/hearsay-command.ts'
+import { type OracleSet, RingOracle } from '../src/ring-oracle.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-deployments-'))
@@ -49,14 +55,21 @@ afterAll(() => {
   pages.close().closeAllConnections()
   rmSync(scratch, { recursive: true })
 })
+let oracle: RingOracle
+beforeAll(async () => {
+  oracle = await RingOracle.start()
+})
+afterAll(() => oracle.kill())
 
 const urlOf = (path: string): string => `http://127.0.0.1:${(pages.address() as AddressInfo).port}${path}`
 const pageOf = (deployment: Deployment): string => `--config=${urlOf(`/${deployments.indexOf(deployment)}/config`)}`
-function fileOf(deployment: Deployment): string {
-  const path = join(scratch, `${deployments.indexOf(deployment)}.yaml`)
-  writeFileSync(path, JSON.stringify(deployment.file))
-  return `--config=${path}`
+let fileCount = 0
+function saved(content: object): string {
+  const path = join(scratch, `${fileCount++}.yaml`)
+  writeFileSync(path, JSON.stringify(content))
+  return path
 }
+const fileOf = ({ file }: Deployment): string => `--config=${saved(file)}`
 const named = (name: string): Deployment => deployments.find((each) => each.name.startsWith(name))!
 
 interface Report {
@@ -122,9 +135,101 @@ async function deploy(
   return first
 }
 
+/** The configuration that hearsay is given. */
+type Source = 'none' | 'file' | 'page'
+
+async function daemonBeside(
+  context: TestContext,
+  go: DskitPeer,
+  deployment: Deployment,
+  source: Source,
+): Promise<Daemon> {
+  const file = source === 'none' ? [] : [`-config.file=${saved(deployment[source])}`]
+  const local = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
+  const request = parseConfig(['-profile=mimir', `-memberlist.join=${go.address}`, ...local, ...file])
+  if (request.kind !== 'run') throw new Error(JSON.stringify(request))
+  const daemon = await runDaemon(request.config, { stdout() {}, stderr() {} })
+  context.onTestFinished(() => daemon.node.close().then(daemon.stop))
+  await waitFor('it has all rings', () => daemon.node.rings().length === 1 + deployment.others.length)
+  return daemon
+}
+
+/** Returns the replicas to which dskit writes each token with the servers' settings, or `undefined` where it fails. */
+async function dskitReplicas(
+  { node }: Daemon,
+  { ingesters, replicas = 3, heartbeatTimeoutS }: Deployment,
+  tokens: readonly number[],
+): Promise<(readonly string[] | undefined)[]> {
+  const answers = await oracle.askRing(
+    node.kv.get(ingesters.key, ringDesc)!,
+    {
+      replicationFactor: replicas,
+      zoneAwareness: ingesters.zones[0] !== '',
+      heartbeatTimeoutMs: heartbeatTimeoutS * 1000,
+      excludedZones: [],
+      ignoreUnhealthy: false,
+    },
+    tokens.map((key) => ({ ask: 'get', key, operation: operations['write-no-extend'], replicationFactor: 0 })),
+  )
+  return (answers as OracleSet[]).map(({ instances, error }) => (error ? undefined : instances))
+}
+
+/** Returns the report of `doctor` for each source, after checking that everything else agrees with it. */
+async function agreedReports(
+  context: TestContext,
+  go: DskitPeer,
+  deployment: Deployment,
+  sources: readonly Source[],
+): Promise<readonly DirectReports[]> {
+  const { expect } = context
+  const page = deployments.includes(deployment) ? pageOf(deployment) : `--config=${saved(deployment.page)}`
+  const options = { none: [], file: [fileOf(deployment)], page: [page] }
+  // The surveys come first, because a joining daemon makes the members' views differ.
+  const reports = await Promise.all(sources.map((source) => directReports(go.address, ...options[source])))
+  for (const [index, source] of sources.entries()) {
+    const { findings, notes, unhealthy } = reports[index]!
+    for (const { ring, instances } of findings)
+      if (instances) expect(unhealthy[ring!], source).toEqual(instances.map(({ id }) => id))
+    const faultyRings = [...findings, ...notes].map(({ ring }) => ring)
+    expect(
+      Object.keys(unhealthy).filter((key) => unhealthy[key]!.length > 0 && !faultyRings.includes(key)),
+      source,
+    ).toEqual([])
+
+    const daemon = await daemonBeside(context, go, deployment, source)
+    const counts = Object.fromEntries(Object.entries(unhealthy).map(([key, ids]) => [key, ids.length]))
+    expect(await daemonReports(daemon.ready.http), source).toEqual({
+      findings: findings.map(({ code, severity, ring, summary, remedy }) => ({
+        code,
+        severity,
+        ring,
+        summary,
+        remedy,
+      })),
+      unhealthy: { page: unhealthy, ring: unhealthy, api: unhealthy, dskitPage: unhealthy },
+      unhealthyCounts: { api: counts, metrics: counts },
+    })
+    for (const { key } of deployment.others) expect(await replicasOf(daemon.ready.http, key, 0), key).toBeDefined()
+    if (deployment.replicas === undefined) continue
+
+    const { key, zones } = deployment.ingesters
+    const tokens = zones.map((_, at) => at * 1000)
+    const replicas = await Promise.all(tokens.map((token) => replicasOf(daemon.ready.http, key, token)))
+    const isTooSmall = notes.some(({ code }) => code === 'REPLICAS_TOO_FEW')
+    expect(replicas.includes(undefined), source).toBe(
+      isTooSmall || findings.some(({ quorum }) => quorum?.writes === false),
+    )
+    // Only the configuration reveals a replication factor of 1.
+    if (source !== 'none' || deployment.replicas === 3)
+      expect(replicas, source).toEqual(await dskitReplicas(daemon, deployment, tokens))
+  }
+  return reports
+}
+
 /** Each fault returns its changes, or nothing where the deployment cannot have it. */
 const faults: readonly (readonly [fault: string, code: string, (deployment: Deployment) => Changes | false])[] = [
-  ['a crashed ingester', 'INSTANCES_UNHEALTHY', (each) => ({ 0: { heartbeatAge: each.heartbeatTimeoutS + 30 } })],
+  ['a crashed ingester', 'INSTANCES_UNHEALTHY', (each) => each.replicas !== 1 && oneCrashed(each)],
+  ['a crash of the only replica', 'QUORUM_LOST', (each) => each.replicas === 1 && oneCrashed(each)],
   ['two crashed replicas', 'QUORUM_LOST', (each) => each.replicas === 3 && twoCrashed(each)],
   ['two crashed owners', 'PARTITION_UNAVAILABLE', (each) => each.partitionRing !== undefined && twoCrashed(each)],
   [
@@ -139,36 +244,105 @@ const faults: readonly (readonly [fault: string, code: string, (deployment: Depl
   ],
 ]
 
+const oneCrashed = ({ heartbeatTimeoutS }: Deployment): Changes => ({ 0: { heartbeatAge: heartbeatTimeoutS + 30 } })
+
 function twoCrashed({ heartbeatTimeoutS }: Deployment): Changes {
   return { 0: { heartbeatAge: heartbeatTimeoutS + 30 }, 1: { heartbeatAge: heartbeatTimeoutS + 30 } }
 }
 
 describe.concurrent.for(deployments)('$name', (deployment) => {
   test('has no finding when healthy: without a configuration, with the file and with the page', async (context) => {
-    const { address } = await deploy(context, deployment, {}, deployment.ingesters.zones.length)
-    for (const options of [[], [fileOf(deployment)], [pageOf(deployment)]])
-      context.expect(await doctor(address, ...options), options.join()).toMatchObject({ status: 0, findings: [] })
+    const go = await deploy(context, deployment, {}, deployment.ingesters.zones.length)
+    for (const report of await agreedReports(context, go, deployment, ['none', 'file', 'page']))
+      context.expect(report).toMatchObject({ status: 0, findings: [] })
   })
 
-  if (deployment.ingesters.zones.length > 1)
-    test('has no finding while one ingester restarts', async (context) => {
-      const restarting = { 0: { state: 'LEAVING', heartbeatAge: 100 } }
-      const { address } = await deploy(context, deployment, restarting, deployment.ingesters.zones.length)
-      for (const options of [[], [pageOf(deployment)]]) {
-        // Without its file, nothing says that this Tempo keeps one replica.
-        const product = deployment.name === 'Tempo, defaults' ? ['--product=tempo'] : []
-        context.expect((await doctor(address, ...options, ...product)).findings).toEqual([])
-      }
-    })
+  test('has a finding while one ingester restarts only if it holds the only replica', async (context) => {
+    const restarting = { 0: { state: 'LEAVING', heartbeatAge: 100 } }
+    const go = await deploy(context, deployment, restarting, deployment.ingesters.zones.length)
+    for (const { findings } of await agreedReports(context, go, deployment, ['none', 'page']))
+      context.expect(findings[0]?.code).toBe(deployment.replicas === 1 ? 'QUORUM_LOST' : undefined)
+  })
 
   test.for(faults.filter(([, , changesOf]) => changesOf(deployment)))(
     'with %s reports %s first',
     async ([, code, changesOf], context) => {
-      const { address } = await deploy(context, deployment, changesOf(deployment) || {})
-      const { status, findings } = await doctor(address, pageOf(deployment))
+      const go = await deploy(context, deployment, changesOf(deployment) || {})
+      const { status, findings } = (await agreedReports(context, go, deployment, ['page']))[0]!
       context.expect({ status, first: findings[0] }).toMatchObject({ status: 5, first: { code, severity: 'error' } })
     },
   )
+})
+
+describe.concurrent('all commands, pages and routes', () => {
+  test('raise no alarm between slow heartbeats when a flag sets the timeout', async (context) => {
+    const { expect } = context
+    const deployment = { ...named('Mimir, jsonnet'), others: [] }
+    const late = { heartbeatAge: 100 }
+    const go = await deploy(context, deployment, { 0: late, 1: late, 2: late }, 3)
+    expect(await agreedReports(context, go, deployment, ['file'])).toMatchObject([
+      { status: 0, unhealthy: { ring: [] } },
+    ])
+    const { node, ready } = await daemonBeside(context, go, deployment, 'file')
+    // The ring caches this view, with its time, until the next heartbeat.
+    node.ring('ring').view()
+    await sleep(1100)
+    expect((await daemonReports(ready.http)).findings).toEqual([])
+    expect(await replicasOf(ready.http, 'ring', 0)).toHaveLength(3)
+    expect((await hearsay('forget', 'ring', 'ingester-0', `--http=${ready.http}`)).status).toBe(4)
+  })
+
+  test.for([0, 100])(
+    'report an error %i s after an ingester with the only replica stops cleanly',
+    async (heartbeatAge, context) => {
+      const deployment = { ...named('Loki, single binary'), ingesters: named('Loki, Helm').ingesters }
+      const go = await deploy(context, deployment, { 2: { state: 'LEAVING', heartbeatAge } })
+      context.expect(JSON.stringify(await doctor(go.address))).not.toContain('No action is needed')
+      for (const { status, findings } of await agreedReports(context, go, deployment, ['file', 'page']))
+        context.expect([status, findings[0]]).toMatchObject([5, { code: 'QUORUM_LOST', severity: 'error' }])
+    },
+  )
+
+  test.for(['collectors/', 'loki/'])(
+    'only warn of a member down in rings under %s that need no quorum',
+    async (prefix, context) => {
+      const loki = named('Loki, Helm')
+      const keys = ['compactor', 'future-component', 'index-gateway', 'ui'].map((name) => prefix + name)
+      const others = keys.map((key) => ({ ...loki.ingesters, key, zones: [''] }))
+      const deployment = { ...loki, ingesters: { ...loki.ingesters, key: `${prefix}ring` }, others }
+      const go = await deploy(context, deployment)
+      for (const key of keys) await go.register(key, 'gone', [5000], { heartbeatAge: 900 })
+      for (const { findings } of await agreedReports(
+        context,
+        go,
+        deployment,
+        prefix === 'loki/' ? ['none'] : ['none', 'file'],
+      ))
+        context
+          .expect(findings)
+          .toMatchObject(keys.map((ring) => ({ code: 'INSTANCES_UNHEALTHY', severity: 'warning', ring })))
+    },
+  )
+
+  test('report an error if all store-gateways of some blocks are down', async (context) => {
+    const deployment = named('Mimir, Helm')
+    const go = await deploy(context, deployment)
+    for (const at of [5, 6, 7])
+      await go.register('collectors/store-gateway', `gone-${at}`, [at * 1000], {
+        addr: `127.0.0.1:900${at}`,
+        heartbeatAge: 900,
+      })
+    const reports = await agreedReports(context, go, deployment, ['file'])
+    context.expect(reports).toMatchObject([{ findings: [{ code: 'INSTANCES_UNHEALTHY', severity: 'error' }] }])
+  })
+
+  test('ignore zones if the file does not enable zone awareness', async (context) => {
+    const loki = named('Loki, Helm')
+    const deployment = { ...loki, ingesters: { ...loki.ingesters, zones: Array<string>(6).fill('') } }
+    const changes = Array.from('aabbcc', (zone) => ({ zone, state: zone === 'a' ? 'LEAVING' : 'ACTIVE' }))
+    const reports = await agreedReports(context, await deploy(context, deployment, changes), deployment, ['file'])
+    context.expect(reports).toMatchObject([{ findings: [{ code: 'QUORUM_LOST' }] }])
+  })
 })
 
 describe.concurrent('hearsay doctor', () => {
@@ -208,11 +382,11 @@ describe.concurrent('hearsay doctor', () => {
     const { expect } = context
     const late = { 0: { heartbeatAge: 240 }, 1: { heartbeatAge: 900 } }
     const go = await deploy(context, named('Tempo, defaults'), late)
-    const oneCrashed = [{ code: 'INSTANCES_UNHEALTHY', instances: [{ id: 'ingester-1' }] }]
-    expect((await doctor(go.address)).codes[0]).toBe('QUORUM_LOST')
-    expect((await doctor(go.address, fileOf(named('Tempo, defaults')))).findings).toMatchObject(oneCrashed)
+    const onlySecond = [{ code: 'QUORUM_LOST' }, { code: 'INSTANCES_UNHEALTHY', instances: [{ id: 'ingester-1' }] }]
+    expect((await doctor(go.address)).findings).toMatchObject([{ code: 'QUORUM_LOST' }, { instances: { length: 2 } }])
+    expect((await doctor(go.address, fileOf(named('Tempo, defaults')))).findings).toMatchObject(onlySecond)
     await go.register('collectors/metrics-generator', 'generator-0', [1])
-    expect((await doctor(go.address)).findings).toMatchObject(oneCrashed)
+    expect((await doctor(go.address)).findings).toMatchObject(onlySecond)
   })
 
   test('notes that one ingester is too few for the assumed replication factor', async (context) => {

@@ -425,7 +425,7 @@ test('the live page of a member that starts after a crash names the unhealthy in
 test('hearsay observe --config judges heartbeats by the timeout of the file', async (context) => {
   const { expect } = context
   const go = await start(context, 'go-1')
-  await register(go, { a: { heartbeatAge: 120 } })
+  await register(go, { a: { heartbeatAge: 240 } })
   const isHealthy = async (...argv: string[]): Promise<boolean> =>
     JSON.parse((await hearsay('observe', '--json', go.address, ...argv)).out).rings[0].instances[0].healthy
   expect(await isHealthy()).toBe(false)

@@ -1,9 +1,9 @@
 /** Determines the ring settings for a lookup from the query, the node's configuration, or assumed defaults. */
 import type { Reading } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
-import { isIngesterRing } from '../checks/components.ts'
-import { assumedTimeoutMs, partitionRingsOf } from '../checks/node-evidence.ts'
-import { partitionRingOf } from '../checks/partition-checks.ts'
+import { evaluateNodeRings } from '../checks/node-evidence.ts'
+import { usesPartitions } from '../checks/partition-checks.ts'
+import { DEFAULT_TIMEOUT_MS } from '../checks/ring-health.ts'
 import { ProblemError } from '../http/requests.ts'
 
 /** Settings from a Mimir, Loki or Tempo configuration file that determine where distributors send a write. */
@@ -32,52 +32,40 @@ export function lookupSettings(
   query: URLSearchParams,
   distributors: DistributorSettings | undefined,
 ): LookupSettings {
-  const ring = node.ring(key)
   const hash = query.get('hash')
-  const replicationFactor = wholeNumber(query, 'rf', 1, 99_999) ?? ring.reading?.replicationFactor
-  const zoneAwareness = booleanOf(query, 'zone-aware') ?? ring.reading?.zoneAwareness
   const timeoutS = wholeNumber(query, 'heartbeat-timeout', 0, 99_999_999)
-  const timeoutMs = timeoutS === undefined ? ring.reading?.heartbeatTimeoutMs : timeoutS * 1000 || Infinity
+  const ring = evaluateNodeRings(node, [key], distributors, {
+    replicationFactor: wholeNumber(query, 'rf', 1, 99_999),
+    zoneAwareness: booleanOf(query, 'zone-aware'),
+    heartbeatTimeoutMs: timeoutS === undefined ? undefined : timeoutS * 1000 || Infinity,
+  })[0]!
   const shardSize = wholeNumber(query, 'shard-size', 0, 99_999)
   if (shardSize !== undefined && hash !== 'mimir')
     throw new ProblemError('query-invalid', 'shard-size needs hash=mimir: only Mimir shards its ingesters by tenant')
-  const { zones, tokenCount, instances } = ring.view()
-  if (hash !== null || tokenCount === 0) assertNoIngestStorage(node, key, distributors)
+  const { view, configured, reading } = ring
+  if ((hash !== null || view.tokenCount === 0) && usesPartitions(ring))
+    throw new ProblemError(
+      'lookup-failed',
+      `this cluster uses ingest storage: writes go to Kafka partitions, so the tokens of ${key} do not decide which instances hold them. hearsay observe lists the owners of each partition`,
+    )
 
-  const hasZones = zones.some((zone) => zone !== '')
-  // Zone awareness is off by default. Without the servers' configuration file, assume that it is on if the ring has
-  // zones.
-  const usualZoneAwareness = distributors === undefined && hasZones
-  const extendedMs = timeoutMs === undefined ? assumedTimeoutMs(node, key) : undefined
   const size = shardSize ?? distributors?.shardSize ?? 0
-  const isAnyLate = instances.some(({ isHeartbeatHealthy }) => !isHeartbeatHealthy)
+  const hasZones = view.zones.some((zone) => zone !== '')
+  const isAnyLate = view.instances.some(({ heartbeatAtMs }) => view.wallNow - heartbeatAtMs > DEFAULT_TIMEOUT_MS)
   const assumed = [
-    replicationFactor === undefined && 'rf=3',
-    zoneAwareness === undefined && hasZones && `zone-aware=${usualZoneAwareness}`,
-    timeoutMs === undefined && isAnyLate && `heartbeat-timeout=${Math.ceil((extendedMs ?? 60_000) / 1000)}s`,
+    configured.replicationFactor === undefined && `rf=${reading.replicationFactor}`,
+    configured.zoneAwareness === undefined && hasZones && `zone-aware=${reading.zoneAwareness}`,
+    configured.heartbeatTimeoutMs === undefined &&
+      isAnyLate &&
+      `heartbeat-timeout=${reading.heartbeatTimeoutMs / 1000}s`,
     hash === 'mimir' && shardSize === undefined && `shard-size=${size}, since overrides for this tenant are not read`,
   ].filter((setting) => setting !== false)
   return {
-    reading: {
-      // Distributors judge health by heartbeats alone, not by membership.
-      followsMembership: hash === null,
-      replicationFactor,
-      zoneAwareness: zoneAwareness ?? usualZoneAwareness,
-      heartbeatTimeoutMs: timeoutMs ?? extendedMs,
-    },
+    // Distributors judge health by heartbeats alone, not by membership.
+    reading: { ...reading, followsMembership: hash === null },
     shard: hash === 'mimir' ? { tenant: query.get('tenant') ?? '', size } : undefined,
     assumed: query.has('key') ? [] : assumed,
   }
-}
-
-function assertNoIngestStorage(node: AdminNode, key: string, distributors: DistributorSettings | undefined): void {
-  const keys = node.rings()
-  const partitionRing = partitionRingOf(key, partitionRingsOf(node, [key]), keys)
-  if (!((isIngesterRing(key) ? distributors?.ingestStorage : undefined) ?? partitionRing)) return
-  throw new ProblemError(
-    'lookup-failed',
-    `this cluster uses ingest storage: writes go to Kafka partitions, so the tokens of ${key} do not decide which instances hold them. hearsay observe lists the owners of each partition`,
-  )
 }
 
 function wholeNumber(query: URLSearchParams, name: string, min: number, max: number): number | undefined {

@@ -5,7 +5,7 @@ import { operationMasks } from '../dskit/operations.ts'
 import { ProblemError } from '../http/requests.ts'
 import { lookupKey } from './lookup-key.ts'
 import { type DistributorSettings, lookupSettings } from './lookup-settings.ts'
-import { viewOf, type ReplicaJson } from './rings.ts'
+import { assertRingExists, type ReplicaJson } from './rings.ts'
 
 const operationNames = Object.keys(operationMasks) as readonly OperationName[]
 
@@ -42,7 +42,7 @@ export function lookup(
   query: URLSearchParams,
   distributors?: DistributorSettings,
 ): LookupJson {
-  viewOf(node, ringKey)
+  assertRingExists(node, ringKey)
   const { key, assumed: assumedForKey = [] } = lookupKey(query)
   // The distributors of Loki and Mimir do not replace a replica that is leaving.
   const defaultOp: OperationName = query.has('hash') ? 'write-no-extend' : 'write'

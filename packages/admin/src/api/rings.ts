@@ -2,7 +2,9 @@
 import type { InstanceView, OwnershipShare } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
+import type { RingFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
+import { evaluateNodeRings } from '../checks/node-evidence.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** An entry in the list of rings. */
@@ -43,11 +45,11 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
 
 /** Summarizes every ring in the store, sorted by key. */
 export const ringsJson = (node: AdminNode): { readonly rings: readonly RingSummaryJson[] } => ({
-  rings: [...node.rings()].sort().map((key) => summary(key, node.ring(key).view({ followsMembership: true }))),
+  rings: evaluateNodeRings(node, [...node.rings()].sort()).map(({ key, view }) => summary(key, view)),
 })
 
 /** Returns a ring with its instances. Throws a {@link ProblemError} if the key does not hold a ring. */
-export const ringJson = (node: AdminNode, key: string): RingJson => ringViewJson(key, viewOf(node, key))
+export const ringJson = (node: AdminNode, key: string): RingJson => ringViewJson(key, ringOf(node, key).view)
 
 /** Converts a ring snapshot to its API form. */
 export function ringViewJson(key: string, view: AdminRingView): RingJson {
@@ -59,10 +61,15 @@ export function ringViewJson(key: string, view: AdminRingView): RingJson {
   }
 }
 
-/** Returns a snapshot of the ring. Throws a {@link ProblemError} if the key does not hold a ring. */
-export function viewOf(node: AdminNode, key: string): AdminRingView {
+/** Throws a {@link ProblemError} if the key does not hold a ring. */
+export function assertRingExists(node: AdminNode, key: string): void {
   if (!node.rings().includes(key)) throw new ProblemError('ring-unknown', `there is no ring ${JSON.stringify(key)}`)
-  return node.ring(key).view({ followsMembership: true })
+}
+
+/** Evaluates a ring. Throws a {@link ProblemError} if the key does not hold one. */
+export function ringOf(node: AdminNode, key: string): RingFacts {
+  assertRingExists(node, key)
+  return evaluateNodeRings(node, [key])[0]!
 }
 
 function summary(key: string, view: AdminRingView): RingSummaryJson {
@@ -138,18 +145,17 @@ export async function forgetInstance(
   force: boolean,
   log: ForgetLog,
 ): Promise<void> {
-  const view = viewOf(node, key)
-  const instance = view.instances.find((each) => each.id === id)
+  const ring = ringOf(node, key)
+  const instance = ring.view.instances.find((each) => each.id === id)
   // Exclude this member, which is often named after the instance's host. Its own instances are protected by recent
   // heartbeats.
   const others = node
     .members()
     .filter(({ name, status }) => name !== node.name && (status === 'alive' || status === 'suspect'))
-  const isTimeoutAssumed = node.ring(key).reading?.heartbeatTimeoutMs === undefined
-  const refusal = instance && !force ? whyNotForgettable({ key, view, isTimeoutAssumed }, instance, others) : undefined
+  const refusal = instance && !force ? whyNotForgettable(ring, instance, others) : undefined
   if (refusal !== undefined)
     throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
-  const doubt = instance && !force ? whyClockSeemsAhead({ key, view }, others) : undefined
+  const doubt = instance && !force ? whyClockSeemsAhead(ring, others) : undefined
   if (doubt !== undefined)
     throw new ProblemError('instance-healthy', `${doubt}, or force the removal (--force)`, { instance: id })
   try {

@@ -11,8 +11,6 @@ import { memberFinder } from './member-finder.ts'
  * seconds.
  */
 const CLOCK_TOLERANCE_MS = 30_000
-/** dskit's default heartbeat timeout. */
-const USUAL_TIMEOUT_MS = 60_000
 
 /**
  * Reports clocks that are ahead. A process that is in several rings is reported once, for the ring with the most urgent
@@ -45,15 +43,15 @@ export function isOwnClockSuspect(
   rings: readonly RingFacts[],
   liveMembers: readonly MemberFacts[],
 ): boolean {
-  const { view, heartbeatTimeoutMs = USUAL_TIMEOUT_MS } = ring
-  const recentMs = Math.min(CLOCK_TOLERANCE_MS, heartbeatTimeoutMs)
+  const { view, baseTimeoutMs } = ring
+  const recentMs = Math.min(CLOCK_TOLERANCE_MS, baseTimeoutMs)
   if (rings.some((each) => each.view.instances.some((instance) => leadOf(each, instance) > -recentMs))) return false
   const memberOf = memberFinder(ring, liveMembers)
   const running = view.instances.filter((instance) => !instance.isDead && memberOf(instance) !== undefined)
   const latestMs = running.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
   return (
     running.length >= Math.min(2, view.instances.length) &&
-    running.every((each) => !each.isHeartbeatHealthy && latestMs - each.heartbeatAtMs <= heartbeatTimeoutMs / 2)
+    running.every((each) => !each.isHeartbeatHealthy && latestMs - each.heartbeatAtMs <= baseTimeoutMs / 2)
   )
 }
 
@@ -61,12 +59,12 @@ function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRin
   const clockMs = ahead.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
   // Include the ingester rings, because a distributor evaluates their heartbeats against its own clock without being in
   // them.
-  const misjudged = [...ingesterRings, ring].find(({ view, heartbeatTimeoutMs = USUAL_TIMEOUT_MS }) =>
-    view.instances.some((each) => each.isHeartbeatHealthy && clockMs - each.heartbeatAtMs > heartbeatTimeoutMs),
+  const misjudged = [...ingesterRings, ring].find(({ view, baseTimeoutMs }) =>
+    view.instances.some((each) => each.isHeartbeatHealthy && clockMs - each.heartbeatAtMs > baseTimeoutMs),
   )
   const effect = misjudged && [
     `that exceeds the heartbeat timeout of ${misjudged.key}: such a host sees healthy instances as unhealthy, and fails its writes and queries`,
-    ...(misjudged.assumed ?? []).map((setting) => `assumed: ${setting}`),
+    ...misjudged.assumed.map((setting) => `assumed: ${setting}`),
   ]
   return {
     code: 'CLOCK_AHEAD',

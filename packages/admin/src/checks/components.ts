@@ -28,15 +28,26 @@ const withoutQuorum: ReadonlySet<string> = new Set([
   'rulers',
   'scheduler',
   'store-gateway',
+  'ui',
   'usage-tracker-instances',
 ])
 
-/** Whether the readers of a ring need a majority of each key's replicas. */
-export const needsQuorum = (key: string): boolean => !withoutQuorum.has(baseName(key)) && !key.startsWith('rulers/')
+/** Whether the ring is of a component that writes to a majority of each key's replicas. */
+export const isQuorumRing = (key: string): boolean => isIngesterRing(key) || baseName(key) === 'alertmanager'
 
-/** Whether the key is one that a component of Mimir, Loki or Tempo uses. */
-export const isComponentRing = (key: string): boolean =>
-  !needsQuorum(key) || isIngesterRing(key) || baseName(key) === 'alertmanager'
+/**
+ * Whether the ring is of any other component. New releases add components, so an unknown name also counts if it has a
+ * default prefix, or that of the ingester ring among `ringKeys`.
+ */
+export function isAuxiliaryRing(key: string, ringKeys: readonly string[]): boolean {
+  if (isQuorumRing(key)) return false
+  const prefix = prefixOf(key)
+  if (withoutQuorum.has(baseName(key)) || prefix === 'collectors/' || key.startsWith('rulers/')) return true
+  return prefix !== '' && ringKeys.includes(`${prefix}ring`)
+}
+
+/** Whether the component serves stored data, so that queries fail if a key has no healthy replica. */
+export const isGatewayRing = (key: string): boolean => ['store-gateway', 'index-gateway'].includes(baseName(key))
 
 const productsByRing: ReadonlyMap<string, string> = new Map([
   ['store-gateway', 'Mimir'],

@@ -1,30 +1,38 @@
 /** The input of the checks. */
 import type { Member } from '@hearsay/membership'
-import type { PartitionRingDesc, RingView } from '@hearsay/ring'
+import type { PartitionRingDesc, Reading, RingView } from '@hearsay/ring'
 import type { AdminRingView } from '../admin-node.ts'
 
 export type MemberFacts = Pick<Member, 'name' | 'address' | 'status' | 'incarnation'>
 
-/** A snapshot of one ring, with the settings that the checks need. */
+/**
+ * What the clients of a ring need: a majority of each key's replicas (`quorum`), one healthy replica, as most
+ * components of Mimir, Loki and Tempo do (`auxiliary`), or the next healthy instance, as applications do (`owner`).
+ */
+export type RingRole = 'quorum' | 'auxiliary' | 'owner'
+
+interface RingSettings {
+  readonly heartbeatTimeoutMs: number
+  readonly replicationFactor: number
+  readonly zoneAwareness: boolean
+}
+
+/** A snapshot of one ring and its settings, as returned by `evaluateRing`. */
 export interface RingFacts {
   readonly key: string
   /** The ring snapshot. Quorum is checked only if it supports replica lookups. */
   readonly view: AdminRingView & Partial<Pick<RingView, 'get' | 'replicationSet' | 'without'>>
-  /** Whether lookups are known to need only one owner for each key. */
-  readonly isOwnerOnly?: boolean | undefined
-  /** The configured replication factor. If `undefined`, the view uses an assumed one. */
-  readonly replicationFactor?: number | undefined
-  /** The configured zone awareness. If `undefined`, the view assumes that it is on if the ring has zones. */
-  readonly zoneAwareness?: boolean | undefined
-  /** The zone of each recently removed instance, which may be restarting, or `undefined` if removals are unknown. */
-  readonly removedFromZones?: readonly string[] | undefined
-  /**
-   * The configured heartbeat timeout, or `undefined` for dskit's default. The view may extend a timeout that is only
-   * assumed.
-   */
-  readonly heartbeatTimeoutMs?: number | undefined
+  readonly role: RingRole
+  /** The settings that an option or the configuration provides. */
+  readonly configured: Pick<Reading, keyof RingSettings>
+  /** The settings and the time of `view`, whether configured or assumed. */
+  readonly reading: Reading & RingSettings
+  /** The configured or default heartbeat timeout, before any extension for slow heartbeats. */
+  readonly baseTimeoutMs: number
   /** The assumed settings, each written as the `doctor` option that sets it. */
-  readonly assumed?: readonly string[] | undefined
+  readonly assumed: readonly string[]
+  /** The zone of each recently removed instance, which may be restarting. */
+  readonly removedFromZones: readonly string[]
   /** The partitions that the instances of this ring own. */
   readonly partitionRing?: PartitionRingFacts | undefined
   /** Whether the configuration sends writes only to partitions, or `undefined` if it does not specify this. */
@@ -71,9 +79,6 @@ export interface Silence {
 export interface SurveyedRing extends RingFacts {
   /** The name of the store that the ring was read from, or `memberlist` for the merged copies of all members. */
   readonly store: string
-  readonly heartbeatTimeoutMs: number
-  /** Whether the heartbeat timeout is an assumed default, which the servers may override with a flag. */
-  readonly isTimeoutAssumed: boolean
   /** The ring's entries by instance ID, including tombstones. */
   readonly entries: ReadonlyMap<string, EntryFacts>
 }

@@ -11,14 +11,14 @@ import { extendedTimeoutMs } from './slow-heartbeats.ts'
  * nothing, since the instance may have a longer heartbeat period than the reader assumes.
  */
 export function whyNotForgettable(
-  ring: RingFacts & { readonly isTimeoutAssumed?: boolean | undefined },
+  ring: RingFacts,
   instance: InstanceView,
   liveMembers: readonly MemberFacts[],
 ): string | undefined {
   const { id, isHeartbeatHealthy, isDead, heartbeatAtMs } = instance
   // Exclude hearsay members: they give no evidence about servers that register in etcd or Consul and do not gossip.
   const servers = liveMembers.filter(({ incarnation }) => !isClockIncarnation(incarnation))
-  const extendedMs = ring.isTimeoutAssumed && !isDead ? extendedTimeoutMs(ring, servers) : undefined
+  const extendedMs = isDead ? undefined : extendedTimeoutMs(ring, servers)
   const isSlow = extendedMs !== undefined && ring.view.wallNow - heartbeatAtMs <= extendedMs
   // A heartbeat far in the future counts as unhealthy, but still shows that the instance is running.
   const hasHeartbeat = isHeartbeatHealthy || isSlow || heartbeatAtMs > ring.view.wallNow + MAX_CLOCK_DIFFERENCE_MS

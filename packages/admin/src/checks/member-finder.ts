@@ -11,7 +11,7 @@ type MemberFinder = (instance: InstanceView) => string | undefined
  * Matches instances to members by name, which equals the instance ID by default. Falls back to comparing hosts only if
  * no name in the ring matches, because the address of a dead instance is often reused by another process.
  */
-export function memberFinder({ view }: RingFacts, members: readonly MemberFacts[]): MemberFinder {
+export function memberFinder({ view }: Pick<RingFacts, 'view'>, members: readonly MemberFacts[]): MemberFinder {
   const byName = new Map(members.flatMap(({ name }) => [[stableName(name), name] as const, [name, name] as const]))
   if (view.instances.some(({ id }) => byName.has(id))) return ({ id }) => byName.get(id)
   const membersByHost = groupBy(members, ({ address }) => hostOf(address))

@@ -1,41 +1,52 @@
-/** Infers the settings of other programs' rings from a node's member list and store. */
-import type { InstanceView, PartitionRingDesc } from '@hearsay/ring'
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+/** Evaluates rings from a node's member list and store. */
+import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
+import { given } from '@hearsay/runtime'
 import type { AdminNode } from '../admin-node.ts'
 import { prefixOf } from './components.ts'
+import type { RingFacts } from './facts.ts'
+import { isListedAsRunning } from './member-checks.ts'
 import { partitionRingNames } from './partition-checks.ts'
-import { extendedTimeoutMs } from './slow-heartbeats.ts'
+import { type ClusterFacts, evaluateRing } from './ring-health.ts'
 
 /**
- * Returns the heartbeat timeout to assume for a ring without a configured one, or `undefined` if the default suffices.
+ * Evaluates the rings with these keys. `servers` affects replicas and quorum, but not the health of instances.
+ * `overrides` take precedence over the node's options.
  */
-export function assumedTimeoutMs(node: AdminNode, key: string): number | undefined {
-  const alive = node.members().filter(({ status }) => status === 'alive')
-  return extendedTimeoutMs({ key, view: node.ring(key).view() }, alive)
-}
-
-/** The key in `versions` that marks hearsay's entries in rings that other programs may share. */
-const ORIGIN_COMPONENT = 0x6865_6173n
-
-/**
- * Whether hearsay runs every instance. Unmarked entries from older releases are recognized by their member's address.
- */
-export function areAllOfHearsay(node: AdminNode, instances: readonly InstanceView[]): boolean {
-  const unmarked = instances.filter(
-    ({ memberMark, versions }) => memberMark === undefined && !versions.has(ORIGIN_COMPONENT),
-  )
-  if (unmarked.length === 0) return true
-  const addresses = new Set(
-    node.members().flatMap(({ address, incarnation }) => (isClockIncarnation(incarnation) ? [address] : [])),
-  )
-  return unmarked.every(({ address }) => addresses.has(address))
+export function evaluateNodeRings(
+  node: AdminNode,
+  keys: readonly string[],
+  servers?: ClusterFacts['servers'],
+  overrides: RingFacts['configured'] = {},
+): readonly RingFacts[] {
+  const [ringKeys, members] = [node.rings(), node.members()]
+  const liveMembers = members.filter(isListedAsRunning)
+  const cluster: ClusterFacts = {
+    ringKeys,
+    members,
+    liveMembers,
+    servers,
+    partitionRings: partitionRingsOf(node, ringKeys),
+  }
+  return keys.map((key) => {
+    const ring = node.ring(key)
+    const entry = node.kv.entry(key)
+    return evaluateRing(
+      {
+        key,
+        configured: { ...ring.reading, ...given(overrides) },
+        gossiped: entry?.codecId === 'ringDesc' ? (entry.state as RingDesc) : undefined,
+        view: (reading) => ring.view({ ...reading, followsMembership: true }),
+      },
+      cluster,
+    )
+  })
 }
 
 /**
  * Returns the gossiped partition rings under these rings' prefixes or the default one. The store may be too large to
  * scan.
  */
-export function partitionRingsOf(node: AdminNode, ringKeys: readonly string[]): ReadonlyMap<string, PartitionRingDesc> {
+function partitionRingsOf(node: AdminNode, ringKeys: readonly string[]): ReadonlyMap<string, PartitionRingDesc> {
   const prefixes = new Set([...ringKeys.map(prefixOf), 'collectors/'])
   const keys = [...prefixes].flatMap((prefix) => partitionRingNames.map((name) => prefix + name))
   return new Map(

@@ -37,14 +37,16 @@ export function partitionRingOf(
 }
 
 /** Whether writes go to partitions, so that the ring's tokens and replication factor have no effect. */
-export const usesPartitions = ({ ingestStorage, partitionRing }: RingFacts): boolean =>
-  ingestStorage ?? partitionRing !== undefined
+export const usesPartitions = ({
+  ingestStorage,
+  partitionRing,
+}: Pick<RingFacts, 'ingestStorage' | 'partitionRing'>): boolean => ingestStorage ?? partitionRing !== undefined
 
 /**
  * Checks the active partitions. Pending partitions have no data yet, and inactive ones may lack owners after a
  * scale-down.
  */
-export function checkPartitions({ key: ringKey, view, partitionRing, assumed = [] }: RingFacts): Finding[] {
+export function checkPartitions({ key: ringKey, view, partitionRing, assumed }: RingFacts): Finding[] {
   if (!partitionRing) return []
   const { key, desc } = partitionRing
   const active = [...desc.partitions.values()].filter(({ state }) => state === ACTIVE_PARTITION)

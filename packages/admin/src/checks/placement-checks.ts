@@ -65,7 +65,7 @@ function checkStores({ nowMs, views, rings, otherStores, unreadableRings }: Surv
     const isInStore = (id: string): boolean =>
       ring?.view.instances.some((each) => each.id === id && each.isHeartbeatHealthy) ?? false
     const isBeating = ({ isRemoved, heartbeatAtMs }: EntryFacts): boolean =>
-      !isRemoved && nowMs - heartbeatAtMs <= (ring?.heartbeatTimeoutMs ?? PROPAGATION_GRACE_MS)
+      !isRemoved && nowMs - heartbeatAtMs <= (ring?.baseTimeoutMs ?? PROPAGATION_GRACE_MS)
     const gossiped = new Set<string>()
     for (const view of views)
       for (const [id, entry] of view.rings?.get(key) ?? []) if (isBeating(entry)) gossiped.add(id)
@@ -104,9 +104,9 @@ function checkPrimary({ assumedPrimary }: Survey): Finding[] {
  * presence count.
  */
 function checkCopies({ nowMs, views }: Survey, ring: SurveyedRing): Finding[] {
-  const { key, view, entries, heartbeatTimeoutMs, isTimeoutAssumed } = ring
+  const { key, view, entries, baseTimeoutMs, configured } = ring
   // With slow heartbeats, a copy that missed only the latest one is already a full period old, so allow for that age.
-  const staleAfterMs = Math.max(heartbeatTimeoutMs, isTimeoutAssumed ? SLOW_HEARTBEAT_AGE_MS : 0)
+  const staleAfterMs = configured.heartbeatTimeoutMs ?? Math.max(baseTimeoutMs, SLOW_HEARTBEAT_AGE_MS)
   const isSettled = (sinceMs: number): boolean => nowMs - sinceMs > PROPAGATION_GRACE_MS
   const healthy = view.instances.filter(({ isHeartbeatHealthy }) => isHeartbeatHealthy)
   const removed = [...entries].filter(([, { isRemoved, heartbeatAtMs }]) => isRemoved && isSettled(heartbeatAtMs))

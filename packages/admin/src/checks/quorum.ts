@@ -1,26 +1,30 @@
 /** Checks whether reads and writes in a ring still reach a majority of replicas. */
 import { operationMasks } from '../dskit/operations.ts'
-import { needsQuorum } from './components.ts'
+import { isIngesterRing } from './components.ts'
 import type { RingFacts } from './facts.ts'
 import type { Quorum } from './findings.ts'
-import { usesPartitions } from './partition-checks.ts'
+import { needsQuorum } from './ring-health.ts'
 
 /** The ring operation for writes. The distributors of Mimir and Loki do not replace a replica that is leaving. */
 const write = operationMasks['write-no-extend']
 
 /** Returns a ring's quorum status, or `undefined` if the ring needs no quorum or its view does not support lookups. */
 export function quorumOf(ring: RingFacts): Quorum | undefined {
-  const { key, view, replicationFactor } = ring
-  if (!needsQuorum(key) || usesPartitions(ring) || replicationFactor === 1 || view.tokenCount === 0) return undefined
-  if (ring.isOwnerOnly || !view.get || !view.replicationSet) return undefined
+  const { view } = ring
+  if (!needsQuorum(ring) || view.tokenCount === 0 || !view.get || !view.replicationSet) return undefined
+  // Distributors write to a shuffle shard, which omits read-only ingesters.
+  const readOnly = view.instances.filter(({ isReadOnly }) => isReadOnly && isIngesterRing(ring.key))
+  const writable = view.without?.(new Set(readOnly.map(({ id }) => id))) ?? view
+  return { reads: succeeds(() => view.replicationSet?.(operationMasks.read)), writes: servesAllKeys(writable) }
+}
+
+/** Whether every key has as many healthy ACTIVE replicas as the ring's clients need. */
+export function servesAllKeys(view: RingFacts['view']): boolean {
   // Testing the key just before each token of a failing instance finds any loss of quorum. Key 0 covers a ring with too
   // few instances.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
-  return {
-    reads: succeeds(() => view.replicationSet?.(operationMasks.read)),
-    writes: keys.every((each) => succeeds(() => view.get?.(each, write))),
-  }
+  return view.tokenCount > 0 && keys.every((each) => succeeds(() => view.get?.(each, write)))
 }
 
 function succeeds(lookup: () => unknown): boolean {

@@ -2,19 +2,16 @@
 import type { InstanceView } from '@hearsay/ring'
 import { duration, names } from '../text.ts'
 import { checkClocks, isOwnClockSuspect } from './clock-checks.ts'
-import { isComponentRing, isIngesterRing, needsQuorum } from './components.ts'
+import { isGatewayRing, isIngesterRing, isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
 import { memberFinder } from './member-finder.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
-import { describeQuorum, quorumOf } from './quorum.ts'
+import { describeQuorum, quorumOf, servesAllKeys } from './quorum.ts'
+import { RESTART_GRACE_MS } from './ring-health.ts'
 
-/** How long a LEAVING instance may go without a heartbeat before it is reported as a fault. */
-export const RESTART_GRACE_MS = 300_000
 /** Maximum ratio between the instance counts of the largest and the smallest zone. */
 const ZONE_RATIO_TOLERANCE = 1.25
-/** dskit's default replication factor. */
-const USUAL_REPLICAS = 3
 
 const OWN_CLOCK_REMEDY =
   'The heartbeats of all live members are equally old, so check the clock of this machine first: it is probably ahead. If it is right, check their clocks and logs, and that heartbeat_timeout exceeds heartbeat_period.'
@@ -48,56 +45,76 @@ const isRestarting = (ring: RingFacts, instance: InstanceView): boolean =>
   instance.state === 'LEAVING' && ageOf(ring, instance) < RESTART_GRACE_MS
 
 /** Whether a zone-aware ring has fewer zones than replicas. Each zone holds at most one replica of a key. */
-const lacksZones = ({ view, zoneAwareness }: RingFacts, replicas: number): boolean =>
-  zoneAwareness === true && view.zones.length < replicas && view.zones.some((zone) => zone !== '')
+const lacksZones = ({ view, reading }: RingFacts): boolean =>
+  reading.zoneAwareness && view.zones.length < reading.replicationFactor && view.zones.some((zone) => zone !== '')
 
 function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): Finding[] {
   const { instances } = ring.view
   const stale = instances.filter((instance) => isStale(ring, instance))
-  const inactive = instances.filter(({ state }) => state !== 'ACTIVE')
-  const replicas = ring.replicationFactor ?? USUAL_REPLICAS
-  const isTooSmall = instances.length < replicas || lacksZones(ring, replicas)
-  // A small, healthy ring probably has a lower replication factor than the view assumes, so its quorum is not checked.
-  const isJudged =
-    stale.length > 0 ||
-    (isTooSmall && ring.replicationFactor !== undefined) ||
-    (inactive.length > 0 && instances.length >= replicas)
-  const quorum = isJudged ? quorumOf(ring) : undefined
+  const failing = instances.filter((each) => isStale(ring, each) || each.state !== 'ACTIVE' || each.isReadOnly)
+  // A ring that is merely too small for an assumed replication factor probably has a lower one.
+  const isFactorInDoubt =
+    ring.configured.replicationFactor === undefined &&
+    failing.every((each) => each.tokens.length === 0 || (each.isReadOnly && !isStale(ring, each)))
+  // Heartbeats far in the future fail lookups too, but are reported as a clock fault.
+  const isAtRisk = failing.length > 0 || instances.length < ring.reading.replicationFactor || lacksZones(ring)
+  const found = isAtRisk ? quorumOf(ring) : undefined
+  const isTooSmall = isFactorInDoubt && found?.writes === false
+  const quorum = isTooSmall ? undefined : found
   const isLost = quorum !== undefined && !(quorum.reads && quorum.writes)
-  const restarting = isLost ? [] : stale.filter((instance) => isRestarting(ring, instance))
+  const restarting = isLost || lacksGateways(ring) ? [] : stale.filter((instance) => isRestarting(ring, instance))
   const unhealthy = stale.filter((instance) => !restarting.includes(instance))
   const findings: Finding[] = []
   const isClockSuspect = stale.length > 0 && isOwnClockSuspect(ring, rings, liveMembers)
-  if (isLost) findings.push(quorumLost(ring, quorum, [...new Set([...stale, ...inactive])], isClockSuspect))
+  if (isLost) findings.push(quorumLost(ring, quorum, failing, isClockSuspect))
   if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, liveMembers, isClockSuspect))
-  if (!isJudged && isTooSmall && isComponentRing(ring.key) && quorumOf(ring)?.writes === false)
-    findings.push(replicasTooFew(ring))
-  if (restarting.length > 0)
-    findings.push({
-      code: 'INSTANCES_RESTARTING',
-      severity: 'note',
-      summary: `${names(restarting.map(({ id }) => id))} shut down cleanly and may be restarting in ${ring.key}`,
-      details: [],
-      remedy: `No action is needed during a rollout. An instance that stays down for ${RESTART_GRACE_MS / 60_000} minutes is reported as unhealthy.`,
-    })
+  if (isTooSmall && isQuorumRing(ring.key)) findings.push(replicasTooFew(ring))
+  if (restarting.length > 0) findings.push(instancesRestarting(ring, quorum, restarting))
   return findings
 }
 
-const assumptions = ({ assumed = [] }: RingFacts): readonly string[] => assumed.map((setting) => `assumed: ${setting}`)
+const lacksGateways = ({ key, view }: RingFacts): boolean => isGatewayRing(key) && !servesAllKeys(view)
+
+/** Whether the ring needs no quorum, holds no recent data, and still has instances that do its work. */
+const toleratesFailures = (ring: RingFacts): boolean =>
+  ring.role === 'auxiliary' &&
+  !usesPartitions(ring) &&
+  !lacksGateways(ring) &&
+  ring.view.instances.some(({ isHeartbeatHealthy }) => isHeartbeatHealthy)
+
+const assumptions = ({ assumed }: RingFacts): readonly string[] => assumed.map((setting) => `assumed: ${setting}`)
+
+function instancesRestarting(
+  ring: RingFacts,
+  quorum: Quorum | undefined,
+  restarting: readonly InstanceView[],
+): Finding {
+  const advice =
+    quorum && ring.configured.replicationFactor === undefined
+      ? `Writes fail if the servers use a replication factor below the assumed ${ring.reading.replicationFactor}: to be sure, pass --replication-factor.`
+      : 'No action is needed during a rollout.'
+  return {
+    code: 'INSTANCES_RESTARTING',
+    severity: 'note',
+    summary: `${names(restarting.map(({ id }) => id))} shut down cleanly and may be restarting in ${ring.key}`,
+    details: [],
+    remedy: `${advice} An instance that stays down for ${RESTART_GRACE_MS / 60_000} minutes is reported as unhealthy.`,
+  }
+}
 
 const replicasTooFew = (ring: RingFacts): Finding => ({
   code: 'REPLICAS_TOO_FEW',
   severity: 'note',
-  summary: `Writes to ${ring.key} fail unless the servers use a lower replication factor than the default of ${USUAL_REPLICAS}`,
+  summary: `Writes to ${ring.key} fail unless the servers use a lower replication factor than the default of ${ring.reading.replicationFactor}`,
   details: [`it has ${counted(ring.view.instances.length, 'instance')}`, ...assumptions(ring)],
-  remedy: `To be sure, pass --replication-factor, or the URL of a server's /config page as --config. If the factor is ${USUAL_REPLICAS}: ${quorumRemedy(ring, [])}`,
+  remedy: `To be sure, pass --replication-factor, or the URL of a server's /config page as --config. If the factor is ${ring.reading.replicationFactor}: ${quorumRemedy(ring, [])}`,
 })
 
 function quorumRemedy(ring: RingFacts, failing: readonly InstanceView[]): string {
   if (failing.length > 0)
     return 'Restart these instances, or forget those that are permanently gone. Pause any rollout until then.'
-  const replicas = ring.replicationFactor ?? USUAL_REPLICAS
-  return lacksZones(ring, replicas)
+  const replicas = ring.reading.replicationFactor
+  return lacksZones(ring)
     ? `Run instances in ${replicas} zones, turn zone awareness off, or lower replication_factor.`
     : `Start more instances, or lower replication_factor from ${replicas}.`
 }
@@ -113,7 +130,11 @@ const quorumLost = (
   summary: `In ${ring.key}, ${describeQuorum(quorum)}`,
   details: [
     `${ring.view.instances.length - failing.length} of ${counted(ring.view.instances.length, 'instance')} can accept writes`,
-    ...limited(failing.map((each) => `${each.id} is ${isStale(ring, each) ? 'unhealthy' : each.state}`)),
+    ...limited(
+      failing.map(
+        (each) => `${each.id} is ${isStale(ring, each) ? 'unhealthy' : each.isReadOnly ? 'read-only' : each.state}`,
+      ),
+    ),
     ...assumptions(ring),
   ],
   remedy: isClockSuspect ? OWN_CLOCK_REMEDY : quorumRemedy(ring, failing),
@@ -145,7 +166,7 @@ function instancesUnhealthy(
     : 'An instance whose member is alive registers again when forgotten: check its log and its clock, and that heartbeat_timeout exceeds its heartbeat_period.'
   return {
     code: 'INSTANCES_UNHEALTHY',
-    severity: 'error',
+    severity: toleratesFailures(ring) ? 'warning' : 'error',
     summary: `${names(instances.map(({ id }) => id))} ${instances.length === 1 ? 'is' : 'are'} unhealthy in ${ring.key}`,
     details: [...limited(lines), ...(quorum ? [describeQuorum(quorum)] : []), ...assumptions(ring)],
     remedy: [...new Set(instances.map(({ liveMember }) => (liveMember === null ? gone : stuck)))].join(' '),
@@ -204,14 +225,15 @@ function checkAddresses(ring: RingFacts): Finding[] {
 }
 
 function checkZones(ring: RingFacts): Finding[] {
-  const { key, view, zoneAwareness, replicationFactor = 0, removedFromZones } = ring
-  if (zoneAwareness === false || !needsQuorum(key) || view.zones.every((zone) => zone === '')) return []
+  const { key, view, role, removedFromZones } = ring
+  const { zoneAwareness, replicationFactor = 0 } = ring.configured
+  if (zoneAwareness === false || role === 'auxiliary' || view.zones.every((zone) => zone === '')) return []
   const sizes = [...groupBy(view.instances, ({ zone }) => zone)].map(([zone, { length }]) => ({ zone, length }))
   // An instance that unregisters on shutdown is missing from its zone for the time of a restart.
-  const restarting = (zone: string): number => removedFromZones?.filter((each) => each === zone).length ?? 1
+  const restarting = (zone: string): number => removedFromZones.filter((each) => each === zone).length
   const smallest = sizes.reduce((least, { zone, length }) => Math.min(least, length + restarting(zone)), Infinity)
   const isUneven = sizes.some(({ length }) => length > smallest * ZONE_RATIO_TOLERANCE)
-  const zoneCount = new Set([...view.zones, ...(removedFromZones ?? [])]).size
+  const zoneCount = new Set([...view.zones, ...removedFromZones]).size
   const isShort = zoneAwareness && !usesPartitions(ring) && zoneCount < replicationFactor
   if (!isUneven && !isShort) return []
   return [

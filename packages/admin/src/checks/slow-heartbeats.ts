@@ -1,5 +1,5 @@
 /** Distinguishes slow heartbeats from missing ones in a ring whose heartbeat timeout is unknown. */
-import { isComponentRing } from './components.ts'
+import { isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder } from './member-finder.ts'
 
@@ -9,16 +9,20 @@ export const SLOW_HEARTBEAT_AGE_MS = 150_000
 const LONGEST_TIMEOUT_MS = 600_000
 /** Twice the longest default heartbeat period. */
 const USUAL_HEARTBEAT_AGE_MS = 30_000
-/** Margin added to an extended timeout, because the view that uses the timeout is created slightly later. */
-const MARGIN_MS = 1000
 
 /**
  * Returns a longer heartbeat timeout under which the running instances are healthy, or `undefined` if the current
- * timeout suffices. Instances whose member is gone are ignored, as is a single very old heartbeat among recent ones.
+ * timeout is configured or suffices. Instances whose member is gone are ignored, as is a single very old heartbeat
+ * among recent ones.
  */
-export function extendedTimeoutMs(ring: RingFacts, liveMembers: readonly MemberFacts[]): number | undefined {
+export function extendedTimeoutMs(
+  ring: Pick<RingFacts, 'key' | 'role' | 'configured' | 'view'>,
+  liveMembers: readonly MemberFacts[],
+): number | undefined {
   const { instances, wallNow } = ring.view
-  if (!isComponentRing(ring.key) || instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
+  const isOfComponent = ring.role === 'auxiliary' || isQuorumRing(ring.key)
+  if (!isOfComponent || ring.configured.heartbeatTimeoutMs !== undefined) return undefined
+  if (instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
   const memberOf = memberFinder(ring, liveMembers)
   const withMember = instances.filter((instance) => memberOf(instance) !== undefined)
   // If no instance has a member, as for a ring in etcd, heartbeat ages are the only evidence.
@@ -29,5 +33,5 @@ export function extendedTimeoutMs(ring: RingFacts, liveMembers: readonly MemberF
     .filter(({ isHeartbeatHealthy, isDead }) => !isHeartbeatHealthy && !isDead)
     .map(({ heartbeatAtMs }) => wallNow - heartbeatAtMs)
     .reduce((oldest, ageMs) => (ageMs < limitMs ? Math.max(oldest, ageMs) : oldest), 0)
-  return oldestMs > 0 ? oldestMs + MARGIN_MS : undefined
+  return oldestMs > 0 ? Math.ceil(oldestMs / 1000) * 1000 : undefined
 }

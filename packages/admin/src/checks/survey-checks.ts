@@ -47,11 +47,9 @@ function withConsequences(survey: Survey, findings: readonly Finding[]): readonl
 
 /** Reports instances that are healthy only because an assumed timeout was extended. */
 function checkAssumedTimeouts({ nowMs, rings }: Survey): readonly Finding[] {
-  const details = rings.flatMap(({ key, view, heartbeatTimeoutMs }) =>
+  const details = rings.flatMap(({ key, view, baseTimeoutMs }) =>
     view.instances
-      .filter(
-        ({ isHeartbeatHealthy, heartbeatAtMs }) => isHeartbeatHealthy && nowMs - heartbeatAtMs > heartbeatTimeoutMs,
-      )
+      .filter(({ isHeartbeatHealthy, heartbeatAtMs }) => isHeartbeatHealthy && nowMs - heartbeatAtMs > baseTimeoutMs)
       .map(({ id, heartbeatAtMs }) => `${id} in ${key}: last heartbeat ${duration(nowMs - heartbeatAtMs)} ago`),
   )
   if (details.length === 0) return []

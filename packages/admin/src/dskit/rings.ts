@@ -4,7 +4,7 @@
  */
 import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
-import { type ForgetLog, forgetInstance, viewOf } from '../api/rings.ts'
+import { type ForgetLog, forgetInstance, ringOf } from '../api/rings.ts'
 import { ProblemError, readText } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
@@ -16,7 +16,7 @@ export function ringStatus(node: AdminNode, key: string, asJson: boolean): Respo
   if (isPartitionRing(node, key))
     return asJson ? Response.json({ partitions: partitionsOf(node, key) }) : partitionPage(node, key)
   if (!asJson) return ringPage(node, key)
-  const { instances, wallNow } = viewOf(node, key)
+  const { instances, wallNow } = ringOf(node, key).view
   const shards = instances.length === 0 ? null : instances.map(shardJson)
   return Response.json({ shards, now: new Date(wallNow).toISOString() })
 }
@@ -38,7 +38,7 @@ export async function ringAction(
 
 /** Renders the ring page, with a Forget button for each instance. */
 function ringPage(node: AdminNode, key: string): Response {
-  const view = viewOf(node, key)
+  const view = ringOf(node, key).view
   const shares = view.ownership()
   return page({
     title: `ring ${key}: ${node.name}`,

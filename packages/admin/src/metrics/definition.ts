@@ -1,10 +1,12 @@
 /** Metric definitions: a name, a type, a help text and a function that reads the values from a node's counters. */
 import type { HistogramCounts } from '@hearsay/kv'
 import type { AdminNode, AdminNodeMetrics } from '../admin-node.ts'
+import type { RingFacts } from '../checks/facts.ts'
 
 /** The counters of a node at one scrape, read once for all metrics. */
 export interface Snapshot extends AdminNodeMetrics {
   readonly node: AdminNode
+  readonly rings: readonly RingFacts[]
 }
 
 /** One value with its labels. A histogram has several series, named by a suffix. */

@@ -1,5 +1,6 @@
 /** `GET /metrics`: the counters of a node as Prometheus metrics, under dskit's names and a few of our own. */
 import type { AdminNode, TransportCounters } from '../admin-node.ts'
+import { evaluateNodeRings } from '../checks/node-evidence.ts'
 import { connectionMetrics } from './connections.ts'
 import {
   byLabel,
@@ -40,7 +41,7 @@ export function registerAll(
   let snapshot: ReturnType<typeof take>
   const take = () => {
     const now = node()
-    return now && { ...now.metrics(), node: now }
+    return now && { ...now.metrics(), node: now, rings: evaluateNodeRings(now, now.rings()) }
   }
   const values = ({ name, read }: Definition) => {
     if (!snapshot) {

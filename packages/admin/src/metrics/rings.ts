@@ -22,14 +22,8 @@ const instanceStates = ['Unhealthy', 'ACTIVE', 'LEAVING', 'PENDING', 'JOINING'] 
 /** Reads samples from every ring and labels them with the ring's name. */
 const ofRings =
   (read: (view: AdminRingView) => readonly Sample[]): Read =>
-  ({ node }) =>
-    node
-      .rings()
-      .flatMap((name) =>
-        read(node.ring(name).view({ followsMembership: true })).map(
-          ([labels, value]): Sample => [{ name, ...labels }, value],
-        ),
-      )
+  ({ rings }) =>
+    rings.flatMap(({ key, view }) => read(view).map(([labels, value]): Sample => [{ name: key, ...labels }, value]))
 
 /**
  * Returns one sample per instance state, computed from the heartbeat times (Unix seconds) in that state, optionally for

@@ -4,6 +4,7 @@
  */
 import type { AdminNode, AdminNodeMetrics, SeedStatus } from '../admin-node.ts'
 import { type KeyJson, latestKeysJson } from '../api/kv.ts'
+import type { DistributorSettings } from '../api/lookup-settings.ts'
 import { type MemberJson, type MembershipEventJson, membersJson, problemsOf, type ReadyJson } from '../api/members.ts'
 import { EventLog, type ServerEvent } from '../http/event-stream.ts'
 import type { AdminSystem } from '../system.ts'
@@ -95,6 +96,7 @@ const MAX_SHOWN_SECONDS = 120
 /** Rebuilds a node's overview every second, shared by all clients. It stops after a minute without clients. */
 export class Overview {
   readonly #node: AdminNode
+  readonly #distributors: DistributorSettings | undefined
   readonly #system: AdminSystem
   readonly #events: EventLog
   readonly #updates = new EventLog(MAX_KEPT_UPDATES)
@@ -115,8 +117,15 @@ export class Overview {
    * `events` is the log of membership events. `onEnd` is called when the overview stops; a later client needs a new
    * instance.
    */
-  constructor(node: AdminNode, system: AdminSystem, events: EventLog, onEnd: () => void) {
+  constructor(
+    node: AdminNode,
+    distributors: DistributorSettings | undefined,
+    system: AdminSystem,
+    events: EventLog,
+    onEnd: () => void,
+  ) {
     this.#node = node
+    this.#distributors = distributors
     this.#system = system
     this.#events = events
     this.#onEnd = onEnd
@@ -174,7 +183,7 @@ export class Overview {
     this.#measureTraffic(totals(metrics, this.#system.wallNowMs()))
     const { keys, count } = latestKeysJson(this.#node, MAX_SHOWN_KEYS)
     const { name, address, joined } = this.#node
-    const rings = ringFacts(this.#node)
+    const rings = ringFacts(this.#node, this.#distributors)
     const findings = ringFindings(this.#node, rings)
     return {
       node: {

@@ -3,6 +3,7 @@
  * change nothing.
  */
 import {
+  DEFAULT_TIMEOUT_MS,
   hostOf,
   isListedAsRunning,
   type MemberFacts,
@@ -207,7 +208,7 @@ class Crawler implements Crawl {
 
   #staleInstances(key: string): readonly StaleInstance[] {
     const { config, overrides } = this.#connection
-    const oldestMs = wallNow() - ringSettings(config, key, overrides).heartbeatTimeoutMs
+    const oldestMs = wallNow() - (ringSettings(config, key, overrides).heartbeatTimeoutMs ?? DEFAULT_TIMEOUT_MS)
     const stale: StaleInstance[] = []
     this.rings.get(key)?.forEach((id, { addr, timestamp, registeredTimestamp, isTombstone }) => {
       if (!isTombstone && Number(timestamp) * 1000 < oldestMs) stale.push({ id, addr, registeredTimestamp })

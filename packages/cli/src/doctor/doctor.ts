@@ -111,7 +111,7 @@ function reportText({ views, rings }: Survey, reported: readonly Reported[], col
   const faults = reported.filter(isFault).length
   const total = `${faults === 0 ? 'No findings' : counted(faults, 'finding')}. ${counted(views.length, 'member')} answered, with ${counted(rings.length, 'ring')}.`
   const assumptions = rings
-    .filter(({ key, assumed = [] }) => isIngesterRing(key) && assumed.length > 0)
-    .map(({ key, assumed = [] }) => `Assumed for ${printable(key)}: ${assumed.join(' ')}`)
+    .filter(({ key, assumed }) => isIngesterRing(key) && assumed.length > 0)
+    .map(({ key, assumed }) => `Assumed for ${printable(key)}: ${assumed.join(' ')}`)
   return `${[...blocks, [...assumptions, total].join('\n')].join('\n\n')}\n`
 }

@@ -1,18 +1,16 @@
 /** Converts the members' responses to the input of the checks. */
-import { isIngesterRing, liveMembersOf, partitionRingOf, productOf, type Survey } from '@hearsay/admin/internal'
+import { isIngesterRing, liveMembersOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
-import type { Product } from '@hearsay/config/internal'
 import { startedAtMs } from '@hearsay/membership/internal'
 import type { RingDesc } from '@hearsay/ring'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
-import { overriddenRings } from '../ring-settings.ts'
+import { evaluateRings, overriddenRings } from '../ring-settings.ts'
 import { readStored, readSwitched, type Stored } from '../stored-rings.ts'
 import { wallNow } from '../system.ts'
 import { type Crawl, crawl } from './crawl.ts'
 import { entriesOf } from './member-state.ts'
-import { surveyedRing } from './surveyed-ring.ts'
 
 /** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
@@ -50,22 +48,17 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   )
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
   const found = ringsOf(stored, crawled)
-  const keys = [...found.keys()].sort()
   // Mimir configures its partition ring separately, so it may be in memberlist even if another store's prefix covers
   // its key.
   const partitionRings = new Map([...crawled.partitionRings, ...stored.partitionRings])
-  const product = connection.overrides.product ?? config.servers?.product ?? productOfRings(keys)
-  const context = {
-    config,
-    overrides: { ...connection.overrides, product },
-    liveMembers: liveMembersOf(crawled),
-    nowMs,
-  }
-  const rings = keys.map((key) => {
-    const store = stored.blockOf(key)?.store ?? 'memberlist'
-    const partitionRing = partitionRingOf(key, partitionRings, keys)
-    return surveyedRing({ key, ring: found.get(key)!, store, partitionRing }, context)
-  })
+  const liveMembers = liveMembersOf(crawled)
+  const members = [...liveMembers, ...(views[0]?.members ?? [])]
+  const state = { rings: found, storedRings: stored.rings, partitionRings, members, liveMembers, nowMs }
+  const rings = evaluateRings(state, config, connection.overrides).map((ring) => ({
+    ...ring,
+    store: stored.blockOf(ring.key)?.store ?? 'memberlist',
+    entries: entriesOf(found.get(ring.key)!),
+  }))
   const expectedRings = [
     ...new Set([...namedRings, ...overriddenRings(connection.overrides), ...configuredRings(config)]),
   ]
@@ -128,13 +121,4 @@ function configuredRings({ kvstores = [], values }: Config): readonly string[] {
   const common = kvstores.find(({ place }) => place.startsWith('common.ring.'))
   const inherited = ingesters.length === 0 && common ? [`${common.prefix}ring`] : []
   return [...ingesters, ...inherited, ...(values['ring.key'] ? [values['ring.key']] : [])]
-}
-
-/**
- * Returns `tempo` if the ring keys identify Tempo. Mimir and Loki need no detection, because they have the same
- * defaults.
- */
-function productOfRings(keys: readonly string[]): Product | undefined {
-  const products = new Set(keys.flatMap((key) => productOf(key) ?? []))
-  return products.size === 1 && products.has('Tempo') ? 'tempo' : undefined
 }
