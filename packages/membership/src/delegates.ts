@@ -23,6 +23,8 @@ export interface MessageSource {
    * Inbound streams come from ephemeral ports, so their member is unknown.
    */
   readonly member?: string | undefined
+  /** @internal Set for a push/pull reply that does not list the local member. */
+  readonly isStranger?: boolean
 }
 
 /** The membership operations available to a delegate. */
@@ -51,6 +53,8 @@ export interface DelegateHost {
    * duplicate it.
    */
   isReceivingState?(): boolean
+  /** @internal Pings a member by name. Set only if the transport is dskit's, so that its members can join. */
+  readonly pingDskit?: ((name: string, onAck: () => void) => void) | undefined
 }
 
 /** Describes the push/pull that a delegate's `merge` hook is asked to approve. */
@@ -77,9 +81,10 @@ export interface Delegate {
   onMessage?(payload: Uint8Array, source: MessageSource): void
   /**
    * Returns the application state to send in a push/pull, which may be empty. The wire format carries one state, so the
-   * first non-empty one is used. It is sent asynchronously; do not modify it afterwards.
+   * first non-empty one is used. It is sent asynchronously; do not modify it afterwards. `isRequest` is true if this
+   * member initiates the push/pull.
    */
-  localState?(join: boolean): Uint8Array
+  localState?(join: boolean, isRequest?: boolean): Uint8Array
   /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
   isIncompressible?(state: Uint8Array): boolean
   /**
@@ -198,8 +203,8 @@ export class Delegates {
   }
 
   /** Returns the first non-empty application state. */
-  localState(join: boolean): Uint8Array {
-    return this.#first((delegate) => delegate.localState?.(join))
+  localState(join: boolean, isRequest?: boolean): Uint8Array {
+    return this.#first((delegate) => delegate.localState?.(join, isRequest))
   }
 
   /** @internal Returns whether any delegate advises against compressing an application state. */

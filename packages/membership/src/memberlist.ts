@@ -491,6 +491,7 @@ export class Memberlist {
     this.#listeners.delegates.attach({
       ...delegateHost(() => this.#machine, this.#input, this.name),
       isReceivingState: () => network.streams.isReceivingState,
+      pingDskit: transport.carriedPackets && ((name, onAck) => void this.ping(name).then(onAck, () => {})),
     })
     const meta = this.#listeners.delegates.meta() ?? this.#settings.meta
     const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
@@ -568,7 +569,8 @@ export class Memberlist {
       initialIncarnation,
       wallOffsetMs: () => system.wallNow() - system.now(),
       random: () => system.random(),
-      localState: (join) => delegates.localState(join),
+      localState: (join, isRequest) => delegates.localState(join, isRequest),
+      isDskitTransport: transport.carriedPackets !== undefined,
       policy,
       ...(routing ? { routing } : {}),
       hooks: delegates.hooks(Math.min(MAX_PING_PAYLOAD_BYTES, budgetBytes >> 1)),

@@ -98,6 +98,7 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
   implausible: (state, wallNow) => implausibleTimes(state.replica, state, wallNow),
   withoutImplausible: (state, wallNow) =>
     implausibleTimes(state.replica, state, wallNow).length > 0 ? replicaRecord.empty : state,
+  without: (state, isOmitted) => (replicaDesc.names(state).some(isOmitted) ? replicaRecord.empty : state),
   toJson: (value) => ({
     replica: value.replica,
     received_at: int64ToJson(value.receivedAt),
@@ -265,6 +266,8 @@ export const propagationDelayTracker: ValueType<Beacons, BeaconsJson> = {
   implausible: (state, wallNow) => [...state].flatMap(([id, each]) => implausibleTimes(id, each, wallNow)),
   withoutImplausible: (state, wallNow) =>
     new Map([...state].filter(([id, each]) => implausibleTimes(id, each, wallNow).length === 0)),
+  without: (state, isOmitted) =>
+    [...state.keys()].some(isOmitted) ? new Map([...state].filter(([id]) => !isOmitted(id))) : state,
   dropTombstones,
   toJson,
   fromJson,

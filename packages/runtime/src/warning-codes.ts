@@ -123,6 +123,12 @@ export type WarningCode =
    * shows their fingerprints.
    */
   | 'HEARSAY_ENCRYPTION_KEY_MISMATCH'
+  /**
+   * This member has had no contact with Mimir, Loki or Tempo for 20 s, or has restored their rings from `dataDir`
+   * without reaching them. It still shows their entries, but does not send them. Fix: check that the servers are
+   * reachable. If they are gone for good, forget their instances.
+   */
+  | 'HEARSAY_ENTRIES_REMEMBERED'
   /** A peer encrypts, but this member has no key. Fix: configure the same keys on both. */
   | 'HEARSAY_ENCRYPTION_KEY_MISSING'
   /** A ring's `onFlush` hook threw, so this instance's data may be lost. Fix: correct the hook; see `error`. */

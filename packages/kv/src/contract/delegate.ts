@@ -11,6 +11,8 @@ export type KvBroadcastEnd = 'transmitted' | 'superseded' | 'pruned' | 'stopped'
 export interface QueuedBroadcast extends KvBroadcast {
   /** Must be called when the change leaves the queue. */
   readonly onFinished: (end: KvBroadcastEnd) => void
+  /** @internal Checked before each transmission. An obsolete change ends as `superseded`. */
+  readonly isObsolete?: (() => boolean) | undefined
 }
 
 /** Persistent connections to other members' stores. Messages to the same member are delivered in order. */
@@ -60,6 +62,8 @@ export interface KvHost {
   sendPacket?(member: string, payload: Uint8Array): void
   /** Returns whether a large state is arriving for a join. Anti-entropy waits for it. */
   isReceivingState?(): boolean
+  /** @internal Pings a member by name. Set only if the transport is dskit's, so that its members can join. */
+  readonly pingDskit?: ((member: string, onAck: () => void) => void) | undefined
   /** Direct connections. Without them, the store replicates only by gossip and push/pull. */
   readonly peers?: KvPeers | undefined
 }
@@ -70,6 +74,8 @@ export interface KvSource {
   readonly channel: 'packet' | 'stream'
   /** The sending member, if known for certain. */
   readonly member?: string | undefined
+  /** @internal Set for a push/pull reply that does not list the local member. */
+  readonly isStranger?: boolean
 }
 
 /** The store's memberlist delegate, which the membership layer calls. */
@@ -77,8 +83,8 @@ export interface KvDelegate {
   attach(host: KvHost): void
   /** Handles a broadcast from a peer. `payload` is valid only during the call. */
   onMessage(payload: Uint8Array, source: KvSource): void
-  /** The local state for a push/pull. */
-  localState(join: boolean): Uint8Array
+  /** The local state for a push/pull. `isRequest` is true if this member initiates it. */
+  localState(join: boolean, isRequest?: boolean): Uint8Array
   /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
   isIncompressible?(state: Uint8Array): boolean
   /** Merges a peer's full state. `state` is valid only during the call. */

@@ -189,6 +189,17 @@ export interface ValueType<State, Json = unknown> {
    * peers nor forwards them.
    */
   withoutImplausible?(state: State, wallNow: UnixMs): State
+  /**
+   * @internal Returns the state without some of its {@link names}, or the same object if none is omitted. Only dskit's
+   * types have it, and the store then tracks which of their entries are other programs'. An entry that a remaining one
+   * refers to is kept, unless `isExact` is true.
+   */
+  without?(state: State, isOmitted: (name: string) => boolean, isExact?: boolean): State
+  /**
+   * @internal Returns `hearsay` if an entry itself shows that hearsay wrote it, and `creator` if it remains its
+   * creator's when another program edits it. By default, an entry belongs to its last writer.
+   */
+  originOf?(state: State, name: string): 'hearsay' | 'creator' | undefined
   /** Returns the JSON form, used for display and by the HTTP API. */
   toJson(state: State): Json
   /** The inverse of {@link toJson}. Throws an error whose message has the path of the first problem. */

@@ -51,7 +51,7 @@ export class SentChanges {
     this.#maxGossipedBytes = maxGossipedBytes
   }
 
-  send(item: KvBroadcast): void {
+  send(item: KvBroadcast, isObsolete?: () => boolean): void {
     if (this.host === undefined) return // mutant: queue-gossip
     const { key, names, version, class: broadcastClass, payload } = item
     this.#queued[broadcastClass]++
@@ -65,7 +65,15 @@ export class SentChanges {
       if (end === 'pruned') this.#dropped(broadcastClass, payload.length)
       if (this.#queued.local === 0) for (const resolve of this.#whenFlushed.splice(0)) resolve()
     }
-    const queued = { key, names, version, class: broadcastClass, payload, onFinished }
+    const queued = {
+      key,
+      names,
+      version,
+      class: broadcastClass,
+      payload,
+      onFinished,
+      ...(isObsolete && { isObsolete }),
+    }
     if (!this.isSaturated) this.#gossip(queued)
     else {
       this.#backlog.add(queued)
@@ -101,7 +109,8 @@ export class SentChanges {
       while (this.#gossipedBytes < this.#maxGossipedBytes) {
         const next = this.#backlog.next()
         if (!next) return
-        this.#gossip(next)
+        if (next.isObsolete?.()) next.onFinished('superseded')
+        else this.#gossip(next)
       }
     }
     this.host?.broadcast({ ...item, onFinished })

@@ -28,6 +28,7 @@ import { asUnixMs, type UnixMs } from '../contract/system.ts'
  * | 5 | update time | int64 | Unix milliseconds of the deletion; 0: not set |
  * | 15 | saved at | int64 | hearsay extension, for a value from a stale snapshot; other readers skip it |
  * | 16 | deletion log | bytes | hearsay extension, in a separate pair; other readers skip it |
+ * | 17 | of hearsay | bool | hearsay extension, only in snapshots; other readers skip it |
  */
 export interface KvPair {
   readonly key: string
@@ -43,6 +44,8 @@ export interface KvPair {
   readonly savedAtMs?: UnixMs
   /** An encoded deletion log. The other fields of such a pair are ignored. */
   readonly deletionLog?: Uint8Array
+  /** Whether a saved value of a dskit type is known to have no entries of other programs. */
+  readonly isOfHearsay?: boolean
 }
 
 const KEY = 1
@@ -52,6 +55,7 @@ const DELETED = 4
 const UPDATE_TIME = 5
 const SAVED_AT = 15
 const DELETION_LOG = 16
+const OF_HEARSAY = 17
 
 const nothing = new Uint8Array(0)
 
@@ -119,6 +123,7 @@ function writePair(out: ByteWriter, pair: KvPair): void {
   if (pair.updateTimeMs !== 0) fields.int(UPDATE_TIME, pair.updateTimeMs)
   if (pair.savedAtMs) fields.int(SAVED_AT, pair.savedAtMs)
   if (pair.deletionLog) fields.bytes(DELETION_LOG, pair.deletionLog)
+  if (pair.isOfHearsay) fields.bool(OF_HEARSAY, true)
 }
 
 /**
@@ -143,6 +148,7 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
     pair.updateTimeMs === 0 &&
     !pair.savedAtMs &&
     !pair.deletionLog &&
+    !pair.isOfHearsay &&
     pair.value.length > 0 &&
     message.length === pairBytes(pair) &&
     pair.value.byteOffset + pair.value.length === message.byteOffset + valueEnd(pair.key, pair.value.length)
@@ -152,7 +158,8 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
 /**
  * Returns an upper bound of the size of an encoded pair. It is exact unless the pair has a timestamp or an empty field.
  */
-export function pairBytes({ key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog }: KvPair): number {
+export function pairBytes(pair: KvPair): number {
+  const { key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog, isOfHearsay } = pair
   return (
     delimitedSize(KEY, textSize(key)) +
     delimitedSize(VALUE, value.length) +
@@ -160,7 +167,8 @@ export function pairBytes({ key, value, codecId, deleted, updateTimeMs, savedAtM
     (deleted ? tagSize(DELETED) + 1 : 0) +
     (updateTimeMs === 0 ? 0 : tagSize(UPDATE_TIME) + MAX_VARINT_BYTES) +
     (savedAtMs ? tagSize(SAVED_AT) + MAX_VARINT_BYTES : 0) +
-    (deletionLog ? delimitedSize(DELETION_LOG, deletionLog.length) : 0)
+    (deletionLog ? delimitedSize(DELETION_LOG, deletionLog.length) : 0) +
+    (isOfHearsay ? tagSize(OF_HEARSAY) + 1 : 0)
   )
 }
 
@@ -183,6 +191,7 @@ function readPair(fields: FieldReader): KvPair {
   let updateTimeMs = asUnixMs(0)
   let savedAt: bigint | undefined
   let deletionLog: Uint8Array | undefined
+  let isOfHearsay = false
   while (fields.next()) {
     switch (fields.number) {
       case KEY:
@@ -206,11 +215,15 @@ function readPair(fields: FieldReader): KvPair {
       case DELETION_LOG:
         deletionLog = fields.bytes()
         break
+      case OF_HEARSAY:
+        isOfHearsay = fields.bool()
+        break
       default:
         fields.skip()
     }
   }
-  const pair = { key, value, codecId, deleted, updateTimeMs }
+  let pair: KvPair = { key, value, codecId, deleted, updateTimeMs }
+  if (isOfHearsay) pair = { ...pair, isOfHearsay }
   if (deletionLog) return { ...pair, deletionLog }
   return savedAt ? { ...pair, savedAtMs: asTime(savedAt) } : pair
 }

@@ -148,7 +148,7 @@ export class EntryTable {
       this.#evictable.delete(needed)
     }
     const key = this.#evictable.first
-    if (key !== undefined) this.#remove(key)
+    if (key !== undefined) this.remove(key)
     return key
   }
 
@@ -165,7 +165,7 @@ export class EntryTable {
       if (!entry?.deleted) this.#deletedKeys.delete(key)
       else if (isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)) purged.push(entry)
     }
-    for (const { key } of purged) this.#remove(key)
+    for (const { key } of purged) this.remove(key)
     this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
     return purged
   }
@@ -173,7 +173,7 @@ export class EntryTable {
   /** Removes a deleted entry if the next {@link purge} would in any case, and returns whether it did. */
   purgeIfDue(entry: Entry): boolean {
     const isDue = this.#purgeAfterMs > 0 && isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)
-    if (isDue) this.#remove(entry.key)
+    if (isDue) this.remove(entry.key)
     return isDue
   }
 
@@ -235,7 +235,7 @@ export class EntryTable {
       // Never purge a key in the sweep that expires it, even after a clock jump, so that watchers can still read the
       // change.
       if (left && change === undefined && isEmpty(type, kept)) {
-        this.#remove(key)
+        this.remove(key)
         swept.push({ kind: 'purged', entry: before })
         return
       }
@@ -314,7 +314,7 @@ export class EntryTable {
     else if (!this.unencoded.has(key)) this.unencoded.set(key, bytesBefore)
   }
 
-  #remove(key: string): void {
+  remove(key: string): void {
     const entry = this.byKey.get(key)!
     this.revision++
     this.byKey.delete(key)

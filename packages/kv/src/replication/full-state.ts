@@ -30,17 +30,12 @@ export class FullStates {
   }
 
   /**
-   * Encodes the full state. Entries that cannot be encoded are omitted and reported to `onSkipped`. Entries beyond the
-   * size limit are omitted too, and the next state starts with them: concurrent writers can exceed the limit together,
+   * Encodes a full state from {@link encodable} entries. Entries beyond the
+   * size limit are omitted, and the next state starts with them: concurrent writers can exceed the limit together,
    * and a peer would reject an oversized state entirely. Rings and published state are always included, so that a new
    * member has them once it has joined. `savedAtOf` gives the `savedAtMs` of a key's pair, if it has one.
    */
-  encode(
-    onSkipped?: OnSkipped,
-    wants?: (codecId: string) => boolean,
-    savedAtOf?: (key: string) => UnixMs | undefined,
-  ): Uint8Array {
-    const entries = this.encodable(onSkipped, wants)
+  encode(entries: readonly Entry[], savedAtOf?: (key: string) => UnixMs | undefined): Uint8Array {
     const all = entries.map((entry) => {
       const savedAtMs = savedAtOf?.(entry.key)
       return savedAtMs ? encodePair({ ...pairOf(entry, entry.value), savedAtMs }) : entry.encoded

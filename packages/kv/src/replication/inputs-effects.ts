@@ -42,6 +42,8 @@ export interface RemotePair {
 
 /** An input to the store's state machine. */
 export type KvInput =
+  /** Reports that the whole state of a dskit member has been merged. */
+  | { readonly kind: 'dskit-state-merged' }
   /** Registers a value type. */
   | { readonly kind: 'declare'; readonly type: AnyValueType }
   /**

@@ -11,6 +11,7 @@ import { type EncodedPair, encodePair, type KvPair, unpackBytes } from './codec.
 import type { BucketDigests } from './digests.ts'
 import { EntryTable, type KeyTombstones } from './entries.ts'
 import type { Entry } from './entry.ts'
+import type { ForeignEntries } from './foreign-entries.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput } from './inputs-effects.ts'
 import { LocalWriter } from './local-writer.ts'
@@ -41,6 +42,8 @@ export class KvMachine {
   readonly undeclared = new UndeclaredPairs()
   /** The deletion log and its rules. */
   readonly staleData: StaleData
+  /** @internal */
+  readonly foreignEntries: ForeignEntries
 
   constructor(options: KvMachineOptions = {}) {
     const replica = new Replica(options)
@@ -49,6 +52,7 @@ export class KvMachine {
     this.#restorer = new Restorer(replica, options.hintGraceMs)
     this.#fullStates = new FullStates(replica.entries, replica.maxBytes, replica.maySend)
     this.staleData = replica.staleData
+    this.foreignEntries = replica.foreign
   }
 
   /**
@@ -96,6 +100,9 @@ export class KvMachine {
         if (input.key === undefined) this.staleData.release()
         else replica.expire(input.key)
         this.#restorer.useHints(input.key)
+        break
+      case 'dskit-state-merged':
+        replica.foreign.stateMerged()
         break
       case 'peer-started':
         this.#restorer.peerStarted(input.atMs)
@@ -253,22 +260,28 @@ export class KvMachine {
   /** Like {@link pairs}, but returns packed pairs without copying them. */
   encodedPairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly EncodedPair[] {
     const entries = [...this.entries()].flatMap(
-      (entry) => entry.savedPair((cause) => onSkipped?.(entry.key, cause)) ?? [],
+      (entry) => this.foreignEntries.savedPair(entry, (cause) => onSkipped?.(entry.key, cause)) ?? [],
     )
     return [...(log ? [log] : []), ...entries, ...this.#restorer.unmerged.all.map(encodePair)]
   }
 
-  /** See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers. */
+  /**
+   * See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers, and `isOwnOnly` all
+   * entries of other programs.
+   */
   fullState(
     onSkipped?: (key: string, cause: unknown) => void,
     isWithheld = false,
     now: number = this.#replica.now,
+    isOwnOnly = false,
   ): Uint8Array {
     const unlogged = (codecId: string): boolean =>
       this.#replica.maySend(codecId) && this.#replica.types.get(codecId)?.logs !== 'parts'
-    return this.#fullStates.encode(onSkipped, isWithheld ? unlogged : undefined, (key) =>
-      this.#restorer.savedAtOf(key, now),
-    )
+    const entries = this.#fullStates
+      .encodable(onSkipped, isWithheld ? unlogged : undefined)
+      .map((entry) => this.foreignEntries.sendable(entry, isOwnOnly))
+      .filter((entry) => entry !== undefined)
+    return this.#fullStates.encode(entries, (key) => this.#restorer.savedAtOf(key, now))
   }
 
   /** The entries of {@link fullState}. */

@@ -86,7 +86,10 @@ function mergePair(replica: Replica, rules: TypeRules, input: RemotePair): Resul
     deletedAt,
     known: undefined,
   } as const
-  const { outcome, cause } = replica.merge(key, incoming, 'relayed', input, isWhole)
+  const foreign = type.without && replica.foreign.contact && replica.foreign
+  foreign?.confirm(input, live)
+  const { outcome, cause, change } = replica.merge(key, incoming, 'relayed', input, isWhole)
+  foreign?.received(input, type.names(live), change === undefined ? [] : type.names(change))
   return { outcome, cause, state }
 }
 

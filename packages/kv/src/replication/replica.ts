@@ -15,7 +15,8 @@ import { encodePooledPair, isAllOf, MAX_STATE_PAIRS } from './codec.ts'
 import { placeOf } from './digests.ts'
 import type { Swept } from './entries.ts'
 import { EntryTable } from './entries.ts'
-import { type Entry, pairOf } from './entry.ts'
+import { Entry, pairOf } from './entry.ts'
+import { ForeignEntries } from './foreign-entries.ts'
 import type { KvEffect, KvOutcome, PairChannel, RemotePair } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { mergeEntry } from './merge.ts'
@@ -44,6 +45,7 @@ export class Replica {
   readonly entries: EntryTable
   readonly staleData: StaleData
   readonly deletions: Deletions
+  readonly foreign: ForeignEntries = new ForeignEntries(this)
   readonly tombstoneTimeoutOf: (type: AnyValueType) => number
   /** The shortest time for which every kind of removal leaves a tombstone. */
   readonly retentionMs: number
@@ -195,6 +197,7 @@ export class Replica {
     if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
       entry.cache(payload, sizeBytes)
     this.store(merged, received ? 'remote' : 'local', payload?.length ?? 0)
+    if (!received && !incoming.deleted) this.foreign.edited(key, names)
     if (payload !== undefined) {
       const { rules, version } = entry
       const part = rules.coalescible(entry, change)
@@ -261,7 +264,21 @@ export class Replica {
     this.purged(key)
   }
 
+  /** Removes a key from this store only. */
+  remove(key: string): void {
+    this.entries.remove(key)
+    this.purged(key)
+  }
+
+  /** Replaces a value in this store only, without a merge. `change` is reported to watchers. */
+  overwrite(before: Entry, fields: Partial<Pick<Entry, 'state' | 'deleted' | 'deletedAt'>>, change: unknown): void {
+    const entry = new Entry({ ...before, ...fields, version: before.version + 1, updatedAt: this.wallNow })
+    this.entries.set(entry, undefined, 0, this.now, this.wallNow)
+    this.#notify(entry, change, 'remote')
+  }
+
   purged(key: string): void {
+    this.foreign.purged(key)
     this.effects.push({ kind: 'purged', key })
   }
 

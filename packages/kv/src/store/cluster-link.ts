@@ -24,11 +24,13 @@ import { LOG_PAIR } from '../replication/stale-data.ts'
 import type { MessageHistory } from '../telemetry/message-history.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { register } from '../values/register.ts'
+import { DskitContact } from './dskit-contact.ts'
 import { EncodeAhead } from './encode-ahead.ts'
 import type { QueuedPair } from './pair-queue.ts'
 import { PairQueue } from './pair-queue.ts'
 import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receiver.ts'
 import type { KvRejection } from './subscribers.ts'
+import type { WarnOfKey } from './warnings.ts'
 
 /**
  * Deletion log size above which a full state is sent uncompressed. LZW takes about 20 ms per MiB on each side, and the
@@ -46,6 +48,7 @@ export interface LinkedStore {
   readonly history: MessageHistory
   readonly closing: AbortSignal
   readonly reject: (rejection: KvRejection) => void
+  readonly warn: WarnOfKey
 }
 
 type Received = Extract<KvEffect, { readonly kind: 'received' }>
@@ -77,6 +80,7 @@ export class ClusterLink {
   readonly #fullStateFallback: FullStateFallback
   readonly #encodeAhead: EncodeAhead
   readonly #unapplied = new UnappliedPairs()
+  #contact: DskitContact | undefined
   #stopWatchingClock: (() => void) | undefined
 
   constructor(store: LinkedStore) {
@@ -109,26 +113,36 @@ export class ClusterLink {
 
   delegate(): Required<KvDelegate> {
     const propagations = this.propagations
+    const { system, machine, warn } = this.#store
+    const foreign = machine.foreignEntries
     return {
       attach: (host) => {
         this.sent.host = host
         propagations.host = host
         if (host.peers) this.#connect(host, host.peers)
+        if (!host.pingDskit) return
+        this.#contact = new DskitContact({ host, system, foreign, onRemembered: (key) => warn('remembered', key) })
+        foreign.contact = this.#contact
       },
       onPeerMessage: (payload, member) => {
         if (!this.#store.closing.aborted) this.peers?.received(payload, member)
       },
-      peersChanged: () => this.peers?.membersChanged(),
-      keepsUp: (member) => this.peers?.isReplicatedDirectly(member) ?? false,
+      peersChanged: () => {
+        this.peers?.membersChanged()
+        this.#contact?.refresh()
+      },
+      // Anti-entropy sends whole values, so it skips the types with remembered entries and leaves them to push/pulls.
+      keepsUp: (member) => !!this.peers?.isReplicatedDirectly(member) && foreign.rememberedCodecIds().size === 0,
       // The push/pulls of a handover are joins, which would omit a state that was exchanged recently.
       needsState: () => this.peers?.isHandingOver || this.#store.machine.staleData.isWithheld(this.#store.system.now()),
       onMessage: (payload, { member }) => {
         if (!this.#store.closing.aborted) this.receiver.broadcast(payload, member && propagations.processOf(member))
       },
       // mutant: push-pull-state
-      localState: (join) => (this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
+      localState: (join, isRequest = false) =>
+        this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, isRequest),
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
-      mergeRemoteState: (state, _join, { member }) => {
+      mergeRemoteState: (state, _join, { member, isStranger = false }) => {
         if (this.#store.closing.aborted) return
         if (member) {
           this.sent.answered(member)
@@ -136,7 +150,18 @@ export class ClusterLink {
         }
         this.peers?.stateArrived(member)
         const process = member && propagations.processOf(member)
-        this.receiver.fullState(state, process, process ? propagations.answered(process) : undefined)
+        this.#contact?.refresh()
+        if (!process) return this.receiver.fullState(state)
+        const period = this.#contact?.isDskit(process) ? this.#contact.answered(isStranger) : undefined
+        const onAnswered = propagations.answered(process)
+        const onKeys = (keys: ReadonlySet<string>): void => {
+          onAnswered?.(keys)
+          void this.receiver.idle().then(() => {
+            if (period === this.#contact!.period() && !this.#store.closing.aborted)
+              this.#store.driver.input({ kind: 'dskit-state-merged' })
+          })
+        }
+        this.receiver.fullState(state, process, period === undefined ? onAnswered : onKeys)
       },
     }
   }
@@ -144,18 +169,24 @@ export class ClusterLink {
   close(): void {
     this.#fullStateFallback.close()
     this.peers?.close()
+    this.#contact?.close()
     this.#stopWatchingClock?.()
     this.receiver.close()
     this.#encodeAhead.close()
     this.propagations.close(this.#store.closing.reason)
   }
 
-  #localState(join: boolean): Uint8Array {
+  #localState(join: boolean, isRequest: boolean): Uint8Array {
+    this.#contact?.refresh()
+    // A request is sent before the process at that address is known. Members get foreign entries when they ask for
+    // them.
+    const isOwnOnly = isRequest || (!join && this.#contact?.hasNewcomer)
     const isWithheld = this.#store.machine.staleData.isWithheld(this.#store.system.now())
     const state = this.#store.machine.fullState(
       () => this.#store.counters.messagesToBroadcastDropped++,
       isWithheld,
       this.#store.system.now(),
+      isOwnOnly,
     )
     this.#store.counters.statePulls++
     this.#store.counters.statePullsBytes += state.length
@@ -209,7 +240,7 @@ export class ClusterLink {
       log: machine.staleData.log,
       unapplied: this.#unapplied,
       freeKeys: () => machine.freeKeys,
-      types: () => machine.types().filter((type) => maySend(type.codecId)),
+      types: () => machine.types().filter(({ codecId }) => this.sendsWhole(codecId)),
     }
     this.peers = new DirectReplicator({
       host,
@@ -225,7 +256,7 @@ export class ClusterLink {
       },
       mergeLog: (log) => (log ? this.receiver.log(log) : this.#store.driver.handle({ kind: 'remote-log', log })),
       idle: () => this.receiver.idle(),
-      gossip: (item) => this.sent.send(item),
+      gossip: (item) => this.#gossip(item),
       isGossipSaturated: () => this.sent.isSaturated,
     })
     this.propagations.peers = this.peers
@@ -306,10 +337,25 @@ export class ClusterLink {
     else this.sent.send(item)
   }
 
+  /** Whether the values of a codec may be sent as they are stored. */
+  sendsWhole(codecId: string): boolean {
+    const { settings, machine } = this.#store
+    return (settings.maySend?.(codecId) ?? true) && !machine.foreignEntries.rememberedCodecIds().has(codecId)
+  }
+
+  /** Queues a change for gossip. The queue can outlast a break in contact, which a forwarded foreign entry must not. */
+  #gossip(item: KvBroadcast): void {
+    const isForeign = item.class === 'relayed' && this.#store.machine.foreignEntries.includes(item.key, item.names)
+    const period = isForeign && this.#contact!.period()
+    this.sent.send(item, isForeign ? () => this.#contact!.period() !== period : undefined)
+  }
+
   perform(effect: KvEffect): void {
     if (effect.kind === 'broadcast') {
+      const { key, names } = effect.item
+      if (effect.source !== 'local' && !this.#store.machine.foreignEntries.mayForward(key, names)) return
       if (this.peers) this.peers.dissemination.disseminate(effect.item, effect.source)
-      else this.sent.send(effect.item)
+      else this.#gossip(effect.item)
       // Without a host, no full state is ever requested.
       if (this.sent.host && this.#store.machine.isLarge) this.#encodeAhead.changed()
       if (this.#store.history.isOn) this.#store.history.sent(effect.item, this.#store.system.wallNow())

@@ -142,6 +142,7 @@ export class KvStore {
       history: this.history,
       closing: this.closing,
       reject: (rejection) => this.#subscribers.reject(rejection),
+      warn: this.#warn,
     })
     for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
@@ -214,6 +215,19 @@ export class KvStore {
   /** @internal Returns those of {@link keys} that hold a hash ring, or a partition ring if that codec is given. */
   ringKeys(codecId: 'ringDesc' | 'partitionRingDesc' = 'ringDesc'): string[] {
     return [...this.#machine.ringKeys].filter((key) => this.#machine.entry(key)?.type.codecId === codecId)
+  }
+
+  /**
+   * Returns the names of a key's entries that another program wrote, and that none of its members has sent since the
+   * last break in contact with them. They may be outdated, so they are readable but not replicated.
+   */
+  remembered(key: string): readonly string[] {
+    return this.#machine.foreignEntries.remembered(storedKey(key), 'visible')
+  }
+
+  /** @internal Records that an entry is this member's own, although it had no need to write it. */
+  adopt(key: string, name: string): void {
+    this.#machine.foreignEntries.edited(storedKey(key), [name])
   }
 
   /** Returns the metadata of every key in {@link keys}, without values. */
@@ -375,7 +389,9 @@ export class KvStore {
     const entry = this.#machine.entry(key)
     if (entry === undefined) throw new KvError('KEY_UNKNOWN', `${JSON.stringify(key)}: no such key`)
     const { type, deleted, deletedAt } = entry
-    const state = entry.isGone ? entry.state : (options.change ?? entry.state)
+    const state = entry.isGone
+      ? entry.state
+      : (options.change ?? this.#machine.foreignEntries.withoutRemembered(entry, entry.state))
     return this.#cluster.propagations.wait({ key, type, state, deleted, deletedAt: deletedAt || undefined }, options)
   }
 
@@ -516,7 +532,7 @@ export class KvStore {
   replicatedCodecIds(): string[] {
     const inUse = new Set<string>()
     for (const { type, deleted } of this.#listed('')) if (!deleted) inUse.add(type.codecId)
-    return [...inUse].filter((codecId) => this.#options.maySend?.(codecId) ?? true)
+    return [...inUse].filter((codecId) => this.#cluster.sendsWhole(codecId))
   }
 
   /** @internal Whether the store has anything that other members need: a value, a tombstone or a logged deletion. */
@@ -526,7 +542,7 @@ export class KvStore {
 
   /** @internal Yields the codec id of each item that {@link hasReplicatedData} counts. */
   *codecIdsOfData(): Generator<string, void> {
-    const { maySend = () => true } = this.#options
+    const maySend = (codecId: string): boolean => this.#cluster.sendsWhole(codecId)
     for (const { type, isExpired } of this.#machine.entries())
       if (!isExpired && maySend(type.codecId)) yield type.codecId
     if (!this.#machine.staleData.log.isEmpty && maySend(register.codecId)) yield register.codecId

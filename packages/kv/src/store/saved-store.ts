@@ -42,7 +42,7 @@ export interface CapturedValues {
 
 export function savedValues(machine: KvMachine, subscribers: Subscribers, system: KvSystem): SavedValues {
   const encodeEntry = (entry: Entry): EncodedPair | undefined =>
-    entry.savedPair((cause) => {
+    machine.foreignEntries.savedPair(entry, (cause) => {
       subscribers.note({ kind: 'type-failed', failure: { key: entry.key, codecId: entry.type.codecId, cause } })
       subscribers.flush()
     })

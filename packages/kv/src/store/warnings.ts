@@ -18,6 +18,9 @@ const rejectionAdvice = ({ declareType }: Remedies): Partial<Record<KvOutcome, s
   'store-full': 'the store is full. Delete keys or store less data',
 })
 
+/** Codecs of values that Mimir, Loki and Tempo gossip for their own use, and that no other member needs. */
+const SERVER_CODECS: readonly string[] = ['usagestats.jsonCodec', 'propagationDelayTracker']
+
 /** Logs the problems of a store: one line a minute for each reason and codec. */
 export function logStoreProblems(
   store: Subscribers,
@@ -41,6 +44,7 @@ export function logStoreProblems(
     for (const entry of type.implausible?.(change, asUnixMs(0)) ?? []) compare(key, entry)
   }
   store.on('rejected', ({ key, codecId: codec, channel, outcome: reason, cause }) => {
+    if (reason === 'unknown-codec' && SERVER_CODECS.includes(codec)) return
     const error = cause === undefined ? {} : { error: messageOf(cause) }
     const fields = { reason, key, codec, channel, ...error, code: 'HEARSAY_VALUE_REFUSED' } as const
     const advice = adviceByReason[reason]
@@ -82,6 +86,11 @@ const keyWarnings = {
     message:
       'a prefix watcher missed changes, because its buffer is full. Read it faster, or raise watchPrefixBufferSize',
     code: 'HEARSAY_CHANGES_DROPPED',
+  },
+  remembered: {
+    message:
+      'no dskit member has confirmed the stored entries of other programs, so they may be outdated and are not sent. Check that the servers are running and reachable',
+    code: 'HEARSAY_ENTRIES_REMEMBERED',
   },
   'hint-merged': {
     message:

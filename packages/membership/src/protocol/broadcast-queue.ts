@@ -38,6 +38,8 @@ export interface Broadcast {
   /** The payload, without the message type byte. It is not copied. */
   readonly payload: Uint8Array
   readonly onFinished?: (end: BroadcastEnd) => void
+  /** @internal Checked before each transmission. An obsolete item ends as `superseded`. */
+  readonly isObsolete?: (() => boolean) | undefined
 }
 
 /**
@@ -97,6 +99,8 @@ export class BroadcastQueue {
   #owedBytes = 0
   /** The local member's queued message about itself. */
   #own: QueuedItem | undefined
+  /** The items that can become obsolete, oldest first. */
+  readonly #perishable = new Map<QueuedItem, () => boolean>()
 
   /** Queues a membership message, in place of an earlier one about the same member. */
   control(peer: PeerIndex, part: Part, onFinished?: (end: BroadcastEnd) => void): QueuedItem {
@@ -143,6 +147,7 @@ export class BroadcastQueue {
     const superseded = others.supersededBy(item)
     this.#lanes[item.class].put(item) // mutant: queue-payload
     others.add(item)
+    if (broadcast.isObsolete) this.#perishable.set(item, broadcast.isObsolete)
     for (const old of superseded) this.#finish(old, 'superseded')
     this.#prune(item.class)
   }
@@ -174,6 +179,7 @@ export class BroadcastQueue {
     userShare: number,
     limits: TransmitLimits,
   ): readonly Part[][] {
+    this.#dropObsolete()
     const taken: QueuedItem[] = []
     const packets: Part[][] = []
     let sizeBytes = 0
@@ -234,6 +240,7 @@ export class BroadcastQueue {
 
   /** Selects one item that is too large for a packet, to be sent on a stream. */
   takeOversize(budgetBytes: number, limits: TransmitLimits, exclude: ReadonlySet<number>): QueuedItem | undefined {
+    this.#dropObsolete()
     for (const lane of classes) {
       const item = this.#lanes[lane].longer(budgetBytes, exclude)
       if (!item) continue
@@ -313,6 +320,15 @@ export class BroadcastQueue {
     for (const item of items) if (item.transmits >= limits[item.class]) item.onFinished?.('transmitted')
   }
 
+  /** Items become obsolete in the order in which they were queued, so the first current one ends the search. */
+  #dropObsolete(): void {
+    if (this.#perishable.size === 0) return
+    for (const [item, isObsolete] of this.#perishable) {
+      if (!isObsolete()) return
+      this.#finish(item, 'superseded')
+    }
+  }
+
   #prune(name: BroadcastClass): void {
     const lane = this.#lanes[name]
     const maxItems = name === 'control' ? MAX_QUEUED_CONTROL_ITEMS : MAX_QUEUED_ITEMS
@@ -333,7 +349,10 @@ export class BroadcastQueue {
   #forget(item: QueuedItem): void {
     if (--this.#itemCount === 0) this.#largestBytes = 0
     if (item.peer !== NO_PEER) this.#byPeer.take(item.peer)
-    else this.#lanes[item.class].payloads.forget(item)
+    else {
+      this.#lanes[item.class].payloads.forget(item)
+      this.#perishable.delete(item)
+    }
   }
 }
 

@@ -44,7 +44,9 @@ export interface MachineOptions {
   /** Returns a uniformly distributed number in [0, 1). */
   readonly random: () => number
   /** Returns the application state. Called whenever a push/pull is sent. */
-  readonly localState: (join: boolean) => Uint8Array
+  readonly localState: (join: boolean, isRequest?: boolean) => Uint8Array
+  /** @internal Whether the Go members of this cluster are dskit's. Default false. */
+  readonly isDskitTransport?: boolean
   readonly hooks?: MachineHooks | undefined
   /** Limits the targets of gossip and periodic push/pulls. Default: all members. */
   readonly routing?: Routing | undefined

@@ -77,7 +77,7 @@ export class PushPulls {
   hasMerged: boolean
   readonly #context: Context
   readonly #changes: StatusChanges
-  readonly #localState: (join: boolean) => Uint8Array
+  readonly #localState: (join: boolean, isRequest: boolean) => Uint8Array
   readonly #asksBeforeMerge: boolean
   readonly #exchanges = new Map<number, Exchange>()
   readonly #held: HeldMerges
@@ -90,7 +90,7 @@ export class PushPulls {
   constructor(
     context: Context,
     changes: StatusChanges,
-    localState: (join: boolean) => Uint8Array,
+    localState: (join: boolean, isRequest: boolean) => Uint8Array,
     asksBeforeMerge: boolean,
   ) {
     this.#context = context
@@ -173,7 +173,7 @@ export class PushPulls {
       this.#stateSource = { exchange, candidates, knownUntil: Number.POSITIVE_INFINITY, isReliedOn: false }
     }
     const timeoutMs = tuning.streamTimeoutMs
-    const message = this.#state(join, membersOnly)
+    const message = this.#state(join, membersOnly, true)
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs })
   }
 
@@ -239,10 +239,10 @@ export class PushPulls {
     this.#context.deadlines.set(deadlineOrder['push-pull'], at)
   }
 
-  #state(join: boolean, membersOnly = false): PushPull {
+  #state(join: boolean, membersOnly = false, isRequest = false): PushPull {
     const nodes = this.#context.table.states()
     if (membersOnly) return { type: 'push-pull', join, nodes, userState: noBytes, membersOnly }
-    return { type: 'push-pull', join, nodes, userState: this.#localState(join) }
+    return { type: 'push-pull', join, nodes, userState: this.#localState(join, isRequest) }
   }
 
   /**
@@ -339,7 +339,8 @@ export class PushPulls {
     }
     if (remote.userState.length > 0) {
       const member = isAnswer ? nameAt(table, from) : undefined
-      out.push({ kind: 'remote-state', state: remote.userState, join, source: { from, channel: 'stream', member } })
+      const source = { from, channel: 'stream', member, ...(isAnswer && !isListed && { isStranger: true }) } as const
+      out.push({ kind: 'remote-state', state: remote.userState, join, source })
     }
     onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(remote, now), remote })
   }

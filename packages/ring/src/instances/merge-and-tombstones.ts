@@ -7,6 +7,7 @@
 import { compareBytes, equalBytes } from '@hearsay/encoding'
 import type { ImplausibleEntry, Merged, Trimmed, UnixMs, ValueType } from '@hearsay/kv/contract'
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
+import { isOfHearsay } from '../members/marks.ts'
 import { decodeRing, decodeRingInSteps } from './decode.ts'
 import { encodeInstance, encodeRing } from './encode.ts'
 import { type InstanceDesc, InstanceState, type Int64 } from './instance-desc.ts'
@@ -30,6 +31,12 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
   implausible: implausibleEntries,
   withoutImplausible: (ring, wallNow) =>
     ring.with(implausibleEntries(ring, wallNow).map(({ name }) => [name, undefined] as const)),
+  without: (ring, isOmitted) =>
+    ring.with(ring.names().flatMap((name) => (isOmitted(name) ? [[name, undefined] as const] : []))),
+  originOf(ring, name) {
+    const entry = ring.get(name)
+    return entry && isOfHearsay(name, entry, undefined) ? 'hearsay' : undefined
+  },
   toJson: ringToJson,
   fromJson: ringFromJson,
 }

@@ -43,6 +43,17 @@ export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJs
       new Map([...ring.owners].filter(([name]) => !far.has(`${name}/${name}`))),
     )
   },
+  without(ring, isOmitted, isExact) {
+    const owners = new Map([...ring.owners].filter(([name]) => !isOmitted(name)))
+    // An owner needs its partition, whichever program created it.
+    const owned = new Set([...owners.values()].flatMap((each) => (isDeletedOwner(each) ? [] : each.ownedPartition)))
+    const partitions = new Map(
+      [...ring.partitions].filter(([id]) => (!isExact && owned.has(id)) || !isOmitted(String(id))),
+    )
+    const isWhole = owners.size === ring.owners.size && partitions.size === ring.partitions.size
+    return isWhole ? ring : new PartitionRingDesc(partitions, owners)
+  },
+  originOf: (ring, name) => (ring.owners.has(name) ? undefined : 'creator'),
   toJson: partitionRingToJson,
   fromJson: partitionRingFromJson,
 }

@@ -162,7 +162,11 @@ export class PartitionOwner {
       system,
       machine,
       withOwnTombstones: (ring, stored) => withTombstonesOf(machine.ownerName, settings.partition, ring, stored),
-      onEffect: (effect) => this.#handle(effect),
+      onEffect: (effect) => {
+        // A restarted owner finds its entry unchanged, and owners have no heartbeat.
+        if (effect.kind === 'joined') store.adopt?.(key, machine.ownerName)
+        this.#handle(effect)
+      },
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
     this.#driver.input({ kind: 'start' })

@@ -172,6 +172,8 @@ func (p *peer) do(ctx context.Context, r request) (any, error) {
 		return p.value(r.Key, r.Codec)
 	case "deleteKey":
 		return nil, p.kv.Delete(r.Key)
+	case "setUsageSeed":
+		return nil, p.setUsageSeed(ctx, r.Key)
 	case "setText":
 		return nil, p.setText(ctx, r.Key, r.Instance, r.State)
 	case "editPartitions":

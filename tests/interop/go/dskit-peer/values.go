@@ -12,11 +12,23 @@ import (
 
 // codecs are those that Mimir registers, and one of hearsay's if the application has it.
 func codecs(hasMaps bool) []codec.Codec {
-	known := []codec.Codec{ring.GetCodec(), ring.GetPartitionRingCodec(), replicaCodec()}
+	known := []codec.Codec{ring.GetCodec(), ring.GetPartitionRingCodec(), replicaCodec(), usageCodec{}}
 	if hasMaps {
 		known = append(known, lastWriterMapCodec{})
 	}
 	return known
+}
+
+// usageCodec has the id under which the servers gossip the seed of their usage reports. Its content is arbitrary.
+type usageCodec struct{ lastWriterMapCodec }
+
+// CodecID implements codec.Codec.
+func (usageCodec) CodecID() string { return "usagestats.jsonCodec" }
+
+func (p *peer) setUsageSeed(ctx context.Context, key string) error {
+	return p.kv.CAS(ctx, key, usageCodec{}, func(any) (any, bool, error) {
+		return lastWriterMap{"seed": {Name: "seed", At: time.Now().UnixMilli(), Value: []byte{1}}}, true, nil
+	})
 }
 
 // edit is a change of a value that is no hash ring.

@@ -1,0 +1,180 @@
+/**
+ * Decides whether this member is in unbroken contact with the dskit members of its cluster, and fetches their state
+ * after a break. Failure detection is too slow for this: a cluster can be replaced before any member is suspected.
+ */
+
+import { isClockIncarnation } from '@hearsay/runtime/internal'
+import type { KvHost } from '../contract/delegate.ts'
+import type { Disarm, KvSystem } from '../contract/system.ts'
+import { stateReceivers } from '../gossip/queue.ts'
+import { type Contact, type ForeignEntries, STATES_BEFORE_DISCARD } from '../replication/foreign-entries.ts'
+
+const PING_INTERVAL_MS = 1000
+/** Time without an acknowledged ping that counts as a break. It allows for two lost rounds. */
+const CONTACT_TIMEOUT_MS = 3500
+/** Number of members that are pinged when the previous ping was not acknowledged. */
+const FALLBACK_PINGS = 3
+/** Interval between fetches once the first ones have not resolved every remembered entry. */
+const SLOW_FETCH_MS = 30_000
+/** Time for which entries must have been remembered before a warning is logged. */
+const WARNING_DELAY_MS = 20_000
+
+export interface DskitContactOptions {
+  readonly host: KvHost
+  readonly system: KvSystem
+  readonly foreign: ForeignEntries
+  /** Called once for each lasting break, with a key that has remembered entries. */
+  readonly onRemembered: (key: string) => void
+}
+
+export class DskitContact implements Contact {
+  hasMet = false
+  readonly #options: DskitContactOptions
+  /** The dskit members that are alive or suspect. */
+  #members: readonly string[] = []
+  /**
+   * The members whose acknowledgement extends the period. A newcomer may belong to a cluster that has replaced this
+   * one, so it becomes a witness only when an earlier witness has acknowledged a ping since its arrival.
+   */
+  #witnesses: ReadonlySet<string> = new Set()
+  /** Increases at the start and at the end of each period. */
+  #period = 0
+  /** When the last acknowledged ping was sent, or `undefined` during a break. */
+  #confirmed: { readonly at: number; readonly wallAt: number } | undefined
+  /** The member that has acknowledged the latest ping. */
+  #responder: string | undefined
+  #fetchCount = 0
+  #fetchAt = Number.NEGATIVE_INFINITY
+  #countedAt = Number.NEGATIVE_INFINITY
+  #warnAt: number | undefined
+  #disarm: Disarm | undefined
+  #isClosed = false
+
+  constructor(options: DskitContactOptions) {
+    this.#options = options
+    this.#scheduleTick()
+  }
+
+  get hasMembers(): boolean {
+    return this.#members.length > 0
+  }
+
+  isDskit(sender: string): boolean {
+    return !isClockIncarnation(Number.parseInt(sender, 10))
+  }
+
+  period(): number | undefined {
+    if (this.#confirmed === undefined) return undefined
+    const { system } = this.#options
+    // The monotonic clock may stop while the machine is suspended.
+    const silentMs = Math.max(system.now() - this.#confirmed.at, system.wallNow() - this.#confirmed.wallAt)
+    if (silentMs > CONTACT_TIMEOUT_MS) this.#end()
+    return this.#confirmed && this.#period
+  }
+
+  /** Whether a member may belong to a cluster that has replaced this one. */
+  get hasNewcomer(): boolean {
+    return this.#members.some((name) => !this.#witnesses.has(name))
+  }
+
+  /** Reads the member list. */
+  refresh(): void {
+    const { host, foreign, system } = this.#options
+    const before = new Set(this.#members)
+    this.#members = host.memberNames!().filter((name) => !isClockIncarnation(host.incarnationOf!(name) ?? 0))
+    if (this.#confirmed && !this.#members.some((name) => this.#witnesses.has(name))) this.#end()
+    if (this.#members.every((name) => before.has(name))) return
+    // Input that was buffered during a break may be outdated, so each later period begins with an acknowledgement.
+    if (this.hasMet) system.afterIo(() => this.#ping())
+    else this.#begin()
+    this.hasMet = true
+    if (before.size === 0) foreign.membersAppeared(system.now())
+  }
+
+  /**
+   * Handles a dskit member's reply to a push/pull. Returns the period in which it counts against remembered entries, if
+   * it does. The replies of one join count once, because a new cluster may still be forming.
+   */
+  answered(isStranger: boolean): number | undefined {
+    // A replacement with the same names acknowledges pings, but has never heard of this member.
+    if (isStranger) this.#begin()
+    const now = this.#options.system.now()
+    if (now - this.#countedAt < PING_INTERVAL_MS / 2) return undefined
+    this.#countedAt = now
+    return this.period()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#disarm?.()
+  }
+
+  #begin(): void {
+    const { system } = this.#options
+    this.#period++
+    this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
+    this.#witnesses = new Set(this.#members)
+    this.#fetchCount = 0
+    this.#fetchAt = Number.NEGATIVE_INFINITY
+  }
+
+  #end(): void {
+    this.#period++
+    this.#confirmed = undefined
+  }
+
+  #scheduleTick(): void {
+    this.#disarm = this.#options.system.arm(PING_INTERVAL_MS, () => {
+      this.#scheduleTick()
+      this.refresh()
+      this.#fetch()
+      this.#ping()
+      this.#warn()
+    })
+  }
+
+  #ping(): void {
+    if (this.#isClosed || !this.hasMembers) return
+    const { host, system } = this.#options
+    const members = this.#members
+    const candidates = this.period() === undefined ? members : members.filter((name) => this.#witnesses.has(name))
+    const responder = candidates.find((name) => name === this.#responder)
+    const period = this.#period
+    const sent = { at: system.now(), wallAt: system.wallNow() }
+    const onAck = (name: string): void => {
+      const isInBreak = this.period() === undefined
+      if (period !== this.#period || this.#isClosed) return
+      if (isInBreak) this.#begin()
+      else if (sent.at < this.#confirmed!.at) return
+      this.#confirmed = sent
+      this.#witnesses = new Set(members)
+      this.#responder = name
+      if (isInBreak) this.#fetch()
+    }
+    this.#responder = undefined
+    for (const name of responder ? [responder] : stateReceivers(candidates, system.random).slice(0, FALLBACK_PINGS))
+      host.pingDskit!(name, () => onAck(name))
+  }
+
+  /** Requests the state of a responsive member while there are remembered entries. */
+  #fetch(): void {
+    const { host, system, foreign } = this.#options
+    if (foreign.rememberedCodecIds().size === 0) this.#fetchCount = 0
+    else if (this.#responder !== undefined && this.period() !== undefined && system.now() >= this.#fetchAt) {
+      host.exchangeWith?.(this.#responder)
+      // The next pings then go to random members, so that one lagging member does not supply every state.
+      this.#responder = undefined
+      if (++this.#fetchCount > 4 * STATES_BEFORE_DISCARD) this.#fetchAt = system.now() + SLOW_FETCH_MS
+    }
+  }
+
+  #warn(): void {
+    const { system, foreign, onRemembered } = this.#options
+    if (foreign.rememberedCodecIds().size === 0) this.#warnAt = undefined
+    else this.#warnAt ??= system.now() + WARNING_DELAY_MS
+    if (this.#warnAt === undefined || system.now() < this.#warnAt) return
+    this.#warnAt = Number.POSITIVE_INFINITY
+    const [key] = foreign.rememberedKeys()
+    if (key !== undefined) onRemembered(key)
+  }
+}

@@ -1,0 +1,126 @@
+// Goal: a hearsay member never brings the entries of a former dskit cluster into its replacement. Method: real dskit
+// processes run each sequence twice, once with a dskit member in hearsay's place; dskit's ring client judges the
+// writes.
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { describe, it, type TestContext } from 'vitest'
+import { DskitPeer } from '../src/dskit-peer.ts'
+import type { GoPeer } from '../src/go-peer.ts'
+import { NodeProcess } from '../src/nodes/node-process.ts'
+import { keptLog, ourNode } from '../src/our-node.ts'
+import { waitFor } from '../src/wait-for.ts'
+
+const KEY = 'collectors/ring'
+const PUSH_PULL_MS = 500
+const flags = { 'pullpush-interval': `${PUSH_PULL_MS}ms` }
+const namesIn = async (member: DskitPeer | NodeProcess) => Object.keys((await member.ring(KEY)) ?? {}).sort()
+const generation = (prefix: string) => [0, 1, 2].map((at) => `${prefix}-${at}`)
+
+interface Sequence {
+  /** The time for which no ingester runs. */
+  readonly gapMs: number
+  readonly absence?: 'pause' | 'restart'
+  readonly survivorCount?: number
+  readonly keepsMemberNames?: boolean
+}
+
+/** Replaces three ingesters beside the survivors, and returns the state of the new cluster. */
+async function replace(kind: 'hearsay' | 'dskit', sequence: Sequence, { onTestFinished }: TestContext) {
+  const { gapMs, absence, survivorCount = 1, keepsMemberNames } = sequence
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-replaced-'))
+  const started: GoPeer[] = []
+  onTestFinished(async () => {
+    await Promise.all(started.map((each) => each.kill()))
+    rmSync(folder, { recursive: true })
+  })
+  const startIngesters = async (prefix: string, addresses: readonly string[] = []) => {
+    const peers: DskitPeer[] = []
+    for (const [at, id] of generation(prefix).entries()) {
+      const port = addresses[at]?.split(':')[1] ?? 0
+      const peer = await DskitPeer.start(keepsMemberNames ? `member-${at}` : id, {
+        ...flags,
+        'memberlist.bind-port': port,
+      })
+      started.push(peer)
+      if (peers[0]) await peer.join(peers[0].address)
+      // Backdating the old heartbeats stands for an outage that is longer than the heartbeat timeout.
+      const [token, heartbeatAge] = prefix === 'old' ? [2e9, 150] : [4e9, 0]
+      await peer.register(KEY, id, [token + at], { zone: `zone-${at}`, addr: `127.0.0.1:${9000 + at}`, heartbeatAge })
+      peers.push(peer)
+    }
+    return peers
+  }
+  const old = await startIngesters('old')
+  const seeds = old.map(({ address }) => address)
+  const startSurvivor = async (name: string) => {
+    const tuning = { pushPull: { intervalMs: PUSH_PULL_MS } }
+    const options = { profile: 'mimir', join: seeds, dataDir: join(folder, name), tuning } as const
+    const survivor = await (kind === 'dskit' ? DskitPeer.start(name, flags) : NodeProcess.start(name, 'today', options))
+    started.push(survivor)
+    if (kind === 'dskit') await survivor.join(seeds[0]!)
+    return survivor
+  }
+  const startSurvivors = () => Promise.all(generation('survivor').slice(0, survivorCount).map(startSurvivor))
+  let survivors = await startSurvivors()
+  for (const each of survivors) await waitFor('it has the old ring', async () => (await namesIn(each)).length === 3)
+  // Lets the gossip about the registrations end.
+  await sleep(2000)
+
+  for (const each of survivors) {
+    if (absence === 'pause') process.kill(each.pid, 'SIGSTOP')
+    if (absence === 'restart') await (each instanceof NodeProcess ? each.leave() : each.stop())
+  }
+  await Promise.all(old.map((each) => each.kill()))
+  await sleep(gapMs)
+  const peers = await startIngesters('new', seeds)
+  if (absence === 'pause') for (const { pid } of survivors) process.kill(pid, 'SIGCONT')
+  if (absence === 'restart') survivors = await startSurvivors()
+  if (kind === 'hearsay')
+    for (const each of survivors) {
+      await each.join(seeds[0]!)
+      await waitFor('it has the new ring', async () => (await namesIn(each)).includes('new-2'))
+    }
+  await sleep(8 * PUSH_PULL_MS)
+
+  const rings = await Promise.all(peers.map(namesIn))
+  await peers[0]!.watch(KEY)
+  const keys = Array.from({ length: 30 }, (_, at) => at * 1e8)
+  const writes = await Promise.allSettled(keys.map((key) => peers[0]!.pick([key], 'write')))
+  const revived = [...new Set(rings.flat())].filter((name) => name.startsWith('old'))
+  return { revived, failedWrites: writes.filter(({ status }) => status === 'rejected').length, survivors }
+}
+
+describe('a dskit cluster that is replaced at the same addresses', () => {
+  it.for<[string, Sequence]>([
+    ['immediately', { gapMs: 0 }],
+    ['beside two survivors', { gapMs: 4000, survivorCount: 2 }],
+    [
+      'under the same member names, while the survivor is paused',
+      { gapMs: 4000, absence: 'pause', keepsMemberNames: true },
+    ],
+    ['while the survivor is stopped with its dataDir', { gapMs: 0, absence: 'restart' }],
+  ])('%s gets no old entry from hearsay, and fails no more writes than beside dskit', async ([, sequence], context) => {
+    const { expect } = context
+    const [ours, theirs] = await Promise.all([
+      replace('hearsay', sequence, context),
+      replace('dskit', sequence, context),
+    ])
+    expect(ours).toMatchObject({ revived: [], failedWrites: 0 })
+    // Shows that the judge notices revived entries, which a surviving dskit member does send.
+    expect(theirs.failedWrites > 0).toBe(theirs.revived.length > 0)
+    for (const each of ours.survivors)
+      await waitFor('hearsay has only the new ring', async () => `${await namesIn(each)}` === `${generation('new')}`)
+  })
+})
+
+it("logs no warning about the seed of the servers' usage reports", async ({ expect }) => {
+  await using go = await DskitPeer.start('loki')
+  await go.ask('setUsageSeed', { key: 'collectors/usagestats_token' })
+  const { logger, lines } = keptLog()
+  await using node = await ourNode('ours', { profile: 'mimir', join: [go.address], logger })
+  expect(node.kv.undeclared().map(({ key }) => key)).toEqual(['collectors/usagestats_token'])
+  expect(lines.filter(({ level }) => level === 'warn')).toEqual([])
+})

@@ -1,0 +1,228 @@
+// Goal: entries of other programs are sent only during unbroken contact with their members, and hearsay's own always.
+// Method: whole nodes on virtual time, beside plain stores with low incarnations that stand in for dskit members.
+import { KvStore } from '@hearsay/kv'
+import { Memberlist, mimir } from '@hearsay/membership'
+import { createNode, type NodeOptions } from '@hearsay/node'
+import { PartitionRing, PartitionRingEditor, partitionRingDesc, Ring, replicaDesc, ringDesc } from '@hearsay/ring'
+import { Host } from '@hearsay/simulator'
+import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
+import { Cluster, upTo } from './topic-cluster.ts'
+
+const KEY = 'collectors/ring'
+const seeds = upTo(3).map((at) => `10.0.1.${at + 1}:7946`)
+const generation = (prefix: string) => upTo(3).map((at) => `${prefix}-${at}`)
+const namesIn = ({ kv }: { kv: KvStore }) => kv.get(KEY, ringDesc)?.names() ?? []
+const ownersIn = ({ kv }: { kv: KvStore }) => partitionRingDesc.names(kv.get('parts', partitionRingDesc)!)
+
+class Scene extends Cluster {
+  readonly #hosts = new Map<string, Host>()
+
+  #spawn(address: string) {
+    if (!this.#hosts.has(address)) this.#hosts.set(address, new Host(this.world, this.network, address))
+    return this.#hosts.get(address)!.spawn()
+  }
+
+  async server(id: string, address: string, join: string[], name = id) {
+    const process = this.#spawn(address)
+    const { system } = process.options
+    const kv = new KvStore({ types: [ringDesc, partitionRingDesc, replicaDesc], system })
+    const tuning = { ...mimir, rejoin: { ...mimir.rejoin, intervalMs: 0 } }
+    const memberlist = new Memberlist({ name, tuning, initialIncarnation: 1, logger: false, ...process.options })
+    await this.finish(memberlist.use(kv.delegate()).start())
+    if (join.length > 0) await this.finish(memberlist.join(join).then(() => kv.idle()))
+    const ring = new Ring({ key: KEY, store: kv, instance: { id, address }, system })
+    await this.finish(ring.join())
+    return { kv, process, memberlist, ring, parts: new PartitionRing({ key: 'parts', store: kv, system }) }
+  }
+
+  async servers(prefix: string, memberPrefix = prefix) {
+    const all = []
+    for (const [at, id] of generation(prefix).entries())
+      all.push(await this.server(id, seeds[at]!, seeds.slice(0, at), `${memberPrefix}-${at}`))
+    return all
+  }
+
+  async ours(at: number, options: NodeOptions = {}) {
+    const process = this.#spawn(`10.0.0.${at}:7946`)
+    // These counters identify dskit's transport.
+    Object.assign(process.options.transport, { carriedPackets: { sent() {}, received() {} } })
+    const warnings: unknown[] = []
+    const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(fields?.code)
+    const logger = { debug() {}, info() {}, warn, error: warn }
+    const settings = { name: `ours-${at}`, profile: 'mimir', join: seeds, dataDir: '/data', logger } as const
+    const node = await this.finish(createNode({ ...settings, ...process.options, ...options }))
+    return { node, kv: node.kv, process, warnings }
+  }
+}
+
+async function setUp(seed = 1) {
+  const scene = new Scene(seed)
+  const old = await scene.servers('old')
+  const a = await scene.ours(1)
+  const b = await scene.ours(2)
+  await scene.wait(42_500)
+  const crash = () => {
+    for (const { process } of old) process.crash()
+  }
+  return { scene, old, a, b, crash }
+}
+
+describe('the entries of a replaced cluster', () => {
+  it.each(
+    [1, 4, 25, 150, ...nightlyOnly(2, 3, 10, 60, 600)].flatMap((gap) => [[gap, 'new'] as const, [gap, 'old'] as const]),
+  )('stay out of a successor that starts after %i s with %s member names', async (gapSeconds, memberPrefix) => {
+    const { scene, old, a, b, crash } = await setUp(gapSeconds)
+    await scene.finish(old[0]!.kv.update('ha', replicaDesc, (held) => ({ ...held, replica: 'x', receivedAt: 1 })))
+    await scene.wait(15_000)
+    expect(a.kv.keys()).toEqual([KEY, 'ha'])
+    // Only the member that first reaches such a successor can tell it from its predecessor.
+    const survivors = gapSeconds < 4 && memberPrefix === 'old' ? [a] : [a, b]
+    if (survivors.length === 1) b.process.crash()
+    crash()
+    await scene.wait(gapSeconds * 1000)
+    const next = await scene.servers('new', memberPrefix)
+    // A member that has a peer does not join strangers at a seed's address by itself.
+    await scene.finish(a.node.join(seeds))
+    await scene.wait(120_000)
+    for (const each of [...next, ...survivors])
+      expect([each.kv.keys(), namesIn(each)]).toEqual([[KEY], generation('new')])
+    expect(
+      a.node
+        .ring(KEY)
+        .instances()
+        .map(({ id }) => id),
+    ).toEqual(generation('new'))
+  })
+
+  it('stay readable, are reported once, and reach neither a server nor a hearsay member that joins', async () => {
+    const { scene, a, crash } = await setUp()
+    crash()
+    await scene.wait(150_000)
+    expect([namesIn(a), a.kv.remembered(KEY)]).toEqual([generation('old'), generation('old')])
+    expect(a.warnings.filter((code) => code === 'HEARSAY_ENTRIES_REMEMBERED')).toHaveLength(1)
+    const late = await scene.ours(3, { join: [a.node.address] })
+    await scene.wait(90_000)
+    expect(namesIn(late)).toEqual([])
+    expect(namesIn(await scene.server('new', seeds[0]!, [a.node.address]))).toEqual(['new'])
+  })
+
+  it.each([10, 3600])('are not sent from a dataDir that is %i s old', async (ageSeconds) => {
+    const { scene, a, b, crash } = await setUp()
+    await scene.finish(Promise.all([a.node.leave(), b.node.leave()]))
+    crash()
+    await scene.wait(ageSeconds * 1000)
+    const first = await scene.ours(1)
+    await scene.ours(2, { join: [first.node.address] })
+    await scene.wait(90_000)
+    expect(first.kv.remembered(KEY)).toEqual(generation('old'))
+    const next = await scene.servers('new')
+    await scene.wait(90_000)
+    for (const each of [...next, first]) expect(namesIn(each)).toEqual(generation('new'))
+  })
+
+  it('are not sent from a gossip queue that had no recipient', async () => {
+    const scene = new Scene()
+    const old = await scene.server('old', seeds[0]!, [])
+    const ours = await scene.ours(1)
+    await scene.finish(old.memberlist.leave())
+    old.process.crash()
+    await scene.wait(60_000)
+    const next = await scene.server('new', seeds[0]!, [ours.node.address])
+    await scene.wait(10_000)
+    expect(namesIn(next)).toEqual(['new'])
+  })
+
+  it('are not brought over by a surviving server that only hearsay would connect to the successor', async () => {
+    const { scene, crash } = await setUp()
+    await scene.server('survivor', '10.0.1.9:7946', seeds)
+    await scene.wait(10_000)
+    crash()
+    await scene.wait(150_000)
+    const next = await scene.server('new', seeds[0]!, [])
+    await scene.wait(120_000)
+    expect(namesIn(next)).toEqual(['new'])
+  })
+
+  it("do not merge a partition's lock into the new partition", async () => {
+    const { scene, old, a, crash } = await setUp()
+    await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
+    await scene.finish(
+      new PartitionRingEditor({
+        key: 'parts',
+        store: old[0]!.kv,
+        system: old[0]!.process.options.system,
+      }).setStateChangeLock(1, true),
+    )
+    await scene.wait(40_000)
+    crash()
+    await scene.wait(150_000)
+    const next = await scene.server('new', seeds[0]!, [])
+    await scene.finish(next.parts.own({ partition: 1, instanceId: 'new' }).joined)
+    await scene.wait(90_000)
+    for (const { kv } of [next, a])
+      expect(kv.get('parts', partitionRingDesc)!.partitions.get(1)!.stateChangeLocked).toBe(false)
+  })
+})
+
+describe('the entries of a running cluster', () => {
+  it('remain current through a rolling restart, and reach each server that joins through hearsay', async () => {
+    const { scene, old, a } = await setUp()
+    for (const [at, { process }] of old.entries()) {
+      process.crash()
+      await scene.wait(5000)
+      expect(a.kv.remembered(KEY)).toEqual([])
+      const next = await scene.server(`old-${at}`, seeds[at]!, [a.node.address], `restarted-${at}`)
+      expect(namesIn(next)).toEqual(generation('old'))
+      await scene.wait(60_000)
+    }
+  })
+
+  it.each(['pause', 'partition'])('exclude an instance whose tombstone was purged during a %s', async (absence) => {
+    const { scene, old, a, b } = await setUp()
+    if (absence === 'pause') a.process.pause(600_000)
+    else for (const address of [...seeds, b.node.address]) scene.network.cut(address, a.node.address, 'both')
+    await scene.wait(20_000)
+    await scene.finish(old[2]!.ring.leave())
+    await scene.wait(580_000)
+    scene.network.heal()
+    await scene.wait(120_000)
+    for (const each of [...old, a, b]) expect(namesIn(each)).toEqual(['old-0', 'old-1'])
+    expect(a.kv.remembered(KEY)).toEqual([])
+  })
+})
+
+describe("hearsay's own entries", () => {
+  it('reach the successor of a cluster, even those that a restarted owner did not write again', async () => {
+    const { scene, a, b, crash } = await setUp()
+    const own = ({ node }: typeof a) => node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined
+    await scene.finish(own(a))
+    await scene.wait(40_000)
+    a.process.crash()
+    const restarted = await scene.ours(1, { dataDir: undefined })
+    await scene.finish(own(restarted))
+    await scene.finish(restarted.node.ring(KEY, { instanceId: 'mine' }).join())
+    await scene.wait(20_000)
+    crash()
+    await scene.wait(150_000)
+    expect(b.kv.remembered(KEY)).toEqual(generation('old'))
+    b.process.crash()
+    const next = await scene.servers('new')
+    await scene.wait(120_000)
+    expect([namesIn(next[0]!), ownersIn(next[0]!)]).toEqual([
+      ['mine', ...generation('new')],
+      ['7', 'mine'],
+    ])
+  })
+
+  it('outlive their writer and a restart, and reach the first server of the cluster', async () => {
+    const scene = new Scene()
+    const writer = await scene.ours(1, { join: [] })
+    await scene.finish(writer.node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
+    const holder = await scene.ours(2, { join: [writer.node.address] })
+    writer.process.crash()
+    await scene.finish(holder.node.close())
+    const { node } = await scene.ours(2, { join: [] })
+    expect(ownersIn(await scene.server('first', seeds[0]!, [node.address]))).toEqual(['7', 'mine'])
+  })
+})
