@@ -16,7 +16,8 @@ export interface SeedStatus {
 export type AdminKv = Pick<
   KvStore,
   'entries' | 'entry' | 'get' | 'type' | 'foreign' | 'mergeIn' | 'cas' | 'delete' | 'watch' | 'history'
->
+> &
+  Partial<Pick<KvStore, 'remembered'>>
 
 /** A snapshot of a ring. */
 export type AdminRingView = Pick<RingView, 'wallNow' | 'instances' | 'zones' | 'tokenCount' | 'owner' | 'ownership'>

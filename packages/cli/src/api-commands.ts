@@ -225,7 +225,11 @@ export function ringTable(ring: RingJson, colour: boolean): string {
     { title: 'TOKENS', cell: ({ tokens }) => tokens.length, right: true },
     { title, cell: (instance) => `${(instance[share] * 100).toPrecision(3)}%`, right: true },
   ]
-  return formatTable(ring.instances, columns, colour)
+  const remembered = new Set(ring.remembered)
+  if (remembered.size === 0) return formatTable(ring.instances, columns, colour)
+  const copy: Column<InstanceJson> = { title: 'COPY', cell: ({ id }) => (remembered.has(id) ? 'old' : 'current') }
+  const legend = 'old: no server has confirmed this entry since the daemon lost contact with them'
+  return `${formatTable(ring.instances, [...columns, copy], colour)}${legend}\n`
 }
 
 const redIfNo = (cell: string): Colour | undefined => (cell === 'no' ? 'red' : undefined)

@@ -23,8 +23,6 @@ export interface MessageSource {
    * Inbound streams come from ephemeral ports, so their member is unknown.
    */
   readonly member?: string | undefined
-  /** @internal Set for a push/pull reply that does not list the local member. */
-  readonly isStranger?: boolean
 }
 
 /** The membership operations available to a delegate. */
@@ -87,6 +85,8 @@ export interface Delegate {
   localState?(join: boolean, isRequest?: boolean): Uint8Array
   /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
   isIncompressible?(state: Uint8Array): boolean
+  /** @internal Called, on dskit's transport, when a member's reply to a push/pull does not list the local member. */
+  onUnlisted?(member: string): void
   /**
    * Receives the peer's application state from a push/pull, unless it is empty. Called on every delegate. `state` is
    * valid only during the call.
@@ -191,6 +191,11 @@ export class Delegates {
   /** Delivers a peer's application state. `state` is valid only during the call. */
   remoteState(state: Uint8Array, join: boolean, source: MessageSource): void {
     this.#each((delegate) => delegate.mergeRemoteState?.(state, join, source))
+  }
+
+  /** @internal */
+  unlisted(member: string): void {
+    this.#each((delegate) => delegate.onUnlisted?.(member))
   }
 
   /** Reports an acknowledged probe. The delegates may keep `payload`. */

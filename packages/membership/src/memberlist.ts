@@ -707,6 +707,8 @@ export class Memberlist {
         return this.#listeners.message(effect.payload, effect.source)
       case 'remote-state':
         return this.#listeners.delegates.remoteState(effect.state, effect.join, effect.source)
+      case 'unlisted':
+        return this.#listeners.delegates.unlisted(effect.by)
       case 'ping-complete':
         return this.#listeners.pinged(effect.member, effect.rttMs, effect.payload)
       case 'merge-ask':

@@ -9,8 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, it, type TestContext } from 'vitest'
 import { DskitPeer } from '../src/dskit-peer.ts'
 import type { GoPeer } from '../src/go-peer.ts'
+import { daemonReports } from '../src/health-reports.ts'
+import { hearsay } from '../src/hearsay-command.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { keptLog, ourNode } from '../src/our-node.ts'
+import { startDaemon } from '../src/ring-store-scene.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const KEY = 'collectors/ring'
@@ -114,6 +117,18 @@ describe('a dskit cluster that is replaced at the same addresses', () => {
     for (const each of ours.survivors)
       await waitFor('hearsay has only the new ring', async () => `${await namesIn(each)}` === `${generation('new')}`)
   })
+})
+
+it('marks a ring as old in `ring`, `lookup` and the live page once its servers are gone', async ({ expect }) => {
+  await using go = await DskitPeer.start('loki')
+  await go.register(KEY, 'ingester', [1])
+  const { ready } = await startDaemon(`-memberlist.join=${go.address}`)
+  const run = async (...argv: string[]) => (await hearsay(...argv, `--http=${ready.http}`)).out
+  expect(await run('ring', KEY)).not.toContain('old')
+  await go.kill()
+  await waitFor('the entry is marked', async () => /^ingester .* old$/m.test(await run('ring', KEY)))
+  expect(await run('lookup', KEY, '--token=0', '--rf=1')).toContain('lost contact')
+  expect((await daemonReports(ready.http!)).findings[0]).toMatchObject({ code: 'RING_REMEMBERED', ring: KEY })
 })
 
 it("logs no warning about the seed of the servers' usage reports", async ({ expect }) => {

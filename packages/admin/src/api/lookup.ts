@@ -1,6 +1,7 @@
 /** `GET /api/v1/rings/{key}/lookup`: the instances that hold a key, and why. */
 import type { InstanceView, OperationName, Reading, ReplicationSet } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
+import { rememberedIn } from '../checks/node-evidence.ts'
 import { operationMasks } from '../dskit/operations.ts'
 import { ProblemError } from '../http/requests.ts'
 import { lookupKey } from './lookup-key.ts'
@@ -51,6 +52,8 @@ export function lookup(
   const { reading, shard, assumed: assumedForRing } = lookupSettings(node, ringKey, query, distributors)
   const assumed = [...assumedForRing, ...assumedForKey]
   const ring = node.ring(ringKey)
+  if (rememberedIn(node, ringKey, ring.view(reading)).length > 0)
+    assumed.push('the ring is unchanged since the daemon lost contact with the servers')
   const shardOf = (options: Reading) => shard && ring.view(options).shard?.(shard.tenant, shard.size)
   const find = (mask: number, options: Reading): ReplicationSet =>
     shardOf(options)?.get(key, mask) ?? ring.replicas(key, { op: mask, reading: options })

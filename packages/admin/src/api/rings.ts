@@ -4,7 +4,7 @@ import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
 import type { RingFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
-import { evaluateNodeRings } from '../checks/node-evidence.ts'
+import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** An entry in the list of rings. */
@@ -41,6 +41,8 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
   readonly at: string
   /** The instances, sorted by ID. */
   readonly instances: readonly InstanceJson[]
+  /** The instances that no server has confirmed since the last break in contact. Absent if there are none. */
+  readonly remembered?: readonly string[]
 }
 
 /** Summarizes every ring in the store, sorted by key. */
@@ -49,7 +51,11 @@ export const ringsJson = (node: AdminNode): { readonly rings: readonly RingSumma
 })
 
 /** Returns a ring with its instances. Throws a {@link ProblemError} if the key does not hold a ring. */
-export const ringJson = (node: AdminNode, key: string): RingJson => ringViewJson(key, ringOf(node, key).view)
+export function ringJson(node: AdminNode, key: string): RingJson {
+  const { view } = ringOf(node, key)
+  const remembered = rememberedIn(node, key, view)
+  return { ...ringViewJson(key, view), ...(remembered.length > 0 && { remembered }) }
+}
 
 /** Converts a ring snapshot to its API form. */
 export function ringViewJson(key: string, view: AdminRingView): RingJson {

@@ -28,6 +28,7 @@ export const findingCodes = [
   'HEARTBEATS_SLOW',
   'SEEDS_UNREACHABLE',
   'LABEL_NOT_SET',
+  'RING_REMEMBERED',
 ] as const
 
 /**

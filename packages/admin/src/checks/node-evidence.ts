@@ -1,7 +1,7 @@
 /** Evaluates rings from a node's member list and store. */
 import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
 import { given } from '@hearsay/runtime'
-import type { AdminNode } from '../admin-node.ts'
+import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { prefixOf } from './components.ts'
 import type { RingFacts } from './facts.ts'
 import { isListedAsRunning } from './member-checks.ts'
@@ -40,6 +40,13 @@ export function evaluateNodeRings(
       cluster,
     )
   })
+}
+
+/** Returns the instances in a view that the node only remembers. A view from etcd or Consul has newer heartbeats. */
+export function rememberedIn({ kv }: AdminNode, key: string, view: AdminRingView): readonly string[] {
+  const names = new Set(kv.remembered?.(key))
+  const gossiped = (id: string): number => Number((kv.get(key) as RingDesc).get(id)?.timestamp) * 1000
+  return view.instances.flatMap(({ id, heartbeatAtMs }) => (names.has(id) && gossiped(id) === heartbeatAtMs ? id : []))
 }
 
 /**

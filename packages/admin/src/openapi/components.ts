@@ -150,7 +150,12 @@ const summary = {
 
 const rings: Readonly<Record<string, Schema>> = {
   RingSummary: object({ ...summary, instances: count }),
-  RingDetails: object({ ...summary, at: moment, instances: listOf(ref('Instance')) }),
+  RingDetails: object({
+    ...summary,
+    at: moment,
+    instances: listOf(ref('Instance')),
+    'remembered?': meaning(listOf(text), 'Instances that no server has confirmed since the last break in contact'),
+  }),
   Instance: object({
     ...instance,
     healthy: meaning(flag, 'Its last heartbeat is recent enough'),

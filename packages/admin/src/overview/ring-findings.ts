@@ -3,8 +3,9 @@ import type { AdminNode } from '../admin-node.ts'
 import type { DistributorSettings } from '../api/lookup-settings.ts'
 import type { RingFacts } from '../checks/facts.ts'
 import { type Finding, isFault } from '../checks/findings.ts'
-import { evaluateNodeRings } from '../checks/node-evidence.ts'
+import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
 import { checkRings } from '../checks/ring-checks.ts'
+import { names } from '../text.ts'
 
 /** Maximum number of rings that the overview checks each second. */
 const MAX_CHECKED_RINGS = 256
@@ -18,10 +19,23 @@ export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary'
 export const ringFacts = (node: AdminNode, distributors?: DistributorSettings): readonly RingFacts[] =>
   evaluateNodeRings(node, [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS), distributors)
 
+/** Reports rings that may be outdated. This precedes the other findings, because it puts them in doubt. */
+function checkRemembered(node: AdminNode, rings: readonly RingFacts[]): readonly Finding[] {
+  const keys = rings.flatMap(({ key, view }) => (rememberedIn(node, key, view).length > 0 ? key : []))
+  return keys.slice(0, 1).map((ring) => ({
+    code: 'RING_REMEMBERED',
+    severity: 'warning',
+    ring,
+    summary: `This node's copy of ${names(keys)} is old: no server has confirmed it since contact was lost`,
+    details: [],
+    remedy: 'Check that the servers are running and reachable. Their entries are not sent to other members meanwhile.',
+  }))
+}
+
 /** Faults of the rings, the most urgent first. */
 export function ringFindings(node: AdminNode, rings: readonly RingFacts[]): readonly FindingJson[] {
   const alive = node.members().filter(({ status }) => status === 'alive')
-  return checkRings(rings, alive)
+  return [...checkRemembered(node, rings), ...checkRings(rings, alive)]
     .filter(isFault)
     .slice(0, MAX_SHOWN_FINDINGS)
     .map(({ code, severity, ring, summary, remedy }) => ({

@@ -74,8 +74,6 @@ export interface KvSource {
   readonly channel: 'packet' | 'stream'
   /** The sending member, if known for certain. */
   readonly member?: string | undefined
-  /** @internal Set for a push/pull reply that does not list the local member. */
-  readonly isStranger?: boolean
 }
 
 /** The store's memberlist delegate, which the membership layer calls. */
@@ -87,6 +85,8 @@ export interface KvDelegate {
   localState(join: boolean, isRequest?: boolean): Uint8Array
   /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
   isIncompressible?(state: Uint8Array): boolean
+  /** @internal Called, on dskit's transport, when a member's reply to a push/pull does not list the local member. */
+  onUnlisted?(member: string): void
   /** Merges a peer's full state. `state` is valid only during the call. */
   mergeRemoteState(state: Uint8Array, join: boolean, source: KvSource): void
   /** Handles a message received over a direct connection (`KvHost.peers`). `payload` is valid only during the call. */

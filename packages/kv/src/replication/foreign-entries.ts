@@ -70,11 +70,13 @@ export class ForeignEntries {
     return [...this.#byKey.keys()].filter((key) => this.remembered(key, 'visible').length > 0)
   }
 
-  /** The codecs of the values with remembered entries. */
+  /** The codecs of the values with remembered entries, or whose last foreign entries have just been discarded. */
   rememberedCodecIds(): ReadonlySet<string> {
     const period = this.contact?.period()
     if (this.#cached === undefined || this.#cached.period !== period) {
-      const keys = [...this.#byKey.keys()].filter((key) => this.remembered(key).length > 0)
+      const keys = [...this.#byKey].flatMap(([key, { size }]) =>
+        size === 0 || this.remembered(key).length > 0 ? [key] : [],
+      )
       this.#cached = { period, codecIds: new Set(keys.map((key) => this.#replica.entry(key)!.type.codecId)) }
     }
     return this.#cached.codecIds

@@ -141,8 +141,9 @@ export class ClusterLink {
       // mutant: push-pull-state
       localState: (join, isRequest = false) =>
         this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, isRequest),
+      onUnlisted: (member) => this.#contact?.unlistedBy(member),
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
-      mergeRemoteState: (state, _join, { member, isStranger = false }) => {
+      mergeRemoteState: (state, _join, { member }) => {
         if (this.#store.closing.aborted) return
         if (member) {
           this.sent.answered(member)
@@ -152,7 +153,7 @@ export class ClusterLink {
         const process = member && propagations.processOf(member)
         this.#contact?.refresh()
         if (!process) return this.receiver.fullState(state)
-        const period = this.#contact?.isDskit(process) ? this.#contact.answered(isStranger) : undefined
+        const period = this.#contact?.isDskit(process) ? this.#contact.answered() : undefined
         const onAnswered = propagations.answered(process)
         const onKeys = (keys: ReadonlySet<string>): void => {
           onAnswered?.(keys)

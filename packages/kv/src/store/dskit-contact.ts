@@ -45,7 +45,7 @@ export class DskitContact implements Contact {
   #responder: string | undefined
   #fetchCount = 0
   #fetchAt = Number.NEGATIVE_INFINITY
-  #countedAt = Number.NEGATIVE_INFINITY
+  #countsFrom = Number.NEGATIVE_INFINITY
   #warnAt: number | undefined
   #disarm: Disarm | undefined
   #isClosed = false
@@ -95,13 +95,17 @@ export class DskitContact implements Contact {
    * Handles a dskit member's reply to a push/pull. Returns the period in which it counts against remembered entries, if
    * it does. The replies of one join count once, because a new cluster may still be forming.
    */
-  answered(isStranger: boolean): number | undefined {
-    // A replacement with the same names acknowledges pings, but has never heard of this member.
-    if (isStranger) this.#begin()
+  answered(): number | undefined {
     const now = this.#options.system.now()
-    if (now - this.#countedAt < PING_INTERVAL_MS / 2) return undefined
-    this.#countedAt = now
+    if (now < this.#countsFrom) return undefined
+    this.#countsFrom = now + PING_INTERVAL_MS / 2
     return this.period()
+  }
+
+  /** Begins a new period. A replacement with the same names acknowledges pings, but has never heard of this member. */
+  unlistedBy(member: string): void {
+    this.refresh()
+    if (this.#members.includes(member)) this.#begin()
   }
 
   close(): void {
@@ -114,6 +118,8 @@ export class DskitContact implements Contact {
     this.#period++
     this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
     this.#witnesses = new Set(this.#members)
+    // Until every hearsay peer has noticed the same break, one could send a discarded entry back as a current one.
+    this.#countsFrom = system.now() + CONTACT_TIMEOUT_MS - PING_INTERVAL_MS
     this.#fetchCount = 0
     this.#fetchAt = Number.NEGATIVE_INFINITY
   }

@@ -89,6 +89,7 @@ export interface Context {
   keepsUp(endpoint: string): boolean
   /** Returns whether a join exchanges application state with every seed instead of one seed per cluster. */
   needsState(): boolean
+  readonly isDskitTransport: boolean
   readonly queue: BroadcastQueue
   readonly out: Outbox
   readonly health: LocalHealth
@@ -156,6 +157,7 @@ export function makeContext(options: MachineOptions): Context {
     suspicions: new Suspicions(policy.hearings, deadlines),
     tellsPings: options.hooks?.tellsPings ?? false,
     keepsUp: (to) => options.hooks?.keepsUp?.(nameAt(table, to) ?? '') ?? false,
+    isDskitTransport: options.isDskitTransport ?? false,
     needsState: () => options.hooks?.needsState?.() ?? false,
     bindPort: options.bindPort ?? port,
     isOwnEndpoint: (asked) => asked === endpoint || options.isOwnEndpoint?.(asked) === true,

@@ -169,6 +169,8 @@ export type Effect =
   | { readonly kind: 'clusters-merged'; readonly other: OtherCluster }
   /** The local member has refuted a suspect or dead message about its current incarnation. */
   | { readonly kind: 'suspected'; readonly by: string }
+  /** On dskit's transport, a member's reply to a push/pull does not list the local member. */
+  | { readonly kind: 'unlisted'; readonly by: string }
   /** The local member's reachability has changed. */
   | { readonly kind: 'reach'; readonly reach: Reach }
   /** A direct ping was acknowledged within the probe timeout. */

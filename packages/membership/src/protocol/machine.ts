@@ -85,7 +85,7 @@ export class Machine {
     this.#inquiries = new Inquiries(context)
     this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
     this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
-    this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries, options.isDskitTransport)
+    this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
   }
 

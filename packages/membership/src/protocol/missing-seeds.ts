@@ -57,12 +57,10 @@ export class MissingSeeds {
   readonly #context: Context
   readonly #rejoins: Rejoins
   readonly #inquiries: Inquiries
-  readonly #isDskitTransport: boolean
   #seeds: ReadonlyMap<string, Seed> = new Map()
   #tickAt = NEVER
 
-  constructor(context: Context, rejoins: Rejoins, inquiries: Inquiries, isDskitTransport = false) {
-    this.#isDskitTransport = isDskitTransport
+  constructor(context: Context, rejoins: Rejoins, inquiries: Inquiries) {
     this.#inquiries = inquiries
     this.#context = context
     this.#rejoins = rejoins
@@ -162,7 +160,7 @@ export class MissingSeeds {
    * one.
    */
   #wouldBridgeDskit(state: PushPull): boolean {
-    if (!this.#isDskitTransport) return false
+    if (!this.#context.isDskitTransport) return false
     const { table } = this.#context
     const isGo = (incarnation: number): boolean => startedAtMs(incarnation) === undefined
     const ours = [...indices(table)].filter((peer) => isLivePeer(table, peer) && isGo(table.incarnation(peer)))

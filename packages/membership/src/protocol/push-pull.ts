@@ -337,9 +337,10 @@ export class PushPulls {
       const found = Math.max(0, table.liveCount - liveBefore - Number(join && !isAnswer))
       this.catchUp.learned({ found, contested, from: isAnswer ? from : undefined }, now)
     }
+    const member = isAnswer ? nameAt(table, from) : undefined
+    if (member !== undefined && !isListed && this.#context.isDskitTransport) out.push({ kind: 'unlisted', by: member })
     if (remote.userState.length > 0) {
-      const member = isAnswer ? nameAt(table, from) : undefined
-      const source = { from, channel: 'stream', member, ...(isAnswer && !isListed && { isStranger: true }) } as const
+      const source = { from, channel: 'stream', member } as const
       out.push({ kind: 'remote-state', state: remote.userState, join, source })
     }
     onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(remote, now), remote })
