@@ -200,7 +200,9 @@ class ClusterNode implements HearsayNode {
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
     if (otherProgram(settings) === 'alertmanager')
-      this.#memberlist.use(alertmanagerRelay()).use(alertmanagerStateRelay(this.#memberlist, system))
+      this.#memberlist
+        .use(alertmanagerRelay(this.#memberlist, system))
+        .use(alertmanagerStateRelay(this.#memberlist, system))
     this.#listeners = new NodeListeners(this.#memberlist, this.#messages, {
       isOfStore: ({ payload }) => settings.kvTraffic && isStorePair(payload),
       withTags: (event) => this.#members.event(event),

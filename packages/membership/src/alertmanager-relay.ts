@@ -21,6 +21,10 @@ export const MAX_FORWARDED_PARTS = 8
 /** Maximum number of Alertmanager states in flight, counted once per recipient. Further recipients are skipped. */
 export const MAX_FORWARDED_STATES = 16
 
+/** Time for which a message stays queued. Without recipients, it would otherwise wait for the next cluster. */
+const QUEUED_MS = 10_000
+/** Time after a pause in which the packets that waited in the socket are read. They are not forwarded. */
+const DRAIN_MS = 500
 /** Time after its arrival in which sending a state may begin. */
 const FRESH_MS = 5000
 /** Time after a pause in which no state is forwarded, because it may have waited in a socket throughout the pause. */
@@ -33,7 +37,7 @@ const HEARSAY_PREFIX = '~'
  */
 const FIRST_BYTE = 0x0a
 
-export function alertmanagerRelay(): Delegate {
+export function alertmanagerRelay(memberlist?: Pick<Memberlist, 'resumedAtMs'>, clock?: Pick<System, 'now'>): Delegate {
   /** Hashes of the forwarded messages, oldest first. */
   const seen = new Set<string>()
   let host: DelegateHost | undefined
@@ -47,7 +51,12 @@ export function alertmanagerRelay(): Delegate {
       if (seen.has(key)) return
       seen.add(key)
       if (seen.size > MAX_FORWARDED_HASHES) seen.delete(seen.values().next().value!)
-      host?.broadcast({ key, names: [], version: 0, class: 'user', payload: Uint8Array.from(payload) })
+      const receivedAtMs = clock?.now() ?? 0
+      const isObsolete =
+        memberlist &&
+        clock &&
+        (() => clock.now() - receivedAtMs > QUEUED_MS || receivedAtMs < memberlist.resumedAtMs + DRAIN_MS)
+      host?.broadcast({ key, names: [], version: 0, class: 'user', payload: Uint8Array.from(payload), isObsolete })
     },
   }
 }

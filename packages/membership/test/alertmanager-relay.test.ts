@@ -130,3 +130,17 @@ it('the state relay limits the states in flight, and continues when they have be
   await receive(stateOf(message(2)))
   expect(sent).toHaveLength(MAX_FORWARDED_STATES + 2)
 })
+
+it.each([
+  ['has been queued for 9 s', false, 9000, Number.NEGATIVE_INFINITY],
+  ['has been queued for 11 s', true, 11_000, Number.NEGATIVE_INFINITY],
+  ['was read at the end of a pause', true, 0, 0],
+  ['arrived a second after a pause', false, 0, -1000],
+])('an Alertmanager message that %s is withdrawn from gossip: %s', (_, isObsolete, queuedMs, resumedAtMs) => {
+  const [broadcast, now] = [vi.fn(), vi.fn(() => 0)]
+  const delegate = alertmanagerRelay({ resumedAtMs }, { now })
+  delegate.attach?.({ ...delegateHost(vi.fn(), vi.fn()), broadcast })
+  delegate.onMessage?.(message(1), { from: '127.0.0.1:1', channel: 'packet' })
+  now.mockReturnValue(queuedMs)
+  expect(broadcast.mock.lastCall![0].isObsolete()).toBe(isObsolete)
+})
