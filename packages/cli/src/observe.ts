@@ -24,15 +24,17 @@ import { wallNow } from './system.ts'
 interface Observed {
   /** The member's state, or `undefined` if only a store was read. */
   readonly seen: Observation | undefined
+  /** Why no seed responded, if the seeds need not. */
+  readonly seedError: string | undefined
   readonly stored: Stored
   readonly rings: readonly (RingJson & { readonly store?: string })[]
 }
 
 /** Converts an observation to JSON in the HTTP API's format. Keys include their values. */
-function observationJson({ seen, stored, rings }: Observed): object {
+function observationJson({ seen, seedError, stored, rings }: Observed): object {
   const storeErrors =
     stored.failures.size > 0 ? [...stored.failures].map(([key, reason]) => ({ key, reason })) : undefined
-  if (!seen) return { members: [], keys: [], rings, storeErrors }
+  if (!seen) return { members: [], keys: [], rings, storeErrors, seedError }
   const { seed, address, transport, kv } = seen
   const events = recentEvents(seen)
   const keys = keysJson(seen).keys.map((key) => {
@@ -44,7 +46,7 @@ function observationJson({ seen, stored, rings }: Observed): object {
 
 /** Formats an observation as tables. */
 function observationText(observed: Observed, colour: boolean): string {
-  const { seen, stored, rings } = observed
+  const { seen, seedError, stored, rings } = observed
   const parts = [
     ...(seen ? [membersText(seen, colour), ...application(seen)] : []),
     ...rings.map(
@@ -53,7 +55,9 @@ function observationText(observed: Observed, colour: boolean): string {
     ...partitionRings(observed, colour),
     ...failureLines(stored).map((line) => `${line}\n`),
   ]
-  return parts.length > 0 ? parts.join('\n') : 'the configured store has no rings\n'
+  if (parts.length === 0) parts.push('the configured store has no rings\n')
+  if (seedError) parts.push(`members and rings in memberlist, if any, are not shown: ${printable(seedError)}\n`)
+  return parts.join('\n')
 }
 
 function membersText(seen: Observation, colour: boolean): string {
@@ -147,22 +151,23 @@ export async function observeCommand(
   { seeds, areSeedsOptional, config, options }: Connection,
   view: View,
 ): Promise<string> {
+  let seedError: string | undefined
   const fail = (error: NodeError): undefined => {
+    seedError = error.message
     if (areSeedsOptional && error.code !== 'CONFIG_INVALID') return undefined
     throw new CommandError(
       printable(error.message),
       error.code === 'CONFIG_INVALID' ? exitCodes.usage : exitCodes.failed,
     )
   }
-  const [seen, stored] = await Promise.all([
-    seeds.length > 0 ? observe(seeds, options).catch(fail) : undefined,
-    readStored(config),
-  ])
+  const observing = Promise.resolve(seeds.length > 0 ? observe(seeds, options).catch(fail) : undefined)
+  const gossiped = observing.then((seen) => seen && new Map(valuesOf(seen, ringDesc, new Map())))
+  const [seen, stored] = await Promise.all([observing, readStored(config, gossiped)])
   assertPrimaryKnown(stored)
   if (!seen && !stored.isConfigured)
     throw new CommandError('specify a member to query: hearsay observe HOST:PORT', exitCodes.usage)
   if (!seen && stored.rings.size === 0 && stored.failures.size > 0)
     throw new CommandError(failureLines(stored).join('; '))
-  const observed = { seen, stored, rings: ringsOf(seen, stored, config) }
+  const observed = { seen, seedError, stored, rings: ringsOf(seen, stored, config) }
   return view.json ? jsonLine(observationJson(observed)) : observationText(observed, view.colour)
 }

@@ -4,8 +4,18 @@ import type { Config } from '@hearsay/config'
 import { readMultiSwitch } from '@hearsay/config/internal'
 import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
 import { type KvstoreSettings, readRings } from '@hearsay/ring-stores'
+import { entriesOf } from './doctor/member-state.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
+import { wallNow } from './system.ts'
+
+/**
+ * Maximum heartbeat lag between the two stores of `multi` while mirroring is active. It equals dskit's default
+ * heartbeat period.
+ */
+const MAX_MIRROR_LAG_MS = 15_000
+
+type Rings = ReadonlyMap<string, RingDesc>
 
 /** The rings that were read from etcd and Consul, by key. */
 export interface Stored {
@@ -27,28 +37,63 @@ export interface Stored {
 /** A resolved `kvstore` block. If `isMulti` is set, the ring may also be mirrored to memberlist. */
 type Block = KvstoreSettings & { readonly isMulti: boolean }
 
-/** Reads each configured store once. A failure of a store is part of the result. */
-export function readStored(config: Config): Promise<Stored> {
-  const { primary, assumedPrimary } = readPrimary(config)
-  return readBlocks(
-    (config.kvstores ?? []).map((block) => withPrimary(block, primary)),
-    assumedPrimary,
+/**
+ * Reads each configured store once. A failure of a store is part of the result. If the runtime configuration cannot be
+ * read, heartbeats select the store of `multi`. `gossiping` yields the rings in memberlist, if a member responds.
+ */
+export async function readStored(config: Config, gossiping: Promise<Rings | undefined>): Promise<Stored> {
+  const { kvstores = [] } = config
+  const nowMs = wallNow()
+  const { primary, reason, isOptional } = readPrimary(config)
+  const blocks = kvstores.map((block) => withPrimary(block, primary === block.multi?.secondary))
+  const others = kvstores.map((block) => withPrimary(block, primary !== block.multi?.secondary))
+  const [configured, switched, gossiped] = await Promise.all([
+    readBlocks(blocks, reason),
+    reason === undefined ? undefined : readBlocks(others, reason),
+    gossiping,
+  ])
+  if (!switched) return configured
+
+  const rings = ringsInUse(configured, gossiped)
+  // Ignore keys that could not be read, so that a working mirror does not hide an outage of the configured store.
+  const copies = [...ringsInUse(switched, gossiped)].filter(([key]) => !configured.failures.has(key))
+  // Servers that have switched stores leave an outdated copy behind.
+  if (copies.some(([key, copy]) => newestMs(copy) > newestMs(rings.get(key)) + MAX_MIRROR_LAG_MS)) return switched
+
+  // An optional file may be absent on the servers too, but only their heartbeats can show that.
+  const isCompared = switched.failures.size === 0 && (gossiped || !multiStores(others).includes('memberlist'))
+  const isWritten = [...rings].some(
+    ([key, ring]) =>
+      (configured.blockOf(key) ?? switched.blockOf(key))?.isMulti && newestMs(ring) > nowMs - MAX_MIRROR_LAG_MS,
+  )
+  const isConfirmed = (isCompared || isWritten) && !copies.some(([key, copy]) => hasNewerEntry(copy, rings.get(key)))
+  return isOptional && isConfirmed ? { ...configured, assumedPrimary: undefined } : configured
+}
+
+/** Returns all rings by key, each from the store that is configured for it. */
+export const ringsInUse = (stored: Stored, gossiped: Rings = new Map()): Rings =>
+  new Map([...[...gossiped].filter(([key]) => stored.blockOf(key) === undefined), ...stored.rings])
+
+const newestMs = (ring: RingDesc | undefined): number =>
+  [...(ring ? entriesOf(ring).values() : [])].reduce((ms, { heartbeatAtMs }) => Math.max(ms, heartbeatAtMs), 0)
+
+/** Whether an instance of `ring` has a later heartbeat in `copy`, as it has while the servers switch one by one. */
+function hasNewerEntry(copy: RingDesc, ring: RingDesc | undefined): boolean {
+  const entries = entriesOf(copy)
+  return [...(ring ? entriesOf(ring) : [])].some(
+    ([id, { heartbeatAtMs }]) => (entries.get(id)?.heartbeatAtMs ?? 0) > heartbeatAtMs + MAX_MIRROR_LAG_MS,
   )
 }
 
-/**
- * Like {@link readStored}, but reads the secondary store of `multi`. Resolves with `undefined` if the primary store is
- * known.
- */
-export async function readSwitched(config: Config): Promise<Stored | undefined> {
-  const { assumedPrimary } = readPrimary(config)
-  if (!assumedPrimary) return undefined
-  const blocks = (config.kvstores ?? []).map((block) => withPrimary(block, block.multi?.secondary))
-  const stores = [...new Set(blocks.filter(({ isMulti }) => isMulti).map(({ store }) => store))]
-  return readBlocks(blocks, { ...assumedPrimary, stores })
-}
+const multiStores = (blocks: readonly Block[]): readonly string[] => [
+  ...new Set(blocks.filter(({ isMulti }) => isMulti).map(({ store }) => store)),
+]
 
-async function readBlocks(blocks: readonly Block[], assumedPrimary: Stored['assumedPrimary']): Promise<Stored> {
+/** `reason` is why the runtime configuration cannot be read, if so. */
+async function readBlocks(blocks: readonly Block[], reason: string | undefined): Promise<Stored> {
+  const remedy =
+    'Run this command on a server, or save the configuration to a file whose runtime_config.file names a valid local copy, and pass that as --config'
+  const assumedPrimary = reason === undefined ? undefined : { stores: multiStores(blocks), reason, remedy }
   const isRemote = ({ store, problems }: Block): boolean => store !== 'memberlist' || problems.length > 0
   const blockOf = (key: string): Block | undefined => {
     const block = blocks.find(
@@ -101,20 +146,22 @@ export function assertPrimaryKnown({ assumedPrimary }: Stored): void {
 /** Determines the primary store of `multi`, which the runtime configuration of the servers can override. */
 function readPrimary({ kvstores = [], runtimeConfigFiles = [] }: Config): {
   readonly primary?: string | undefined
-  readonly assumedPrimary?: Survey['assumedPrimary']
+  /** Why a runtime file cannot be read. */
+  readonly reason?: string | undefined
+  /** Whether only optional files are missing. */
+  readonly isOptional?: boolean
 } {
-  const stores = [...new Set(kvstores.flatMap(({ multi }) => multi?.primary ?? []))]
-  if (stores.length === 0) return {}
+  if (!kvstores.some(({ multi }) => multi)) return {}
   try {
-    return { primary: readMultiSwitch(runtimeConfigFiles).primary }
+    const absent: string[] = []
+    const { primary } = readMultiSwitch(runtimeConfigFiles, undefined, (problem) => absent.push(problem))
+    return { primary, reason: absent[0], isOptional: true }
   } catch (error) {
-    const remedy =
-      'Run this command on a server, or save the configuration to a file whose runtime_config.file names a valid local copy, and pass that as --config'
-    return { assumedPrimary: { stores, reason: (error as Error).message, remedy } }
+    return { reason: (error as Error).message }
   }
 }
 
-function withPrimary({ multi, ...block }: KvstoreSettings, primary: string | undefined): Block {
+function withPrimary({ multi, ...block }: KvstoreSettings, isSwitched: boolean): Block {
   if (!multi) return { ...block, isMulti: false }
-  return { ...block, store: primary === multi.secondary ? multi.secondary : multi.primary, isMulti: true }
+  return { ...block, store: isSwitched ? multi.secondary : multi.primary, isMulti: true }
 }

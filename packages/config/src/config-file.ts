@@ -85,7 +85,7 @@ export function readConfigFile(file: string, table: FlagTable, options: FileOpti
   const place = (line: number, path: string) => [`${file}:${line}`, path].filter(Boolean).join(': ')
   const yaml = withoutPageHeading(written)
   const expansion = expansionOf(yaml, options)
-  const { text = yaml, missing = [], malformedLine } = expansion ?? {}
+  const { text = yaml, missing = [], supplied = [], malformedLine } = expansion ?? {}
   if (malformedLine) {
     const message = 'has a variable that Loki and Tempo cannot expand; correct it, or write $$ for a literal $'
     return { ...noConfigFile, problems: [{ flag: place(malformedLine, ''), message }] }
@@ -94,7 +94,12 @@ export function readConfigFile(file: string, table: FlagTable, options: FileOpti
   const origin = isUrl(file) ? 'page' : originOf(root)
   const missingOn = ({ line, lastLine }: Pick<Entry, 'line' | 'lastLine'>) =>
     missing.filter(({ offset }) => line <= lineOf(offset) && lineOf(offset) <= lastLine)
-  const settings = readSettings(root, origin, table, place, expansion && missingOn)
+  const isOfServer = (path: string, texts: readonly string[], { line, lastLine }: Entry): boolean =>
+    origin !== 'own' &&
+    isServerOnly(path, texts, origin === 'page') &&
+    // A value from this process's environment, such as `${POD_IP}`, describes this member.
+    !supplied.some(({ value, offset }) => texts.includes(value) && line <= lineOf(offset) && lineOf(offset) <= lastLine)
+  const settings = readSettings(root, isOfServer, table, place, expansion && missingOn)
   const inText = problems.map(({ line, message }) => {
     const [variable] = message.startsWith(NOT_YAML) ? missingOn({ line, lastLine: line }) : []
     const cause = variable ? `; the environment has no value for ${variable.name}` : ''
@@ -158,7 +163,8 @@ function expansionOf(text: string, { environment, expands }: FileOptions): Expan
   for (const syntax of ['mimir', 'envsubst'] as const)
     if (root.kind === 'nothing') root = readYaml(expandVariables(text, syntax, environment).text).root
   const expansion = expandVariables(text, variableSyntaxOf(root), environment)
-  return expands === true || expansion.isIntended || originOf(root) === 'own' ? expansion : undefined
+  const mayBeOfServer = originOf(root) !== 'own' || serverSettings(root) !== undefined
+  return expands === true || expansion.isIntended || !mayBeOfServer ? expansion : undefined
 }
 
 /** A key-value pair in a YAML mapping. */
@@ -354,7 +360,7 @@ interface Block {
  */
 function readSettings(
   root: Value,
-  origin: Origin,
+  isOfServer: (path: string, texts: readonly string[], entry: Entry) => boolean,
   table: FlagTable,
   place: (line: number, path: string) => string,
   missingOn: ((entry: Entry) => readonly MissingVariable[]) | undefined,
@@ -428,7 +434,7 @@ function readSettings(
       if (item.kind !== 'scalar') return complain(line, path, `must be a list of plain values${withoutSpace(item)}`)
       texts.push(kind.isBoolean && !item.isQuoted ? plainBoolean(item.text) : item.text)
     }
-    if (origin !== 'own' && isServerOnly(path, texts, origin === 'page'))
+    if (isOfServer(path, texts, entry))
       return void ignored.unshift(`${path} (the server's own; set -${name} for this member)`)
     if (!missingOn && texts.some((text) => text.includes('${')))
       return complain(line, path, 'contains a variable; set -config.expand-env=true to expand it')

@@ -8,13 +8,15 @@ import type { Origin } from './mimir.ts'
 /** The port that dskit dials for a seed without one, whichever port it listens on. */
 const DSKIT_SEED_PORT = 7946
 
-/** Returns the configuration with dskit's seed port, and without aborting for seeds that the servers never use. */
+const SEED_FLAGS = ['memberlist.join', 'memberlist.rejoin-seed-nodes'] as const
+
+/** Applies dskit's seed port to a server's file, and does not abort for seeds that the servers never use. */
 export function withServerJoining(config: Config, origin: Origin): Config {
-  if (config.profile !== 'mimir' || (origin === 'own' && config.given.has('config.file'))) return config
-  const values = { ...config.values }
+  if (config.profile !== 'mimir' || origin === 'own') return config
+  const isPortImplied = SEED_FLAGS.some((name) => isFromFile(config, name) && config.values[name].some(lacksPort))
+  const values = { ...(isPortImplied ? withDskitPort(config) : config).values }
   const ignored = [...config.ignored]
-  for (const name of ['memberlist.join', 'memberlist.rejoin-seed-nodes'] as const) values[name] = seedsOf(config, name)
-  const areSeedsUnused = isFromFile(config, 'memberlist.join') && avoidsGossip(config.kvstores)
+  const areSeedsUnused = isFromFile(config, 'memberlist.join') && avoidsGossip(config.kvstores, config.servers)
   for (const name of ['memberlist.abort-if-join-fails', 'memberlist.abort-if-fast-join-fails'] as const) {
     if (!areSeedsUnused || !values[name] || !isFromFile(config, name)) continue
     values[name] = false
@@ -23,19 +25,23 @@ export function withServerJoining(config: Config, origin: Origin): Config {
   return { ...config, values, ignored }
 }
 
-function seedsOf(config: Config, name: 'memberlist.join' | 'memberlist.rejoin-seed-nodes'): readonly string[] {
-  const { values, given } = config
-  const hasRange = given.has('memberlist.bind-port-range')
-  // The node already dials dskit's port in these cases.
-  if (!hasRange && [0, DSKIT_SEED_PORT].includes(values['memberlist.bind-port'])) return values[name]
-  // The seeds may also listen on this member's port, unless the file names them and the port was chosen elsewhere.
-  const triesOwnPort = hasRange || !isFromFile(config, name) || isFromFile(config, 'memberlist.bind-port')
-  return [...new Set(values[name].flatMap((seed) => (triesOwnPort ? [withPort(seed), seed] : withPort(seed))))]
+/** Whether the node dials dskit's port for a seed without one. */
+export const dialsDskitPort = ({ values, given }: Config): boolean =>
+  !given.has('memberlist.bind-port-range') && [0, DSKIT_SEED_PORT].includes(values['memberlist.bind-port'])
+
+/** Adds dskit's port to all seeds without one. Joining through two ports could merge two clusters. */
+export function withDskitPort(config: Config): Config {
+  if (dialsDskitPort(config)) return config
+  const values = { ...config.values }
+  for (const name of SEED_FLAGS) values[name] = values[name].map((seed) => withPort(seed))
+  return { ...config, values }
 }
 
-function withPort(seed: string): string {
+export const lacksPort = (seed: string): boolean => withPort(seed) !== seed
+
+export function withPort(seed: string, port = DSKIT_SEED_PORT): string {
   const hostAt = seed.indexOf('/') + 1
   const host = seed.slice(hostAt)
-  if (isIPv6(host)) return `${seed.slice(0, hostAt)}[${host}]:${DSKIT_SEED_PORT}`
-  return /\+|:\d+$/.test(seed) ? seed : `${seed}:${DSKIT_SEED_PORT}`
+  if (isIPv6(host)) return `${seed.slice(0, hostAt)}[${host}]:${port}`
+  return /\+|:\d+$/.test(seed) ? seed : `${seed}:${port}`
 }

@@ -136,6 +136,8 @@ export function readBlock(
     const hasVariable = /token|password/.test(setting) ? /^\$\{.*\}$/.test(given.text) : given.text.includes('${')
     const reading = kind.read(given.text)
     if (hasVariable) problems.push(`${given.place} contains a variable; set -config.expand-env=true to expand it`)
+    else if (given.text === '********')
+      problems.push(`${given.place} is masked, as on a /config page; use a file that has the real value`)
     else if ('value' in reading) return reading.value
     else problems.push(`${given.place} is not a valid ${kind.placeholder}`)
     return undefined

@@ -6,6 +6,7 @@ import type { Values } from './flags/flags.ts'
 import { list } from './flags/kinds.ts'
 import { type BlockTexts, blockSettings, DEFAULT_CONSUL, keyOf, readBlock } from './kvstore-block.ts'
 import { ringBlocks, valueAt } from './mimir.ts'
+import type { ServerSettings } from './products.ts'
 import type { ClusterSetting } from './setting-scopes.ts'
 
 const USUAL_PREFIX = 'collectors/'
@@ -65,9 +66,10 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
     // dskit adds the endpoints of flags to those of the file.
     if (inFile['etcd.endpoints']?.text && inFlags['etcd.endpoints'])
       ignored.push(`${inFile['etcd.endpoints'].place} (replaced by ${inFlags['etcd.endpoints'].place})`)
-    return hasUnusedDefaults && isDefaultStore(inFile) && Object.keys(inFlags).length === 0
-      ? {}
-      : { ...inFile, ...inFlags }
+    const isDisabled = sources.isPage && textOf(valueAt(root, `${path.split('.', 1)[0]}.enabled`)) === 'false'
+    const isUnused =
+      (isDisabled && inFile.store?.text === 'memberlist') || (hasUnusedDefaults && isDefaultStore(inFile))
+    return isUnused && Object.keys(inFlags).length === 0 ? {} : { ...inFile, ...inFlags }
   }
   const add = (
     path: string,
@@ -120,9 +122,14 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
 const isDefaultStore = ({ store, 'consul.hostname': host }: BlockTexts): boolean =>
   store?.text === 'consul' && (host?.text ?? DEFAULT_CONSUL) === DEFAULT_CONSUL
 
-/** Whether all blocks select etcd or Consul. The servers then never start to gossip, and ignore their seeds. */
-export const avoidsGossip = (blocks: readonly KvstoreSettings[] = []): boolean =>
-  blocks.length > 0 && blocks.every(({ store }) => store === 'etcd' || store === 'consul')
+/** Whether all rings are in etcd or Consul. The servers then never start to gossip, and ignore their seeds. */
+export function avoidsGossip(blocks: readonly KvstoreSettings[] = [], servers?: ServerSettings): boolean {
+  // Mimir's rings default to memberlist, and every installation has distributors.
+  const usesDefault =
+    servers?.product === 'mimir' &&
+    !blocks.some(({ keys, prefix, coversPrefix }) => coversPrefix || keys.includes(`${prefix}distributor`))
+  return !usesDefault && blocks.length > 0 && blocks.every(({ store }) => store === 'etcd' || store === 'consul')
+}
 
 /** Merges adjacent blocks with identical store settings, so that they share connections. */
 function merged(blocks: readonly KvstoreSettings[]): readonly KvstoreSettings[] {

@@ -3,7 +3,7 @@ import type { Value } from './config-file.ts'
 import { duration, integer, type Kind, list } from './flags/kinds.ts'
 import { yamlBool } from './kvstore-block.ts'
 import { productDefaults, productOfFile, type ServerSettings } from './products.ts'
-import { type ClusterSetting, hearsaySettings } from './setting-scopes.ts'
+import { type ClusterSetting, hearsaySettings, settingScopes } from './setting-scopes.ts'
 import type { VariableSyntax } from './variables.ts'
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
@@ -104,24 +104,39 @@ const serverMarkers = [
   'multitenancy_enabled',
   'server.grpc_listen_port',
   'common.instance_addr',
+  'storage.trace',
 ]
 
 /** Whom a file describes: hearsayd, a server, or a server with all its defaults, as its `/config` page does. */
 export type Origin = 'own' | 'server' | 'page'
 
+/** A file is a server's if it has a setting that only a server reads, even if keys of hearsayd were added to it. */
 export function originOf(root: Value): Origin {
   const isSet = (path: string): boolean => has(root, path)
-  if (!serverSettings(root) && !serverMarkers.some(isSet)) return 'own'
-  if (pageSettings.every(isSet)) return 'page'
-  return hearsaySettings.some(isSet) ? 'own' : 'server'
+  const blocks = ['common', 'common.ring', 'ingester.partition_ring', ...ringBlocks.map(([path]) => path)]
+  const read = Object.keys(settingScopes).flatMap((path) =>
+    path.startsWith('*') ? blocks.map((block) => block + path.slice(1)) : path,
+  )
+  const hasUnread = (path: string): boolean => {
+    const value = valueAt(root, path)
+    if (value.kind === 'nothing' || read.includes(path)) return false
+    if (value.kind !== 'block' || !read.some((each) => each.startsWith(`${path}.`))) return true
+    return value.entries().some(({ key }) => hasUnread(`${path}.${key}`))
+  }
+  const isServer = serverMarkers.some(isSet) || (serverSettings(root) && [...blocksOfMimir, 'common'].some(hasUnread))
+  if (!isServer) return 'own'
+  return pageSettings.every(isSet) ? 'page' : 'server'
 }
 
 /** Returns the expansion rules of a file's program, or hearsayd's if the program is unknown. */
 export function variableSyntaxOf(root: Value): VariableSyntax {
   if (originOf(root) === 'own') return 'hearsay'
   const product = productOfFile((path) => valueAt(root, path))
-  if (product === 'mimir') return 'mimir'
-  return product || has(root, 'ingester.lifecycler') || has(root, 'auth_enabled') ? 'envsubst' : 'hearsay'
+  // A copy that was edited for hearsayd may have variables in both notations.
+  const isEdited = hearsaySettings.some((path) => has(root, path))
+  if (product === 'mimir') return isEdited ? 'hearsay' : 'mimir'
+  if (!product && !has(root, 'ingester.lifecycler') && !has(root, 'auth_enabled')) return 'hearsay'
+  return isEdited ? 'mixed' : 'envsubst'
 }
 
 /** Maps Tempo's flag names to the equivalent hearsayd flags. */

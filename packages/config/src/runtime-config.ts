@@ -7,7 +7,7 @@ import type { MultiSwitch } from '@hearsay/ring-stores'
 import { nearest } from '@hearsay/runtime'
 import { decodeTextFile, messageOf, readFailure } from '@hearsay/runtime/internal'
 import { isUrl, NOT_YAML, readYaml, type Value } from './config-file.ts'
-import { gunzipAtMost, hasDirectory, pollFile, readAtMost } from './system.ts'
+import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
 
 /** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
 const MAX_RUNTIME_CONFIG_BYTES = 16 * 1024 * 1024
@@ -36,26 +36,30 @@ type Texts = readonly (string | undefined)[]
  * if it is empty. Throws if a file is unreadable or invalid.
  *
  * @param onIgnored Receives a description of each block that dskit does not read either.
+ * @param onAbsent Receives a description of each optional file that is absent here. The servers may still have it.
  */
-export function readMultiSwitch(files: readonly string[], onIgnored?: (problem: string) => void): MultiSwitch {
-  return switchOf(files, readTexts(files, undefined), onIgnored)
+export function readMultiSwitch(
+  files: readonly string[],
+  onIgnored?: (problem: string) => void,
+  onAbsent?: (problem: string) => void,
+): MultiSwitch {
+  return switchOf(files, readTexts(files, onAbsent), onIgnored)
 }
 
-/** Reads all files. `last` is the result of the last valid load, and is absent at startup. */
-function readTexts(files: readonly string[], last: Texts | undefined): Texts {
-  return files.map((entry, index) => {
+function readTexts(files: readonly string[], onAbsent: ((problem: string) => void) | undefined): Texts {
+  return files.map((entry) => {
     const file = pathOf(entry)
     if (file === '' || OPTIONAL.test(file))
       throw new Error('runtime_config.file: each entry must have a path, and at most one ;optional- suffix')
     try {
       return readText(file)
     } catch (error) {
-      const isOptional = file !== entry && !(last && entry.endsWith('startup'))
-      // The servers may be able to read a URL, a protected file, or directories that exist only on their machines.
+      // The servers may be able to read a URL or a protected file.
       const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException
       const isAbsent = code === 'ENOENT' || code === 'EISDIR' || code === 'ENOTDIR'
-      if (isOptional && isAbsent && files.some(hasDirectory)) return last?.[index]
-      throw error
+      if (file === entry || !isAbsent) throw error
+      onAbsent?.(messageOf(error))
+      return undefined
     }
   })
 }
@@ -162,7 +166,10 @@ export function watchMultiSwitch(
     })
   const reload = (): void => {
     try {
-      const texts = readTexts(files, last)
+      const found = readTexts(files, (reason) => log.info('an optional runtime file is absent', { reason }))
+      // After startup, dskit loads nothing while a file that is optional only on startup is absent.
+      if (last && files.some((entry, index) => found[index] === undefined && entry.endsWith('startup'))) return
+      const texts = found.map((text, index) => text ?? last?.[index])
       const change = switchOf(files, texts, warn)
       last = texts
       if (JSON.stringify(change) === applied) return

@@ -4,13 +4,13 @@ import { isLocalAddress } from './system.ts'
 export type Scope =
   /** Cluster-wide: applies to this member as it does to the server. */
   | 'cluster'
-  /** The server's identity. Never used. */
+  /** The server's identity. Used only if this process's environment supplies the value. */
   | 'identity'
   /** The server's identity. Used only if this machine can listen on the address. */
   | 'identity-if-local'
   /** The server's identity. Used if free: the seeds are queried for a name, and a taken port is an error. */
   | 'identity-if-free'
-  /** Exists only in hearsayd. Servers reject unknown keys, so a file that has it is hearsayd's own. */
+  /** Exists only in hearsayd. */
   | 'hearsay'
 
 /** The scope of each setting, by YAML path. `*` stands for the ring block of any component. */

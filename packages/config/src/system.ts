@@ -1,9 +1,8 @@
 /** Host access for the configuration: the host's name and addresses, random numbers and files. */
 import { randomBytes } from 'node:crypto'
-import { closeSync, existsSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
+import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { BlockList, isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
-import { dirname } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { isAccessDenied } from '@hearsay/runtime/internal'
 
@@ -23,9 +22,6 @@ export function isLocalAddress(address: string): boolean {
   }
   return local.check(address, familyOf(address))
 }
-
-/** Whether the directory that would contain a file exists. */
-export const hasDirectory = (file: string): boolean => existsSync(dirname(file))
 
 /** Returns eight random hex digits, like the suffix that dskit adds to member names. */
 export const randomSuffix = (): string => randomBytes(4).toString('hex')

@@ -8,8 +8,8 @@ import type { Environment } from './flags/flag.ts'
  */
 const MAX_COMMENT_LENGTH = 256
 
-/** A set of expansion rules. Loki and Tempo use `envsubst`. */
-export type VariableSyntax = 'hearsay' | 'mimir' | 'envsubst'
+/** A set of expansion rules. Loki and Tempo use `envsubst`; `mixed` also expands a `$NAME` that is set. */
+export type VariableSyntax = 'hearsay' | 'mimir' | 'envsubst' | 'mixed'
 
 /** A variable that has neither a value nor a default, and was expanded to the empty string. */
 export interface MissingVariable {
@@ -25,6 +25,8 @@ export interface MissingVariable {
 export interface Expansion {
   readonly text: string
   readonly missing: readonly MissingVariable[]
+  /** The values that the environment supplied, with their offsets in the expanded text. */
+  readonly supplied: readonly { readonly value: string; readonly offset: number }[]
   /** Whether the text is meant to be expanded: outside comments, it has `${NAME…}` or a `$NAME` that is set. */
   readonly isIntended: boolean
   /** The line of a malformed expression, at which the expansion stopped. */
@@ -56,6 +58,13 @@ const rules: Readonly<Record<VariableSyntax, Rules>> = {
     substitute: ({ 0: token, index, input }, environment) =>
       token === '${' ? evaluate(input, index, environment) : { value: token[1]!, end: index + 2 },
   },
+  mixed: {
+    pattern: new RegExp(`${ESCAPE.source}|\\$\\{|\\$(?<name>[A-Za-z_]\\w*)`),
+    substitute: (match, environment) =>
+      match.groups?.name
+        ? { value: variableIn(environment, match.groups.name) || match[0], end: match.index + match[0].length }
+        : rules.envsubst.substitute(match, environment),
+  },
 }
 
 function valueOrDefault(match: RegExpExecArray, environment: Environment): Substitution {
@@ -68,6 +77,7 @@ function valueOrDefault(match: RegExpExecArray, environment: Environment): Subst
 export function expandVariables(written: string, syntax: VariableSyntax, environment: Environment): Expansion {
   const pattern = new RegExp(rules[syntax].pattern, 'g')
   const missing: MissingVariable[] = []
+  const supplied: Expansion['supplied'][number][] = []
   let text = ''
   let end = 0
   let isIntended = false
@@ -75,15 +85,18 @@ export function expandVariables(written: string, syntax: VariableSyntax, environ
     const { index } = match
     const substitution = rules[syntax].substitute(match, environment)
     if (!substitution)
-      return { text, missing, isIntended: false, malformedLine: written.slice(0, index).split('\n').length }
+      return { text, missing, supplied, isIntended: false, malformedLine: written.slice(0, index).split('\n').length }
     const { value, missing: name } = substitution
     const isComment = /(^|\s)#[^\n]*$/.test(written.slice(Math.max(0, index - MAX_COMMENT_LENGTH), index))
     text += written.slice(end, index)
     if (name) missing.push({ name, isUnset: environment[name] === undefined, isComment, offset: text.length })
+    const [, brace, variable] = /^\$(\{?)([a-z_]\w*)/i.exec(written.slice(index, substitution.end)) ?? []
+    const isSupplied = Boolean(variable && variableIn(environment, variable))
+    if (isSupplied) supplied.push({ value, offset: text.length })
     text += value
     end = substitution.end
     pattern.lastIndex = end
-    isIntended ||= !isComment && (value ? /^\$\{?[a-z_]/i : /^\$\{[a-z_]/i).test(written.slice(index, end))
+    isIntended ||= !isComment && (isSupplied || Boolean(brace))
   }
-  return { text: text + written.slice(end), missing, isIntended }
+  return { text: text + written.slice(end), missing, supplied, isIntended }
 }

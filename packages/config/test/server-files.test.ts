@@ -12,10 +12,12 @@ import { settingScopes } from '../src/setting-scopes.ts'
 
 const LOKI = 'schema_config: {}\n'
 const MIMIR = 'blocks_storage: {}\n'
+const EDITED = `profile: mimir\n${LOKI}`
+const RING = 'ingester: {ring: {heartbeat_timeout: 10m}}\n'
 const PAGE = `${LOKI}memberlist: {gossip_nodes: 3, leave_timeout: 20s, message_history_buffer_bytes: 0}\n`
 
 function configOf(fileText: string, ...argv: string[]): Config {
-  const environment = { A: 'a', LINES: 'b\nc\n' }
+  const environment = { A: 'a', IP: '203.0.113.9', LINES: 'b\nc\n' }
   const request = parseSources(['-config.file=x.yaml', ...argv], 'mimir', { environment, expands: 'infer', fileText })
   if (request.kind === 'run') return request.config
   throw new Error(request.kind === 'invalid' ? problemLines(request.problems) : request.kind)
@@ -33,14 +35,33 @@ describe.each([
   ['memberlist: {zone_aware_routing: {role: bridge}}', 'memberlist.zone-aware-routing.role'],
   ['server: {http_listen_address: 203.0.113.7}', 'server.http-listen-address'],
 ])('%s', (setting, flag) => {
-  it.each([LOKI, MIMIR, 'auth_enabled: false\n'])('is ignored and reported beside %j', (block) => {
-    const { given, ignored } = configOf(block + setting)
-    expect([given.has(flag), ignored[0]]).toEqual([false, expect.stringContaining(`set -${flag}`)])
-  })
+  it.each([LOKI, MIMIR, EDITED, 'ingester: {ring: {num_tokens: 1}}\n', 'auth_enabled: false\n'])(
+    'is ignored and reported beside %j',
+    (block) => {
+      const { given, ignored } = configOf(block + setting)
+      expect([given.has(flag), ignored[0]]).toEqual([false, expect.stringContaining(`set -${flag}`)])
+    },
+  )
 
-  it.each(['', `profile: mimir\n${MIMIR}`])("applies in hearsayd's own file, beside %j", (block) => {
+  it.each(['', RING, `profile: mimir\n${RING}`])("applies in hearsayd's own file, beside %j", (block) => {
     expect(configOf(block + setting).given.has(flag)).toBe(true)
   })
+})
+
+it.each([
+  [LOKI, '"${IP}"', '203.0.113.9'],
+  [LOKI, '"${NO:-203.0.113.9}", cluster_label: "${A}"', ''],
+  [LOKI, '203.0.113.9,\n  join_members: ["${IP}"]', ''],
+  [RING, '203.0.113.9, gossip_nodes: 3, leave_timeout: 20s, message_history_buffer_bytes: 0', '203.0.113.9'],
+])('beside %j, advertise_addr: %j advertises %j', (block, written, address) => {
+  expect(configOf(`${block}memberlist: {advertise_addr: ${written}}`).values['memberlist.advertise-addr']).toBe(address)
+})
+
+it("skips a page's disabled component, and reports its masked password", () => {
+  const { kvstores } = configOf(`${PAGE}
+ingester: {lifecycler: {ring: {kvstore: {store: etcd, etcd: {endpoints: [a], username: b, password: "********"}}}}}
+pattern_ingester: {enabled: false, lifecycler: {ring: {kvstore: {store: memberlist}}}}`)
+  expect(kvstores).toMatchObject([{ store: 'etcd', problems: [expect.stringContaining('password is masked')] }])
 })
 
 it("listens on a server's address if it is local, but not on a page's default of all interfaces", () => {
@@ -61,12 +82,16 @@ it("adds dskit's port to the seeds of a server's file only", () => {
     ]
   expect(seedsIn(LOKI)).toEqual(['a:7946', 'n/b:7946', '[::1]:7946', '[::2]:7946', 'c:1', 'dnssrv+d'])
   expect(seedsIn('')).toEqual(seeds)
+  const { values } = configOf(`${EDITED}memberlist: {bind_port: 7947, join_members: [a]}`)
+  expect(values['memberlist.join']).toEqual(['a:7946'])
 })
 
 it.each([
   [LOKI, 'pa$$word # ${A}', [], 'pa$$word'],
   [LOKI, 'pa$$word', ['-config.expand-env'], 'pa$word'],
   [LOKI, '$A\n  join_members: [${NO:-${A}}]', [], '$A'],
+  [EDITED, 'Xk7$mq2Lp9-$A-${A}', [], 'Xk7$mq2Lp9-a-a'],
+  [RING, '${NO:-b}', [], 'b'],
   [MIMIR, 'x$NO', [], 'x$NO'],
   [MIMIR, 'x$A', [], 'xa'],
   [MIMIR, 'x$A', ['-config.expand-env=false'], 'x$A'],
@@ -96,7 +121,7 @@ describe('an optional runtime file', () => {
       last = JSON.stringify(fields)
     }
     const logs = (text: string) => vi.waitFor(() => expect(last).toContain(text), { timeout: 20_000 })
-    const log = { debug: write, info: write, warn: write, error: write }
+    const log = { debug: write, info: write, warn: vi.fn(write), error: write }
     onTestFinished(watchMultiSwitch([base, `${optional};optional-${suffix}`], () => {}, log))
     expect(last).toBe('{"primary":"consul"}')
     // Polling takes its baseline asynchronously, so a single write could precede it.
@@ -110,13 +135,13 @@ describe('an optional runtime file', () => {
     rmSync(optional)
     writeFileSync(base, 'multi_kv_config: {primary: consul, mirror_enabled: true}')
     await logs(outcome)
+    expect(log.warn).not.toHaveBeenCalled()
   })
 
   it.each([
     [';optional-on-startup', 'must have a path'],
     ['a;optional-on-startup;optional-keep-last-value-on-failure', 'at most one'],
     ['http://config.invalid/a;optional-on-startup', 'URLs are not supported'],
-    ['/only/on/servers.yaml;optional-on-startup', 'cannot be read'],
   ])('%s is rejected', (entry, message) => {
     expect(() => readMultiSwitch([entry])).toThrow(message)
   })

@@ -30,6 +30,9 @@ function fileWith(content: object | string): string {
   return file
 }
 
+/** Returns a loopback address on which a test can bind a fixed port. */
+const ownLoopback = (): string => `127.${randomInt(100, 250)}.${randomInt(256)}.${randomInt(1, 255)}`
+
 const loki = { schema_config: {} }
 const pageDefaults = { gossip_nodes: 3, leave_timeout: '20s', message_history_buffer_bytes: 0 }
 const lokiWith = (kvstore: object) => ({ ...loki, ingester: { lifecycler: { ring: { kvstore } } } })
@@ -69,8 +72,7 @@ describe('hearsayd among dskit members', () => {
   })
 
   it.each(['file', 'flag'])('dials port 7946 for a seed without a port in a %s, as dskit does', async (source) => {
-    // The fixed port is bound on a loopback address of this test's own.
-    const host = `127.${randomInt(100, 250)}.${randomInt(256)}.${randomInt(1, 255)}`
+    const host = ownLoopback()
     await using _seed = await DskitPeer.start('seed', { 'bind-addr': host, 'memberlist.bind-port': 7946 })
     await using go = await DskitPeer.start('go', { 'memberlist.bind-port': await freePort() })
     expect(await go.join(host)).toBe(1)
@@ -78,6 +80,17 @@ describe('hearsayd among dskit members', () => {
     const seeds = source === 'file' ? `-config.file=${file}` : `-memberlist.join=${host}`
     const daemon = await startDaemon(seeds, `-memberlist.bind-port=${await freePort()}`)
     await waitFor('the seed is joined', () => daemon.node.members().some(({ name }) => name === 'seed'))
+    expect(daemon.log()).not.toContain('SEED_UNREACHABLE')
+    await daemon.stop()
+  })
+
+  it('joins only the cluster on its own port if the host of a seed in a flag has two', async () => {
+    const [host, port] = [ownLoopback(), await freePort()]
+    await using other = await DskitPeer.start('other', { 'bind-addr': host, 'memberlist.bind-port': 7946 })
+    await using _seed = await DskitPeer.start('seed', { 'bind-addr': host, 'memberlist.bind-port': port })
+    const daemon = await startDaemon(`-memberlist.join=${host}`, `-memberlist.bind-port=${port}`)
+    await waitFor('the seed is joined', () => daemon.node.members().some(({ name }) => name === 'seed'))
+    expect(await other.metric('memberlist_client_cluster_members_count')).toBe(1)
     await daemon.stop()
   })
 })
@@ -134,13 +147,30 @@ describe.each(['etcd', 'consul'] as const)('with the ingesters in %s', (store) =
     })
     expect(await hearsay('observe', `--config=${file}`)).toMatchObject({
       status: 0,
-      out: expect.stringContaining('ingester-0'),
+      out: expect.stringMatching(`ingester-0[^]*not shown: .*${seed}`),
     })
+    const mimir = fileWith({ ingester: { ring: { kvstore } }, memberlist: { join_members: [seed] } })
+    expect((await hearsay('observe', `--config=${mimir}`)).status).toBe(1)
     expect((await hearsay('observe', `--config=${file}`, seed)).status).toBe(1)
     await addInstance(closedAfterTest(server.open()), 'gone')
     expect((await hearsay('forget', KEY, 'gone', '--force', `--config=${file}`)).status).toBe(0)
     const daemon = await startDaemon(`-config.file=${file}`)
     await waitFor('the ring is shown', () => idsIn(daemon.node.ring(KEY)).includes('ingester-0'))
+  })
+
+  it('without an optional runtime file, the commands trust the primary store only if heartbeats agree', async () => {
+    await using seed = await DskitPeer.start('seed')
+    const fileFor = (primary: string, secondary: string): string =>
+      fileWith({
+        ...lokiWith({ ...kvstore, store: 'multi', multi: { primary, secondary } }),
+        memberlist: { join_members: [seed.address] },
+        runtime_config: { file: `${join(temporaryFolder(), 'absent')};optional-on-startup` },
+      })
+    const outdated = `--config=${fileFor('memberlist', store)}`
+    expect((await hearsay('observe', outdated)).status).toBe(2)
+    expect((await hearsay('forget', KEY, 'ingester-0', outdated)).status).toBe(2)
+    expect((await hearsay('observe', `--config=${fileFor(store, 'memberlist')}`)).out).toContain('ingester-0')
+    expect(await findings(fileFor(store, 'memberlist'))).toEqual([])
   })
 
   it('observe and hearsayd follow a switch of stores in an optional runtime file', async () => {

@@ -2,23 +2,17 @@
 import { isIngesterRing, liveMembersOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { startedAtMs } from '@hearsay/membership/internal'
-import type { RingDesc } from '@hearsay/ring'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
 import { evaluateRings, overriddenRings } from '../ring-settings.ts'
-import { readStored, readSwitched, type Stored } from '../stored-rings.ts'
+import { readStored, ringsInUse, type Stored } from '../stored-rings.ts'
 import { wallNow } from '../system.ts'
 import { type Crawl, crawl } from './crawl.ts'
 import { entriesOf } from './member-state.ts'
 
 /** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
-/**
- * Maximum heartbeat lag between the two stores of `multi` while mirroring is active. It equals dskit's default
- * heartbeat period.
- */
-const MAX_MIRROR_LAG_MS = 15_000
 
 /** A survey, and the responses that it was built from. */
 export interface Surveyed {
@@ -35,19 +29,16 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   // Take the time first, so that waiting for an unresponsive member does not make the heartbeats that were already read
   // look older.
   const nowMs = wallNow()
-  const [crawled, configured, switched] = await Promise.all([
-    crawl(connection),
-    readStored(config),
-    readSwitched(config),
-  ])
-  const stored = switched && hasNewerHeartbeats(switched, configured, crawled) ? switched : configured
+  const crawling = crawl(connection)
+  const gossiped = crawling.then(({ views, rings }) => (views.length > 0 ? rings : undefined))
+  const [crawled, stored] = await Promise.all([crawling, readStored(config, gossiped)])
   const { views, silences, unaskedCount } = crawled
   if (views.length === 0 && !stored.isConfigured) throw noAnswer(seeds, silences)
   const hasGoMember = views.some(({ members }) =>
     members.some(({ incarnation }) => startedAtMs(incarnation) === undefined),
   )
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
-  const found = ringsOf(stored, crawled)
+  const found = ringsInUse(stored, crawled.rings)
   // Mimir configures its partition ring separately, so it may be in memberlist even if another store's prefix covers
   // its key.
   const partitionRings = new Map([...crawled.partitionRings, ...stored.partitionRings])
@@ -81,23 +72,6 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     assumedPrimary: stored.assumedPrimary,
   }
   return { survey, crawled, stored }
-}
-
-/** Returns all rings by key, each from the store that is configured for it. */
-const ringsOf = (stored: Stored, { rings }: Crawl): ReadonlyMap<string, RingDesc> =>
-  new Map([...[...rings].filter(([key]) => stored.blockOf(key) === undefined), ...stored.rings])
-
-/**
- * Whether a ring has later heartbeats in `candidate`. Servers that have switched stores leave an outdated copy behind.
- */
-function hasNewerHeartbeats(candidate: Stored, other: Stored, crawled: Crawl): boolean {
-  const newestMs = (ring: RingDesc | undefined): number =>
-    [...(ring ? entriesOf(ring).values() : [])].reduce((ms, { heartbeatAtMs }) => Math.max(ms, heartbeatAtMs), 0)
-  const others = ringsOf(other, crawled)
-  return [...ringsOf(candidate, crawled)].some(
-    // Ignore keys that could not be read, so that a working mirror does not hide an outage of the configured store.
-    ([key, ring]) => !other.failures.has(key) && newestMs(ring) > newestMs(others.get(key)) + MAX_MIRROR_LAG_MS,
-  )
 }
 
 function noAnswer(seeds: readonly string[], silences: Survey['silences']): CommandError {
