@@ -195,16 +195,12 @@ const hasCommonReplicas: ReadonlySet<string> = new Set(['collectors/ring', 'coll
 export function componentRings(root: Value, isOfMimir: boolean): readonly ComponentRing[] {
   const { replicationFactor } = ringOptions(valueAt(root, 'common'))
   const { replicationFactor: _, ...common } = ringOptions(valueAt(root, 'common.ring'))
-  // If any of these keys is set, Loki uses the store of its common block, and thus one prefix, for all rings.
-  const isShared = ['ring', 'instance_addr', 'instance_interface_names'].some((key) => has(root, `common.${key}`))
-  const sharedPrefix = isShared ? (textAt(root, 'common.ring.kvstore.prefix') ?? 'collectors/') : undefined
   const product = productOfFile((path) => valueAt(root, path))
   const rings = new Map<string, ComponentRing>()
   for (const [path, usualKey, replicas] of ringBlocks) {
-    if (isShared && usualKey === RULERS_OF_MIMIR) continue
     const block = valueAt(root, path)
-    const prefix = textAt(block, 'kvstore.prefix') ?? sharedPrefix
-    const key = prefix === undefined ? usualKey : prefix + usualKey.replace(/^.*\//, '')
+    const key = ringKeyOf(root, block, usualKey)
+    if (key === undefined) continue
     const isMentioned = block.kind !== 'nothing'
     if (!isMentioned && (rings.has(key) || !(isOfMimir || product === 'tempo' || has(root, 'common')))) continue
     const options = {
@@ -217,6 +213,30 @@ export function componentRings(root: Value, isOfMimir: boolean): readonly Compon
     if (Object.keys(options).length > 0) rings.set(key, { ...options, key })
   }
   return [...rings.values()]
+}
+
+/** Returns the key of a block's ring, or `undefined` if the file's product has no such ring. */
+function ringKeyOf(root: Value, block: Value, usualKey: string): string | undefined {
+  // If any of these keys is set, Loki uses the store of its common block, and thus one prefix, for all rings.
+  const isShared = ['ring', 'instance_addr', 'instance_interface_names'].some((key) => has(root, `common.${key}`))
+  if (isShared && usualKey === RULERS_OF_MIMIR) return undefined
+  const sharedPrefix = isShared ? (textAt(root, 'common.ring.kvstore.prefix') ?? 'collectors/') : undefined
+  const prefix = textAt(block, 'kvstore.prefix') ?? sharedPrefix
+  return prefix === undefined ? usualKey : prefix + usualKey.replace(/^.*\//, '')
+}
+
+/** Returns the heartbeat periods that a file sets, by ring key. A lifecycler has its period beside its `ring` block. */
+function heartbeatPeriods(root: Value): ReadonlyMap<string, number> {
+  const periodAt = (path: string): number | undefined => readAt(valueAt(root, path), duration, 'heartbeat_period')
+  const periods = new Map<string, number>()
+  for (const [path, usualKey] of ringBlocks) {
+    const key = ringKeyOf(root, valueAt(root, path), usualKey)
+    if (key === undefined) continue
+    const periodMs =
+      periodAt(path.replace('lifecycler.ring', 'lifecycler')) ?? periods.get(key) ?? periodAt('common.ring')
+    if (periodMs) periods.set(key, periodMs)
+  }
+  return periods
 }
 
 /** The settings that {@link serverSettings} reads. */
@@ -248,6 +268,7 @@ export function serverSettings(root: Value): ServerSettings | undefined {
     ingestStorage:
       writesToIngesters === undefined ? readAt(root, yamlBool, serverPaths.ingestStorage) : !writesToIngesters,
     shardSize: readAt(root, integer(0, 1_000_000), serverPaths.shardSize),
+    heartbeatPeriodsMs: heartbeatPeriods(root),
   }
 }
 

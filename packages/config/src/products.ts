@@ -13,6 +13,8 @@ export interface ServerSettings {
   readonly ingestStorage?: boolean | undefined
   /** Mimir's default number of ingesters for a tenant. 0 means all of them. */
   readonly shardSize?: number | undefined
+  /** The heartbeat periods that the file sets, by ring key. */
+  readonly heartbeatPeriodsMs?: ReadonlyMap<string, number> | undefined
 }
 
 /** Paths that only one product's files have. */

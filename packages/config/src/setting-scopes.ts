@@ -77,6 +77,7 @@ export const settingScopes = {
   'server.log_format': 'cluster',
   'server.log_level': 'cluster',
   '*.kvstore': 'cluster',
+  '*.heartbeat_period': 'cluster',
   '*.heartbeat_timeout': 'cluster',
   '*.replication_factor': 'cluster',
   '*.zone_awareness_enabled': 'cluster',
