@@ -58,7 +58,7 @@ export async function connectionOf(
   const config = configured(flags, environment, page)
   return {
     seeds: seeds.length > 0 ? seeds : config.values['memberlist.join'],
-    areSeedsOptional: seeds.length === 0 && avoidsGossip(config.kvstores, config.servers),
+    areSeedsOptional: seeds.length === 0 && avoidsGossip(config.kvstores),
     config,
     overrides,
     options: { ...memberOptions(config), timeoutMs },

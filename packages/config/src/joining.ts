@@ -16,7 +16,7 @@ export function withServerJoining(config: Config, origin: Origin): Config {
   const isPortImplied = SEED_FLAGS.some((name) => isFromFile(config, name) && config.values[name].some(lacksPort))
   const values = { ...(isPortImplied ? withDskitPort(config) : config).values }
   const ignored = [...config.ignored]
-  const areSeedsUnused = isFromFile(config, 'memberlist.join') && avoidsGossip(config.kvstores, config.servers)
+  const areSeedsUnused = isFromFile(config, 'memberlist.join') && avoidsGossip(config.kvstores)
   for (const name of ['memberlist.abort-if-join-fails', 'memberlist.abort-if-fast-join-fails'] as const) {
     if (!areSeedsUnused || !values[name] || !isFromFile(config, name)) continue
     values[name] = false

@@ -6,7 +6,6 @@ import type { Values } from './flags/flags.ts'
 import { list } from './flags/kinds.ts'
 import { type BlockTexts, blockSettings, DEFAULT_CONSUL, keyOf, readBlock } from './kvstore-block.ts'
 import { ringBlocks, valueAt } from './mimir.ts'
-import type { ServerSettings } from './products.ts'
 import type { ClusterSetting } from './setting-scopes.ts'
 
 const USUAL_PREFIX = 'collectors/'
@@ -122,14 +121,9 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
 const isDefaultStore = ({ store, 'consul.hostname': host }: BlockTexts): boolean =>
   store?.text === 'consul' && (host?.text ?? DEFAULT_CONSUL) === DEFAULT_CONSUL
 
-/** Whether all rings are in etcd or Consul. The servers then never start to gossip, and ignore their seeds. */
-export function avoidsGossip(blocks: readonly KvstoreSettings[] = [], servers?: ServerSettings): boolean {
-  // Mimir's rings default to memberlist, and every installation has distributors.
-  const usesDefault =
-    servers?.product === 'mimir' &&
-    !blocks.some(({ keys, prefix, coversPrefix }) => coversPrefix || keys.includes(`${prefix}distributor`))
-  return !usesDefault && blocks.length > 0 && blocks.every(({ store }) => store === 'etcd' || store === 'consul')
-}
+/** Whether all blocks select etcd or Consul. The servers then never start to gossip, and ignore their seeds. */
+export const avoidsGossip = (blocks: readonly KvstoreSettings[] = []): boolean =>
+  blocks.length > 0 && blocks.every(({ store }) => store === 'etcd' || store === 'consul')
 
 /** Merges adjacent blocks with identical store settings, so that they share connections. */
 function merged(blocks: readonly KvstoreSettings[]): readonly KvstoreSettings[] {

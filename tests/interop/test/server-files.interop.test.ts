@@ -149,8 +149,7 @@ describe.each(['etcd', 'consul'] as const)('with the ingesters in %s', (store) =
       status: 0,
       out: expect.stringMatching(`ingester-0[^]*not shown: .*${seed}`),
     })
-    const mimir = fileWith({ ingester: { ring: { kvstore } }, memberlist: { join_members: [seed] } })
-    expect((await hearsay('observe', `--config=${mimir}`)).status).toBe(1)
+    expect(JSON.parse((await hearsay('observe', '--json', `--config=${file}`)).out).seedError).toContain(seed)
     expect((await hearsay('observe', `--config=${file}`, seed)).status).toBe(1)
     await addInstance(closedAfterTest(server.open()), 'gone')
     expect((await hearsay('forget', KEY, 'gone', '--force', `--config=${file}`)).status).toBe(0)
