@@ -33,13 +33,13 @@ export function ringView(state: State): () => void {
     offer(choice, rings, ring)
     if (!ring) return
     const all = segments(ring, state.rows.members)
+    summarize(ring, all)
     const arcs = ring.effectiveArcs ?? ring.arcs
     const looks = JSON.stringify([ring.key, arcs, all])
     if (looks === drawn) return
     drawn = looks
     largest = Math.max(1e-9, ...all.map(({ ownership }) => ownership))
     drawing.replaceChildren(...ringDrawing(all, arcs))
-    summarize(ring.key, all)
     show(all)
   }
   choice.addEventListener('change', () => {
@@ -57,13 +57,14 @@ function offer(choice: HTMLSelectElement, rings: readonly RingPictureJson[], rin
   if (ring) choice.value = ring.key
 }
 
-function summarize(key: string, all: readonly Segment[]): void {
+function summarize({ key, assumedHeartbeatTimeoutMs: timeoutMs }: RingPictureJson, all: readonly Segment[]): void {
   const zones = new Set(all.map(({ zone }) => zone).filter(Boolean)).size
   const gone = all.filter(({ tone }) => tone === 'dead').length
   const summary = [
     counted(all.length, 'instance'),
     ...(zones > 0 ? [counted(zones, 'zone')] : []),
     ...(gone > 0 ? [`${gone} down`] : []),
+    ...(timeoutMs ? [`assuming a heartbeat timeout of ${timeoutMs / 1000} s or more`] : []),
   ].join(', ')
   say(byId('ring-summary'), summary)
   byId('rings').classList.toggle('zoneless', zones === 0)

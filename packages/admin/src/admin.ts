@@ -88,7 +88,7 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
   const events = new EventLog()
   const stopLogging = logEvents(currentNode, system, events)
   const registry = new Registry()
-  registerAll(registry, currentNode, options.metricsOf)
+  registerAll(registry, currentNode, options.metricsOf, options.distributors)
   let overview: Overview | undefined
   let closed = false
   const app = router({

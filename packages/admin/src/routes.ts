@@ -120,8 +120,10 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       },
     },
 
-    '/api/v1/rings': { GET: () => Response.json(ringsJson(started())) },
-    '/api/v1/rings/:key': { GET: ({ req }) => Response.json(ringJson(started(), keyOf(req.url))) },
+    '/api/v1/rings': { GET: () => Response.json(ringsJson(started(), options.distributors)) },
+    '/api/v1/rings/:key': {
+      GET: ({ req }) => Response.json(ringJson(started(), keyOf(req.url), options.distributors)),
+    },
     '/api/v1/rings/:key/lookup': {
       GET: ({ req }) =>
         Response.json(lookup(started(), keyOf(req.url), new URL(req.url).searchParams, options.distributors)),
@@ -150,7 +152,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
 
     '/': { GET: () => livePage(started(), options.config !== undefined) },
     '/rings/:key': {
-      GET: ({ req }) => ringStatus(started(), keyOf(req.url, 2), wantsJson(req.raw)),
+      GET: ({ req }) => ringStatus(started(), keyOf(req.url, 2), wantsJson(req.raw), options.distributors),
       POST: ({ req }) => ringAction(started(), keyOf(req.url, 2), req.raw, maxBodyBytes, logForget),
     },
     '/memberlist': {

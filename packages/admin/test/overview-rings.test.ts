@@ -49,6 +49,7 @@ it.each([
 
 it('the overview accepts slow heartbeats even if the clock advances while it evaluates them', async () => {
   await using node = await createNode({ name: 'a', transport: memoryNetwork(), logger: false })
+  vi.spyOn(node, 'members').mockReturnValue([{ ...node.members()[0]!, name: 'slow', incarnation: 1 }])
   let nowMs = Date.now()
   const slow = { addr: '10.9.0.1:1', state: 'ACTIVE', tokens: [1], timestamp: Math.floor(nowMs / 1000) - 100 }
   await node.kv.mergeIn('collectors/ring', ringDesc, ringDesc.fromJson({ ingesters: { slow } }))

@@ -225,11 +225,15 @@ export function ringTable(ring: RingJson, colour: boolean): string {
     { title: 'TOKENS', cell: ({ tokens }) => tokens.length, right: true },
     { title, cell: (instance) => `${(instance[share] * 100).toPrecision(3)}%`, right: true },
   ]
+  const timeoutMs = ring.assumedHeartbeatTimeoutMs
+  const assumed = timeoutMs
+    ? `assumed: a heartbeat timeout of ${timeoutMs / 1000}s or more, since heartbeats are slow and none is configured\n`
+    : ''
   const remembered = new Set(ring.remembered)
-  if (remembered.size === 0) return formatTable(ring.instances, columns, colour)
+  if (remembered.size === 0) return formatTable(ring.instances, columns, colour) + assumed
   const copy: Column<InstanceJson> = { title: 'COPY', cell: ({ id }) => (remembered.has(id) ? 'old' : 'current') }
   const legend = 'old: no server has confirmed this entry since the daemon lost contact with them'
-  return `${formatTable(ring.instances, [...columns, copy], colour)}${legend}\n`
+  return `${formatTable(ring.instances, [...columns, copy], colour)}${legend}\n${assumed}`
 }
 
 const redIfNo = (cell: string): Colour | undefined => (cell === 'no' ? 'red' : undefined)

@@ -121,7 +121,8 @@ async function deploy(
   const peers = await Promise.all(names.map((name) => start(context, name)))
   const first = peers[0]!
   await register(first, ingesters, changes)
-  for (const other of others) await register(first, other)
+  // These instances have no members, so their heartbeats must stay within the default timeout during a test.
+  for (const other of others) await register(first, { ...other, heartbeatPeriodS: 0 })
   for (const index of partitionRing ? ingesters.zones.keys() : []) {
     const partition = Math.floor(index / 2)
     if (index % 2 === 0) await first.editPartitions(partitionRing!, { partition, state: 'Active' })
@@ -215,9 +216,9 @@ async function agreedReports(
     const { key, zones } = deployment.ingesters
     const tokens = zones.map((_, at) => at * 1000)
     const replicas = await Promise.all(tokens.map((token) => replicasOf(daemon.ready.http, key, token)))
-    const isTooSmall = notes.some(({ code }) => code === 'REPLICAS_TOO_FEW')
+    const isInDoubt = notes.some(({ code }) => code === 'REPLICAS_TOO_FEW' || code === 'QUORUM_UNCERTAIN')
     expect(replicas.includes(undefined), source).toBe(
-      isTooSmall || findings.some(({ quorum }) => quorum?.writes === false),
+      isInDoubt || findings.some(({ quorum }) => quorum?.writes === false),
     )
     // Only the configuration reveals a replication factor of 1.
     if (source !== 'none' || deployment.replicas === 3)
@@ -290,6 +291,39 @@ describe.concurrent('all commands, pages and routes', () => {
     expect((await daemonReports(ready.http)).findings).toEqual([])
     expect(await replicasOf(ready.http, 'ring', 0)).toHaveLength(3)
     expect((await hearsay('forget', 'ring', 'ingester-0', `--http=${ready.http}`)).status).toBe(4)
+    expect((await hearsay('ring', 'ring', `--http=${ready.http}`)).out).toMatch(/^assumed: a heartbeat timeout of 1/m)
+    for (const route of ['rings', 'overview'])
+      expect(await (await fetch(`${ready.http}/api/v1/${route}`)).json()).toMatchObject({
+        rings: [{ assumedHeartbeatTimeoutMs: expect.any(Number) }],
+      })
+  })
+
+  test.for<[string, number, object]>([
+    ['the period of the lifecycler', 100, { ingester: { lifecycler: { heartbeat_period: '5s' } } }],
+    ['the period of the ring', 100, { ingester: { ring: { heartbeat_period: '15s' } } }],
+    ['the common period', 100, { common: { ring: { heartbeat_period: '15s' } } }],
+    ['any usual period', 500, {}],
+  ])('report an outage if heartbeats are too old for %s', async ([, heartbeatAge, settings], context) => {
+    const loki = named('Loki, Helm')
+    const deployment = { ...loki, file: { ...loki.file, ...settings }, others: [] }
+    const go = await deploy(context, deployment, { 0: { heartbeatAge }, 1: { heartbeatAge } }, 2)
+    const reports = await agreedReports(context, go, deployment, ['file'])
+    context.expect(reports).toMatchObject([{ findings: [{ code: 'QUORUM_LOST' }, { instances: { length: 2 } }] }])
+  })
+
+  test('report an outage if no ingester has a member or a recent heartbeat', async (context) => {
+    const deployment = { ...named('Loki, Helm'), others: [] }
+    const go = await start(context, 'distributor-0')
+    await register(go, deployment.ingesters, Array(3).fill({ heartbeatAge: 100 }))
+    const reports = await agreedReports(context, go, deployment, ['file'])
+    context.expect(reports).toMatchObject([{ findings: [{ code: 'QUORUM_LOST' }, { instances: { length: 3 } }] }])
+  })
+
+  test('raise no alarm if the file sets a long period and a flag sets the timeout', async (context) => {
+    const file = { ingester: { ring: { heartbeat_period: '4m', zone_awareness_enabled: true } } }
+    const deployment = { ...named('Mimir, Helm'), file, others: [] }
+    const go = await deploy(context, deployment, { 0: { heartbeatAge: 200 } })
+    context.expect(await agreedReports(context, go, deployment, ['file'])).toMatchObject([{ status: 0 }])
   })
 
   test.for([0, 100])(
@@ -297,7 +331,9 @@ describe.concurrent('all commands, pages and routes', () => {
     async (heartbeatAge, context) => {
       const deployment = { ...named('Loki, single binary'), ingesters: named('Loki, Helm').ingesters }
       const go = await deploy(context, deployment, { 2: { state: 'LEAVING', heartbeatAge } })
-      context.expect(JSON.stringify(await doctor(go.address))).not.toContain('No action is needed')
+      const unconfigured = await doctor(go.address)
+      context.expect(JSON.stringify(unconfigured)).not.toContain('No action is needed')
+      context.expect(unconfigured.notes[0]?.remedy).toContain('--replication-factor')
       for (const { status, findings } of await agreedReports(context, go, deployment, ['file', 'page']))
         context.expect([status, findings[0]]).toMatchObject([5, { code: 'QUORUM_LOST', severity: 'error' }])
     },
@@ -336,12 +372,14 @@ describe.concurrent('all commands, pages and routes', () => {
     context.expect(reports).toMatchObject([{ findings: [{ code: 'INSTANCES_UNHEALTHY', severity: 'error' }] }])
   })
 
-  test('ignore zones if the file does not enable zone awareness', async (context) => {
+  test('report a zone rollout as an error only if zone awareness is known to be off', async (context) => {
     const loki = named('Loki, Helm')
     const deployment = { ...loki, ingesters: { ...loki.ingesters, zones: Array<string>(6).fill('') } }
     const changes = Array.from('aabbcc', (zone) => ({ zone, state: zone === 'a' ? 'LEAVING' : 'ACTIVE' }))
-    const reports = await agreedReports(context, await deploy(context, deployment, changes), deployment, ['file'])
-    context.expect(reports).toMatchObject([{ findings: [{ code: 'QUORUM_LOST' }] }])
+    const go = await deploy(context, deployment, changes)
+    context.expect((await doctor(go.address, fileOf(deployment), '--zone-aware=false')).codes).toEqual(['QUORUM_LOST'])
+    const { status, notes } = (await agreedReports(context, go, deployment, ['file']))[0]!
+    context.expect([status, notes[0]?.code]).toEqual([0, 'QUORUM_UNCERTAIN'])
   })
 })
 

@@ -2,7 +2,9 @@
 // `hearsay forget` repairs a ring. Method: real dskit processes are put into each state. dskit is the reference where
 // it has a result of its own, such as for quorum.
 
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAdmin, type OverviewJson } from '@hearsay/admin'
@@ -96,7 +98,7 @@ async function runIngesters(peers: readonly DskitPeer[]): Promise<void> {
   await synchronize(peers)
 }
 
-/** A member that has joined, and then neither probes nor gossips, so that its view stays as it is. */
+/** A member that detects no failures. It still pings dskit members, and withholds their entries if none answers. */
 async function passiveNode(seed: DskitPeer, options: NodeOptions = {}): Promise<HearsayNode> {
   const rarely = { intervalMs: 3_600_000 }
   await register(seed, { a: {} })
@@ -116,6 +118,30 @@ async function passiveNode(seed: DskitPeer, options: NodeOptions = {}): Promise<
 }
 
 const portOf = ({ address }: DskitPeer): number => Number(address.split(':')[1])
+
+/** The first byte of a connection that carries a packet in dskit's transport. */
+const PACKET_TYPE = 1
+
+/** A member whose advertised port passes probes and gossip, but not the streams that `doctor` uses. */
+async function firewalled(context: TestContext, name: string): Promise<DskitPeer> {
+  const firewall = createServer((socket) => {
+    socket.on('error', () => socket.destroy())
+    socket.once('data', (first: Buffer) => {
+      if (first[0] !== PACKET_TYPE) return void socket.destroy()
+      socket.pause().unshift(first)
+      socket.pipe(connect(port, '127.0.0.2')).on('error', () => socket.destroy())
+    })
+  })
+  await once(firewall.listen(0, '127.0.0.1'), 'listening')
+  context.onTestFinished(() => void firewall.close())
+  const { port } = firewall.address() as AddressInfo
+  return start(context, name, {
+    'bind-addr': '127.0.0.2',
+    'bind-port': port,
+    'advertise-addr': '127.0.0.1',
+    'advertise-port': port,
+  })
+}
 
 describe.concurrent('hearsay doctor', () => {
   test('finds nothing in a healthy cluster or during a rolling restart, and changes nothing', async (context) => {
@@ -177,15 +203,25 @@ describe.concurrent('hearsay doctor', () => {
 
   test('reports a member that is unreachable only from this machine, and does not suggest forgetting its instance', async (context) => {
     const { expect } = context
-    const go = await start(context, 'go-1')
+    const [hidden, go] = await Promise.all([firewalled(context, 'go-1'), start(context, 'go-2')])
     await register(go, { 'go-1': stale }, 'collectors/compactor')
+    await synchronize([go, hidden])
     await using node = await passiveNode(go)
-    await go.kill()
     expect((await doctor(node.address)).findings).toMatchObject([
       { code: 'INSTANCES_UNHEALTHY', instances: [{ liveMember: 'go-1' }], commands: [] },
       { code: 'MEMBERS_UNREACHABLE', members: ['go-1'] },
     ])
     expect((await hearsay('forget', 'collectors/compactor', 'go-1', node.address)).status).toBe(4)
+  })
+
+  test('does not call a ring missing or empty if only hearsay members answer', async (context) => {
+    const { expect } = context
+    const go = await start(context, 'go-1')
+    await using node = await passiveNode(go)
+    await go.kill()
+    await waitFor('the entry is withheld', () => node.kv.remembered(RING).length > 0)
+    for (const report of await Promise.all([doctor(node.address), doctor(node.address, `--ring=${RING}`)]))
+      expect(report).toMatchObject({ status: 5, codes: ['SURVEY_INCOMPLETE', 'MEMBERS_UNREACHABLE'] })
   })
 
   test('reports whether an unhealthy instance belongs to a live member, and forget respects that', async (context) => {

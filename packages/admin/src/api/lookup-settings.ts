@@ -1,15 +1,14 @@
 /** Determines the ring settings for a lookup from the query, the node's configuration, or assumed defaults. */
 import type { Reading } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
+import type { ServerFacts } from '../checks/facts.ts'
 import { evaluateNodeRings } from '../checks/node-evidence.ts'
 import { usesPartitions } from '../checks/partition-checks.ts'
 import { DEFAULT_TIMEOUT_MS } from '../checks/ring-health.ts'
 import { ProblemError } from '../http/requests.ts'
 
 /** Settings from a Mimir, Loki or Tempo configuration file that determine where distributors send a write. */
-export interface DistributorSettings {
-  /** Whether writes go only to Kafka partitions. Default: true if the store has a partition ring of the ingesters. */
-  readonly ingestStorage?: boolean | undefined
+export interface DistributorSettings extends ServerFacts {
   /** Mimir's default number of ingesters for a tenant. Default 0: all of them. */
   readonly shardSize?: number | undefined
 }

@@ -2,9 +2,10 @@
 import type { InstanceView, OwnershipShare } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
-import type { RingFacts } from '../checks/facts.ts'
+import type { RingFacts, ServerFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
 import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
+import { assumedTimeoutJson } from '../checks/ring-health.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** An entry in the list of rings. */
@@ -14,6 +15,8 @@ export interface RingSummaryJson {
   /** How many instances are in each state. */
   readonly states: Readonly<Record<string, number>>
   readonly unhealthy: number
+  /** The heartbeat timeout, if none is configured and the default was extended for slow heartbeats. */
+  readonly assumedHeartbeatTimeoutMs?: number
   readonly tokens: number
   readonly zones: readonly string[]
 }
@@ -46,15 +49,18 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
 }
 
 /** Summarizes every ring in the store, sorted by key. */
-export const ringsJson = (node: AdminNode): { readonly rings: readonly RingSummaryJson[] } => ({
-  rings: evaluateNodeRings(node, [...node.rings()].sort()).map(({ key, view }) => summary(key, view)),
+export const ringsJson = (node: AdminNode, servers?: ServerFacts): { readonly rings: readonly RingSummaryJson[] } => ({
+  rings: evaluateNodeRings(node, [...node.rings()].sort(), servers).map((ring) => ({
+    ...summary(ring.key, ring.view),
+    ...assumedTimeoutJson(ring),
+  })),
 })
 
 /** Returns a ring with its instances. Throws a {@link ProblemError} if the key does not hold a ring. */
-export function ringJson(node: AdminNode, key: string): RingJson {
-  const { view } = ringOf(node, key)
-  const remembered = rememberedIn(node, key, view)
-  return { ...ringViewJson(key, view), ...(remembered.length > 0 && { remembered }) }
+export function ringJson(node: AdminNode, key: string, servers?: ServerFacts): RingJson {
+  const ring = ringOf(node, key, servers)
+  const remembered = rememberedIn(node, key, ring.view)
+  return { ...ringViewJson(key, ring.view), ...assumedTimeoutJson(ring), ...(remembered.length > 0 && { remembered }) }
 }
 
 /** Converts a ring snapshot to its API form. */
@@ -73,9 +79,9 @@ export function assertRingExists(node: AdminNode, key: string): void {
 }
 
 /** Evaluates a ring. Throws a {@link ProblemError} if the key does not hold one. */
-export function ringOf(node: AdminNode, key: string): RingFacts {
+export function ringOf(node: AdminNode, key: string, servers?: ServerFacts): RingFacts {
   assertRingExists(node, key)
-  return evaluateNodeRings(node, [key])[0]!
+  return evaluateNodeRings(node, [key], servers)[0]!
 }
 
 function summary(key: string, view: AdminRingView): RingSummaryJson {

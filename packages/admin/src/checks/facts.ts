@@ -17,6 +17,14 @@ interface RingSettings {
   readonly zoneAwareness: boolean
 }
 
+/** The settings in the servers' configuration that are not options of a ring's reader. */
+export interface ServerFacts {
+  /** Whether writes go only to Kafka partitions. Default: true if the store has a partition ring of the ingesters. */
+  readonly ingestStorage?: boolean | undefined
+  /** Heartbeat periods by ring key, which limit the extension of an assumed timeout. Default two minutes. */
+  readonly heartbeatPeriodsMs?: ReadonlyMap<string, number> | undefined
+}
+
 /** A snapshot of one ring and its settings, as returned by `evaluateRing`. */
 export interface RingFacts {
   readonly key: string
@@ -27,6 +35,8 @@ export interface RingFacts {
   readonly configured: Pick<Reading, keyof RingSettings>
   /** The settings and the time of `view`, whether configured or assumed. */
   readonly reading: Reading & RingSettings
+  /** Returns the snapshot with the opposite zone awareness. Absent if that is configured, or there is only one zone. */
+  readonly otherZoneView?: () => RingFacts['view']
   /** The configured or default heartbeat timeout, before any extension for slow heartbeats. */
   readonly baseTimeoutMs: number
   /** The assumed settings, each written as the `doctor` option that sets it. */

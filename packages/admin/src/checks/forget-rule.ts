@@ -18,7 +18,8 @@ export function whyNotForgettable(
   const { id, isHeartbeatHealthy, isDead, heartbeatAtMs } = instance
   // Exclude hearsay members: they give no evidence about servers that register in etcd or Consul and do not gossip.
   const servers = liveMembers.filter(({ incarnation }) => !isClockIncarnation(incarnation))
-  const extendedMs = isDead ? undefined : extendedTimeoutMs(ring, servers)
+  // A removal needs more evidence than a report: the member may be unrecognized, or a flag may override the period.
+  const extendedMs = isDead ? undefined : extendedTimeoutMs(ring, servers, { requiresMember: false })
   const isSlow = extendedMs !== undefined && ring.view.wallNow - heartbeatAtMs <= extendedMs
   // A heartbeat far in the future counts as unhealthy, but still shows that the instance is running.
   const hasHeartbeat = isHeartbeatHealthy || isSlow || heartbeatAtMs > ring.view.wallNow + MAX_CLOCK_DIFFERENCE_MS

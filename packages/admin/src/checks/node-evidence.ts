@@ -8,14 +8,11 @@ import { isListedAsRunning } from './member-checks.ts'
 import { partitionRingNames } from './partition-checks.ts'
 import { type ClusterFacts, evaluateRing } from './ring-health.ts'
 
-/**
- * Evaluates the rings with these keys. `servers` affects replicas and quorum, but not the health of instances.
- * `overrides` take precedence over the node's options.
- */
+/** Evaluates the rings with these keys. `overrides` take precedence over the node's options. */
 export function evaluateNodeRings(
   node: AdminNode,
   keys: readonly string[],
-  servers?: ClusterFacts['servers'],
+  servers: ClusterFacts['servers'],
   overrides: RingFacts['configured'] = {},
 ): readonly RingFacts[] {
   const [ringKeys, members] = [node.rings(), node.members()]

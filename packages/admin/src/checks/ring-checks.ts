@@ -60,18 +60,30 @@ function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: 
   const isAtRisk = failing.length > 0 || instances.length < ring.reading.replicationFactor || lacksZones(ring)
   const found = isAtRisk ? quorumOf(ring) : undefined
   const isTooSmall = isFactorInDoubt && found?.writes === false
-  const quorum = isTooSmall ? undefined : found
-  const isLost = quorum !== undefined && !(quorum.reads && quorum.writes)
-  const restarting = isLost || lacksGateways(ring) ? [] : stale.filter((instance) => isRestarting(ring, instance))
+  const isUncertain = !isTooSmall && isBroken(found) && dependsOnZoneAwareness(ring)
+  const quorum = isTooSmall || isUncertain ? undefined : found
+  const isLost = isBroken(quorum)
+  // With one replica, writes fail as soon as an instance stops, before its heartbeat is stale. Zones suggest more.
+  const mayHaveOneReplica = ring.configured.replicationFactor === undefined && ring.view.zones.length <= 1
+  const memberOf = quorum && mayHaveOneReplica && memberFinder(ring, liveMembers)
+  const stopped = memberOf ? failing.filter((each) => isStale(ring, each) || memberOf(each) === undefined) : stale
+  const restarting = isLost || lacksGateways(ring) ? [] : stopped.filter((instance) => isRestarting(ring, instance))
   const unhealthy = stale.filter((instance) => !restarting.includes(instance))
   const findings: Finding[] = []
   const isClockSuspect = stale.length > 0 && isOwnClockSuspect(ring, rings, liveMembers)
-  if (isLost) findings.push(quorumLost(ring, quorum, failing, isClockSuspect))
+  if (found && isUncertain) findings.push(quorumUncertain(ring, found, failing))
+  if (quorum && isLost) findings.push(quorumLost(ring, quorum, failing, isClockSuspect))
   if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, liveMembers, isClockSuspect))
   if (isTooSmall && isQuorumRing(ring.key)) findings.push(replicasTooFew(ring))
   if (restarting.length > 0) findings.push(instancesRestarting(ring, quorum, restarting))
   return findings
 }
+
+const isBroken = (quorum: Quorum | undefined): boolean => quorum !== undefined && !(quorum.reads && quorum.writes)
+
+/** Whether quorum would hold if the assumption about zone awareness were wrong. */
+const dependsOnZoneAwareness = (ring: RingFacts): boolean =>
+  ring.otherZoneView !== undefined && !isBroken(quorumOf({ ...ring, view: ring.otherZoneView() }))
 
 const lacksGateways = ({ key, view }: RingFacts): boolean => isGatewayRing(key) && !servesAllKeys(view)
 
@@ -140,6 +152,19 @@ const quorumLost = (
   remedy: isClockSuspect ? OWN_CLOCK_REMEDY : quorumRemedy(ring, failing),
   quorum,
 })
+
+function quorumUncertain(ring: RingFacts, quorum: Quorum, failing: readonly InstanceView[]): Finding {
+  const { zoneAwareness } = ring.reading
+  const { summary, details, remedy } = quorumLost(ring, quorum, failing, false)
+  return {
+    code: 'QUORUM_UNCERTAIN',
+    // Servers that have zones usually use them, so a loss with zone awareness is the more likely one.
+    severity: zoneAwareness ? 'warning' : 'note',
+    summary: `${summary}, but only if zone awareness is ${zoneAwareness ? 'on' : 'off'}`,
+    details,
+    remedy: `To be sure, pass --zone-aware, or the URL of a server's /config page as --config. If quorum is lost: ${remedy}`,
+  }
+}
 
 function instancesUnhealthy(
   ring: RingFacts,

@@ -2,10 +2,10 @@
  * Evaluates a ring as its servers would. The commands, the API, the pages and the metrics all take the health of
  * instances from {@link evaluateRing}, which is the only place that assumes settings.
  */
-import type { PartitionRingDesc, Reading, ReplicationStrategy, RingDesc } from '@hearsay/ring'
+import type { InstanceView, PartitionRingDesc, Reading, ReplicationStrategy, RingDesc } from '@hearsay/ring'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { baseName, isAuxiliaryRing, isIngesterRing, isQuorumRing, productOf } from './components.ts'
-import type { MemberFacts, RingFacts, RingRole } from './facts.ts'
+import type { MemberFacts, RingFacts, RingRole, ServerFacts } from './facts.ts'
 import { partitionRingOf, usesPartitions } from './partition-checks.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
 
@@ -30,7 +30,7 @@ export interface ClusterFacts {
   readonly members: readonly MemberFacts[]
   readonly liveMembers: readonly MemberFacts[]
   /** Settings from the servers' configuration, or `undefined` if it is not available. */
-  readonly servers: { readonly ingestStorage?: boolean | undefined } | undefined
+  readonly servers: ServerFacts | undefined
   /** The product that the user or the configuration names. Default: inferred from the ring keys. */
   readonly product?: string | undefined
 }
@@ -50,13 +50,20 @@ export function evaluateRing(ring: RingInput, cluster: ClusterFacts): RingFacts 
   const baseTimeoutMs = configured.heartbeatTimeoutMs ?? (hasTempoDefaults ? TEMPO_TIMEOUT_MS : DEFAULT_TIMEOUT_MS)
   const strict = ring.view({ heartbeatTimeoutMs: baseTimeoutMs })
   const role = roleOf(ring, strict, cluster)
-  // hearsay's members give no evidence about servers that register in etcd or Consul and do not gossip.
-  const witnesses = cluster.liveMembers.filter(({ incarnation }) => gossiped || !isClockIncarnation(incarnation))
+  const hasOwnInstance = strict.instances.some(isMarked)
+  // A hearsay member gives no evidence about a server, even if they share a host or a name.
+  const witnesses = cluster.liveMembers.filter(
+    (member) => !isClockIncarnation(member.incarnation) || (gossiped && hasOwnInstance),
+  )
+  const extendedMs = extendedTimeoutMs({ key, role, configured, view: strict, baseTimeoutMs }, witnesses, {
+    requiresMember: gossiped !== undefined,
+    periodMs: cluster.servers?.heartbeatPeriodsMs?.get(key),
+  })
   // Tempo's Helm chart raises its default of one replica to three, which the ring keys do not reveal.
   const hasOneReplica = hasTempoDefaults && (cluster.product === 'tempo' || strict.instances.length < DEFAULT_REPLICAS)
   const reading: RingFacts['reading'] = {
     wallNow: strict.wallNow,
-    heartbeatTimeoutMs: extendedTimeoutMs({ key, role, configured, view: strict }, witnesses) ?? baseTimeoutMs,
+    heartbeatTimeoutMs: extendedMs ?? baseTimeoutMs,
     replicationFactor: configured.replicationFactor ?? (hasOneReplica ? 1 : DEFAULT_REPLICAS),
     // Zone awareness is off by default. Without the servers' configuration, several zones suggest that it is on.
     zoneAwareness: configured.zoneAwareness ?? (cluster.servers === undefined && strict.zones.length > 1),
@@ -73,12 +80,20 @@ export function evaluateRing(ring: RingInput, cluster: ClusterFacts): RingFacts 
     reading,
     baseTimeoutMs,
     view: ring.view(reading),
+    ...(configured.zoneAwareness === undefined &&
+      strict.zones.length > 1 && {
+        otherZoneView: () => ring.view({ ...reading, zoneAwareness: !reading.zoneAwareness }),
+      }),
     removedFromZones,
     partitionRing: partitionRingOf(key, cluster.partitionRings, cluster.ringKeys),
     ingestStorage: isIngesterRing(key) ? cluster.servers?.ingestStorage : undefined,
   }
   return { ...facts, assumed: assumedOptions(facts) }
 }
+
+/** Returns the API field that reports a timeout which was extended for slow heartbeats. */
+export const assumedTimeoutJson = ({ reading, baseTimeoutMs }: RingFacts): { assumedHeartbeatTimeoutMs?: number } =>
+  reading.heartbeatTimeoutMs > baseTimeoutMs ? { assumedHeartbeatTimeoutMs: reading.heartbeatTimeoutMs } : {}
 
 function isTempo({ product, ringKeys }: ClusterFacts): boolean {
   if (product !== undefined) return product === 'tempo'
@@ -93,13 +108,15 @@ function roleOf({ key, configured }: RingInput, view: RingFacts['view'], cluster
   return isAuxiliaryRing(key, cluster.ringKeys) ? 'auxiliary' : 'quorum'
 }
 
+const isMarked = ({ memberMark, versions }: InstanceView): boolean =>
+  memberMark !== undefined || versions.has(ORIGIN_COMPONENT)
+
 /** Whether hearsay runs every instance. Unmarked entries of older releases are recognized by their member's address. */
 const areAllOfHearsay = ({ instances }: RingFacts['view'], members: readonly MemberFacts[]): boolean =>
   instances.every(
-    ({ memberMark, versions, address }) =>
-      memberMark !== undefined ||
-      versions.has(ORIGIN_COMPONENT) ||
-      members.some((member) => member.address === address && isClockIncarnation(member.incarnation)),
+    (instance) =>
+      isMarked(instance) ||
+      members.some((member) => member.address === instance.address && isClockIncarnation(member.incarnation)),
   )
 
 /** Whether reads and writes need a majority of each key's replicas. */

@@ -3,32 +3,35 @@ import { isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder } from './member-finder.ts'
 
-/** The longest heartbeat period in Grafana's Helm charts and jsonnet, two minutes, plus time for gossip. */
-export const SLOW_HEARTBEAT_AGE_MS = 150_000
-/** The longest heartbeat timeout in Grafana's Helm charts and jsonnet. */
-const LONGEST_TIMEOUT_MS = 600_000
+/** The longest heartbeat period in Grafana's Helm charts and jsonnet. */
+const LONGEST_PERIOD_MS = 120_000
+/** Time allowed for a heartbeat to reach a reader. */
+const GOSSIP_DELAY_MS = 30_000
+export const SLOW_HEARTBEAT_AGE_MS = LONGEST_PERIOD_MS + GOSSIP_DELAY_MS
 /** Twice the longest default heartbeat period. */
 const USUAL_HEARTBEAT_AGE_MS = 30_000
 
 /**
  * Returns a longer heartbeat timeout under which the running instances are healthy, or `undefined` if the current
- * timeout is configured or suffices. Instances whose member is gone are ignored, as is a single very old heartbeat
- * among recent ones.
+ * timeout is configured, or suffices for the heartbeat period. It covers one period, or two if several instances are
+ * slow. Instances without a member are ignored, unless none has one and `requiresMember` is false, as in etcd.
  */
 export function extendedTimeoutMs(
-  ring: Pick<RingFacts, 'key' | 'role' | 'configured' | 'view'>,
+  ring: Pick<RingFacts, 'key' | 'role' | 'configured' | 'view' | 'baseTimeoutMs'>,
   liveMembers: readonly MemberFacts[],
+  { requiresMember, periodMs = LONGEST_PERIOD_MS }: { requiresMember: boolean; periodMs?: number | undefined },
 ): number | undefined {
   const { instances, wallNow } = ring.view
   const isOfComponent = ring.role === 'auxiliary' || isQuorumRing(ring.key)
   if (!isOfComponent || ring.configured.heartbeatTimeoutMs !== undefined) return undefined
+  if (periodMs + GOSSIP_DELAY_MS <= ring.baseTimeoutMs) return undefined
   if (instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
   const memberOf = memberFinder(ring, liveMembers)
   const withMember = instances.filter((instance) => memberOf(instance) !== undefined)
-  // If no instance has a member, as for a ring in etcd, heartbeat ages are the only evidence.
-  const running = withMember.length > 0 ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
+  const running =
+    requiresMember || withMember.length > 0 ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
   const slowCount = withMember.filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS).length
-  const limitMs = slowCount > 1 ? LONGEST_TIMEOUT_MS : SLOW_HEARTBEAT_AGE_MS
+  const limitMs = (slowCount > 1 ? 2 : 1) * periodMs + GOSSIP_DELAY_MS
   const oldestMs = running
     .filter(({ isHeartbeatHealthy, isDead }) => !isHeartbeatHealthy && !isDead)
     .map(({ heartbeatAtMs }) => wallNow - heartbeatAtMs)

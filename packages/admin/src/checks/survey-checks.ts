@@ -1,9 +1,10 @@
 /** All checks of `hearsay doctor`. */
+import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { duration, names } from '../text.ts'
-import type { Survey } from './facts.ts'
+import type { MemberView, Survey } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
 import { checkLinks } from './link-checks.ts'
-import { checkConnections, checkMembers, liveMembersOf } from './member-checks.ts'
+import { checkConnections, checkMembers, isListedAsRunning, liveMembersOf } from './member-checks.ts'
 import { checkMerge } from './merge-checks.ts'
 import { checkPlacement } from './placement-checks.ts'
 import { checkRings } from './ring-checks.ts'
@@ -11,16 +12,52 @@ import { checkRings } from './ring-checks.ts'
 /** Runs all checks on a survey and returns the findings, most urgent first. */
 export const checkSurvey = (survey: Survey): readonly Finding[] =>
   byUrgency(
-    withConsequences(survey, [
-      ...checkRings(survey.rings, liveMembersOf(survey)),
-      ...checkMembers(survey),
-      ...checkLinks(survey),
-      ...checkMerge(survey),
-      ...checkPlacement(survey),
-      ...checkAssumedTimeouts(survey),
-      ...checkCompleteness(survey),
-    ]),
+    withConsequences(
+      survey,
+      withoutWithheldRings(survey, [
+        ...checkRings(survey.rings, liveMembersOf(survey)),
+        ...checkMembers(survey),
+        ...checkLinks(survey),
+        ...checkMerge(survey),
+        ...checkPlacement(survey),
+        ...checkAssumedTimeouts(survey),
+        ...checkCompleteness(survey),
+      ]),
+    ),
   )
+
+/** Whether a Go program may have sent this view. Behind a forwarded port, any running member may have. */
+const mayBeOfGo = ({ name, isIdentified, members }: MemberView): boolean =>
+  members.some(
+    (each) => !isClockIncarnation(each.incarnation) && (isIdentified ? each.name === name : isListedAsRunning(each)),
+  )
+
+/**
+ * Replaces the findings about missing and empty gossiped rings if only hearsay members responded, because they withhold
+ * the entries of Go members that they cannot reach.
+ */
+function withoutWithheldRings(
+  { hasDskit, views, rings, otherStores }: Survey,
+  findings: readonly Finding[],
+): readonly Finding[] {
+  if (!hasDskit || views.some(mayBeOfGo)) return findings
+  const isStored = (key: string): boolean =>
+    otherStores.has(key) || rings.some((ring) => ring.key === key && ring.store !== 'memberlist')
+  const kept = findings.filter(
+    ({ code, ring = '' }) => (code !== 'RING_MISSING' && code !== 'RING_EMPTY') || isStored(ring),
+  )
+  if (kept.length === findings.length) return findings
+  return [
+    ...kept,
+    {
+      code: 'SURVEY_INCOMPLETE',
+      severity: 'error',
+      summary: 'The rings cannot be checked, because only hearsay members answered',
+      details: ['hearsay members withhold the ring entries of servers while they cannot reach any server'],
+      remedy: "Check that the servers are running, and pass one as a seed. hearsay ring shows a daemon's last copy.",
+    },
+  ]
+}
 
 /**
  * Nests partition and divergence findings under LABEL_MISSING, which causes them. Their own remedies would be

@@ -3,8 +3,9 @@
  * page with forms.
  */
 import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/ring'
-import type { AdminNode } from '../admin-node.ts'
+import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { type ForgetLog, forgetInstance, ringOf } from '../api/rings.ts'
+import type { ServerFacts } from '../checks/facts.ts'
 import { ProblemError, readText } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
@@ -12,11 +13,12 @@ import { type Html, html, page, table } from '../page/html.ts'
  * Responds with a ring or partition ring, as JSON or HTML. Throws a {@link ProblemError} if the key does not hold a
  * ring.
  */
-export function ringStatus(node: AdminNode, key: string, asJson: boolean): Response {
+export function ringStatus(node: AdminNode, key: string, asJson: boolean, servers?: ServerFacts): Response {
   if (isPartitionRing(node, key))
     return asJson ? Response.json({ partitions: partitionsOf(node, key) }) : partitionPage(node, key)
-  if (!asJson) return ringPage(node, key)
-  const { instances, wallNow } = ringOf(node, key).view
+  const { view } = ringOf(node, key, servers)
+  if (!asJson) return ringPage(node, key, view)
+  const { instances, wallNow } = view
   const shards = instances.length === 0 ? null : instances.map(shardJson)
   return Response.json({ shards, now: new Date(wallNow).toISOString() })
 }
@@ -37,8 +39,7 @@ export async function ringAction(
 }
 
 /** Renders the ring page, with a Forget button for each instance. */
-function ringPage(node: AdminNode, key: string): Response {
-  const view = ringOf(node, key).view
+function ringPage(node: AdminNode, key: string, view: AdminRingView): Response {
   const shares = view.ownership()
   return page({
     title: `ring ${key}: ${node.name}`,

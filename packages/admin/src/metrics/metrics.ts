@@ -1,5 +1,6 @@
 /** `GET /metrics`: the counters of a node as Prometheus metrics, under dskit's names and a few of our own. */
 import type { AdminNode, TransportCounters } from '../admin-node.ts'
+import type { ServerFacts } from '../checks/facts.ts'
 import { evaluateNodeRings } from '../checks/node-evidence.ts'
 import { connectionMetrics } from './connections.ts'
 import {
@@ -37,11 +38,12 @@ export function registerAll(
   registry: MetricRegistry,
   node: () => AdminNode | undefined,
   metricsOf?: MetricsProgram,
+  servers?: ServerFacts,
 ): void {
   let snapshot: ReturnType<typeof take>
   const take = () => {
     const now = node()
-    return now && { ...now.metrics(), node: now, rings: evaluateNodeRings(now, now.rings()) }
+    return now && { ...now.metrics(), node: now, rings: evaluateNodeRings(now, now.rings(), servers) }
   }
   const values = ({ name, read }: Definition) => {
     if (!snapshot) {

@@ -140,10 +140,17 @@ const instance = {
   zone: text,
   state: meaning(text, 'ACTIVE, LEAVING, PENDING or JOINING'),
 }
+const assumedTimeout = {
+  'assumedHeartbeatTimeoutMs?': meaning(
+    count,
+    'The heartbeat timeout, if the default was extended for slow heartbeats',
+  ),
+}
 const summary = {
   key: text,
   states: meaning(mapOf(count), 'Instances in each state'),
   unhealthy: count,
+  ...assumedTimeout,
   tokens: count,
   zones: listOf(text),
 }
@@ -199,6 +206,7 @@ const overview: Readonly<Record<string, Schema>> = {
     rings: listOf(
       object({
         key: text,
+        ...assumedTimeout,
         instances: listOf(
           object({
             id: text,

@@ -3,6 +3,7 @@ import type { InstanceView } from '@hearsay/ring'
 import type { InstanceJson } from '../api/rings.ts'
 import { isIngesterRing } from '../checks/components.ts'
 import type { RingFacts } from '../checks/facts.ts'
+import { assumedTimeoutJson } from '../checks/ring-health.ts'
 
 /** Number of segments into which the diagram divides the key space. Each spans half a degree. */
 export const PIECES = 720
@@ -27,6 +28,8 @@ export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state
 /** Data for the diagram of one ring. */
 export interface RingPictureJson {
   readonly key: string
+  /** The heartbeat timeout, if none is configured and the default was extended for slow heartbeats. */
+  readonly assumedHeartbeatTimeoutMs?: number
   /** The instances, sorted by zone and then by ID. */
   readonly instances: readonly RingShareJson[]
   /**
@@ -54,7 +57,7 @@ export function ringPictures(
     .sort((a, b) => rank(a) - rank(b) || compare(a.key, b.key))
     .slice(0, MAX_SHOWN_RINGS)
     .sort((a, b) => compare(a.key, b.key))
-    .map(({ key, view }) => ringPicture(key, view))
+    .map((ring) => ({ ...ringPicture(ring.key, ring.view), ...assumedTimeoutJson(ring) }))
 }
 
 const takesKeys = ({ isHeartbeatHealthy, state }: InstanceView): boolean => isHeartbeatHealthy && state === 'ACTIVE'
