@@ -147,7 +147,7 @@ test.concurrent.for<Row>([
 
 test.concurrent('lookup lists its assumed settings, and explains why it has no result under ingest storage', async (context) => {
   const { expect } = context
-  await using go = await DskitPeer.start('go-1')
+  await using go = await DskitPeer.start('ingester-0')
   for (const index of [0, 1, 2])
     await go.register(RING, `ingester-${index}`, [index], { zone: `zone-${index}`, heartbeatAge: 100 })
   const [silent, enabled] = await Promise.all(
