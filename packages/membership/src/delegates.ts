@@ -25,6 +25,12 @@ export interface MessageSource {
   readonly member?: string | undefined
 }
 
+/**
+ * What is known about the recipient of a push/pull state: `unknown` for a request, and `dskit` for a reply to a member
+ * that has dskit members in its cluster.
+ */
+export type StateRecipient = 'unknown' | 'dskit'
+
 /** The membership operations available to a delegate. */
 export interface DelegateHost {
   /** The name of the local member. */
@@ -79,14 +85,15 @@ export interface Delegate {
   onMessage?(payload: Uint8Array, source: MessageSource): void
   /**
    * Returns the application state to send in a push/pull, which may be empty. The wire format carries one state, so the
-   * first non-empty one is used. It is sent asynchronously; do not modify it afterwards. `isRequest` is true if this
-   * member initiates the push/pull.
+   * first non-empty one is used. It is sent asynchronously; do not modify it afterwards.
    */
-  localState?(join: boolean, isRequest?: boolean): Uint8Array
+  localState?(join: boolean, recipient?: StateRecipient): Uint8Array
   /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
   isIncompressible?(state: Uint8Array): boolean
   /** @internal Called, on dskit's transport, when a member's reply to a push/pull does not list the local member. */
   onUnlisted?(member: string): void
+  /** @internal Returns whether a rejoin may connect this cluster's dskit members with others, whose state this is. */
+  mayBridge?(state: Uint8Array): boolean
   /**
    * Receives the peer's application state from a push/pull, unless it is empty. Called on every delegate. `state` is
    * valid only during the call.
@@ -177,6 +184,8 @@ export class Delegates {
       ...(this.has('pingPayload') ? { ackPayload: () => this.pingPayload(maxPingBytes) } : {}),
       tellsPings: this.has('onPing'),
       asksBeforeMerge: this.has('merge'),
+      mayBridge: (state) =>
+        this.#all.every((delegate) => callGuarded((each) => each.mayBridge?.(state) ?? true, delegate, this.#failed)),
       keepsUp: (member) => this.#keepsUp(member),
       needsState: () =>
         this.#all.some((delegate) => callGuarded((each) => each.needsState?.(), delegate, this.#failed) === true),
@@ -208,8 +217,8 @@ export class Delegates {
   }
 
   /** Returns the first non-empty application state. */
-  localState(join: boolean, isRequest?: boolean): Uint8Array {
-    return this.#first((delegate) => delegate.localState?.(join, isRequest))
+  localState(join: boolean, recipient?: StateRecipient): Uint8Array {
+    return this.#first((delegate) => delegate.localState?.(join, recipient))
   }
 
   /** @internal Returns whether any delegate advises against compressing an application state. */
@@ -324,6 +333,8 @@ export interface MachineHooks {
   readonly keepsUp?: (member: string) => boolean
   /** Returns whether a join exchanges application state with every seed. Default: with one seed per cluster. */
   readonly needsState?: () => boolean
+  /** @internal See `Delegate.mayBridge`. Default: true. */
+  readonly mayBridge?: (state: Uint8Array) => boolean
   /** Whether to emit `merge-ask` before merging a peer's members during a join. Default false. */
   readonly asksBeforeMerge?: boolean
 }

@@ -569,7 +569,7 @@ export class Memberlist {
       initialIncarnation,
       wallOffsetMs: () => system.wallNow() - system.now(),
       random: () => system.random(),
-      localState: (join, isRequest) => delegates.localState(join, isRequest),
+      localState: (join, recipient) => delegates.localState(join, recipient),
       isDskitTransport: transport.carriedPackets !== undefined,
       policy,
       ...(routing ? { routing } : {}),

@@ -129,6 +129,16 @@ export type WarningCode =
    * reachable. If they are gone for good, forget their instances.
    */
   | 'HEARSAY_ENTRIES_REMEMBERED'
+  /**
+   * After a break in contact, the servers lacked entries that this member remembered, so it dropped them. Fix: none is
+   * needed if their cluster was replaced or the instances were removed meanwhile.
+   */
+  | 'HEARSAY_ENTRIES_DISCARDED'
+  /**
+   * A seed or a failed member leads to a separate group of dskit servers, and one group has stopped instances that the
+   * other lacks. Fix: restart the members of the outdated group, or forget those instances.
+   */
+  | 'HEARSAY_REJOIN_DECLINED'
   /** A peer encrypts, but this member has no key. Fix: configure the same keys on both. */
   | 'HEARSAY_ENCRYPTION_KEY_MISSING'
   /** A ring's `onFlush` hook threw, so this instance's data may be lost. Fix: correct the hook; see `error`. */

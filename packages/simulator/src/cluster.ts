@@ -240,8 +240,8 @@ export class Cluster {
       initialIncarnation: birth.incarnation,
       random: this.world.random('machine', life.node.index, birth.life),
       wallOffsetMs: () => this.world.now - life.now(),
-      localState: (join, isRequest) => {
-        const state = delegates?.localState(join, isRequest)
+      localState: (join, recipient) => {
+        const state = delegates?.localState(join, recipient)
         return state && state.length > 0 ? state : (localState?.(join) ?? noBytes)
       },
       policy,

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, it, type TestContext } from 'vitest'
+import { freePort } from '../../../scripts/free-port.mjs'
 import { DskitPeer } from '../src/dskit-peer.ts'
 import type { GoPeer } from '../src/go-peer.ts'
 import { daemonReports } from '../src/health-reports.ts'
@@ -117,6 +118,21 @@ describe('a dskit cluster that is replaced at the same addresses', () => {
     for (const each of ours.survivors)
       await waitFor('hearsay has only the new ring', async () => `${await namesIn(each)}` === `${generation('new')}`)
   })
+})
+
+it.for([
+  ['joins two groups of servers whose instances are all running', 0],
+  ['declines, with a warning, to bring a stopped instance to another group of servers', 150],
+] as const)('a seed retry %s', async ([, heartbeatAge], { expect }) => {
+  await using survivor = await DskitPeer.start('survivor', flags)
+  await survivor.register(KEY, 'old', [1], { heartbeatAge })
+  const port = await freePort()
+  const { logger, lines } = keptLog()
+  await using node = await ourNode('ours', { profile: 'mimir', join: [survivor.address, `127.0.0.1:${port}`], logger })
+  await using seed = await DskitPeer.start('seed', { ...flags, 'memberlist.bind-port': port })
+  const isDeclined = () => lines.some(({ fields }) => fields.code === 'HEARSAY_REJOIN_DECLINED')
+  await waitFor('the seed is retried', async () => isDeclined() || (await namesIn(seed)).includes('old'))
+  expect([isDeclined(), node.member('seed') === undefined]).toEqual([heartbeatAge > 0, heartbeatAge > 0])
 })
 
 it('marks a ring as old in `ring`, `lookup` and the live page once its servers are gone', async ({ expect }) => {

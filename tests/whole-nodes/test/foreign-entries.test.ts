@@ -144,6 +144,20 @@ describe('the entries of a replaced cluster', () => {
     expect(namesIn(next)).toEqual(['new'])
   })
 
+  it('are not taken for current when they waited in the sockets of a paused member', async () => {
+    const { scene, a, crash } = await setUp()
+    a.process.pause(20_000)
+    const late = await scene.server('late', '10.0.1.9:7946', seeds)
+    await scene.wait(5000)
+    late.process.crash()
+    crash()
+    await scene.wait(10_000)
+    const next = await scene.servers('new')
+    await scene.finish(a.node.join(seeds))
+    await scene.wait(90_000)
+    expect(namesIn(next[0]!)).toEqual(generation('new'))
+  })
+
   it("do not merge a partition's lock into the new partition", async () => {
     const { scene, old, a, crash } = await setUp()
     await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
@@ -176,6 +190,22 @@ describe('the entries of a running cluster', () => {
       expect(namesIn(next)).toEqual(generation('old'))
       await scene.wait(60_000)
     }
+  })
+
+  it('keep a removal that only hearsay has seen before a break', async () => {
+    const scene = new Scene()
+    const staying = await scene.server('staying', seeds[0]!, [])
+    const leaving = await scene.server('leaving', seeds[1]!, [seeds[0]!])
+    const ours = await scene.ours(1)
+    await scene.wait(10_000)
+    for (const address of [seeds[1]!, ours.node.address]) scene.network.cut(seeds[0]!, address, 'both')
+    await scene.finish(leaving.ring.leave())
+    await scene.wait(2000)
+    leaving.process.crash()
+    await scene.wait(8000)
+    scene.network.heal()
+    await scene.wait(120_000)
+    expect([namesIn(staying), namesIn(ours)]).toEqual([['staying'], ['staying']])
   })
 
   it.each(['pause', 'partition'])('exclude an instance whose tombstone was purged during a %s', async (absence) => {
@@ -215,6 +245,18 @@ describe("hearsay's own entries", () => {
     ])
   })
 
+  it('outlive their writer and the servers on a member that got them from a server', async () => {
+    const { scene, a, b, crash } = await setUp()
+    await scene.finish(a.node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
+    await scene.wait(40_000)
+    const late = await scene.ours(3)
+    await scene.wait(2000)
+    for (const { process } of [a, b]) process.crash()
+    crash()
+    await scene.wait(60_000)
+    expect(ownersIn(await scene.server('new', seeds[0]!, [late.node.address]))).toEqual(['7', 'mine'])
+  })
+
   it('outlive their writer and a restart, and reach the first server of the cluster', async () => {
     const scene = new Scene()
     const writer = await scene.ours(1, { join: [] })
@@ -225,4 +267,20 @@ describe("hearsay's own entries", () => {
     const { node } = await scene.ours(2, { join: [] })
     expect(ownersIn(await scene.server('first', seeds[0]!, [node.address]))).toEqual(['7', 'mine'])
   })
+})
+
+it('entries from an earlier release, whose writer is unknown, reach hearsay members but no server', async () => {
+  const scene = new Scene()
+  const writer = await scene.server('unknown', seeds[0]!, [])
+  writer.process.crash()
+  const upgraded = await scene.ours(1, { join: [] })
+  upgraded.kv.restore(writer.kv.snapshot())
+  const peer = await scene.ours(2, { join: [upgraded.node.address] })
+  expect(namesIn(peer)).toEqual(['unknown'])
+  await scene.wait(30_000)
+  expect([...upgraded.warnings, ...peer.warnings]).toEqual([])
+  const server = await scene.server('new', seeds[1]!, [peer.node.address])
+  await scene.wait(90_000)
+  expect(namesIn(server)).toEqual(['new'])
+  expect(peer.warnings).toEqual(['HEARSAY_ENTRIES_DISCARDED'])
 })

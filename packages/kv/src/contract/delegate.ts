@@ -68,6 +68,12 @@ export interface KvHost {
   readonly peers?: KvPeers | undefined
 }
 
+/**
+ * What is known about the recipient of a push/pull state: `unknown` for a request, and `dskit` for a reply to a member
+ * that has dskit members in its cluster.
+ */
+export type StateRecipient = 'unknown' | 'dskit'
+
 /** The origin of a received message or state. */
 export interface KvSource {
   readonly from: string
@@ -81,12 +87,14 @@ export interface KvDelegate {
   attach(host: KvHost): void
   /** Handles a broadcast from a peer. `payload` is valid only during the call. */
   onMessage(payload: Uint8Array, source: KvSource): void
-  /** The local state for a push/pull. `isRequest` is true if this member initiates it. */
-  localState(join: boolean, isRequest?: boolean): Uint8Array
+  /** The local state for a push/pull. */
+  localState(join: boolean, recipient?: StateRecipient): Uint8Array
   /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
   isIncompressible?(state: Uint8Array): boolean
   /** @internal Called, on dskit's transport, when a member's reply to a push/pull does not list the local member. */
   onUnlisted?(member: string): void
+  /** @internal Returns whether a rejoin may connect this cluster's dskit members with others, whose state this is. */
+  mayBridge?(state: Uint8Array): boolean
   /** Merges a peer's full state. `state` is valid only during the call. */
   mergeRemoteState(state: Uint8Array, join: boolean, source: KvSource): void
   /** Handles a message received over a direct connection (`KvHost.peers`). `payload` is valid only during the call. */

@@ -28,7 +28,8 @@ import { asUnixMs, type UnixMs } from '../contract/system.ts'
  * | 5 | update time | int64 | Unix milliseconds of the deletion; 0: not set |
  * | 15 | saved at | int64 | hearsay extension, for a value from a stale snapshot; other readers skip it |
  * | 16 | deletion log | bytes | hearsay extension, in a separate pair; other readers skip it |
- * | 17 | of hearsay | bool | hearsay extension, only in snapshots; other readers skip it |
+ * | 17 | own names | repeated string | hearsay extension, in full states and snapshots; other readers skip it |
+ * | 18 | shared | bool | hearsay extension, in snapshots; other readers skip it |
  */
 export interface KvPair {
   readonly key: string
@@ -44,8 +45,10 @@ export interface KvPair {
   readonly savedAtMs?: UnixMs
   /** An encoded deletion log. The other fields of such a pair are ignored. */
   readonly deletionLog?: Uint8Array
-  /** Whether a saved value of a dskit type is known to have no entries of other programs. */
-  readonly isOfHearsay?: boolean
+  /** The entries of a dskit value that hearsay is known to have written, although they have no mark. */
+  readonly ownNames?: readonly string[]
+  /** Whether a saved value has entries from a cluster with dskit members. */
+  readonly isShared?: boolean
 }
 
 const KEY = 1
@@ -55,7 +58,11 @@ const DELETED = 4
 const UPDATE_TIME = 5
 const SAVED_AT = 15
 const DELETION_LOG = 16
-const OF_HEARSAY = 17
+const OWN_NAME = 17
+const SHARED = 18
+
+/** Maximum number of entries that one pair can attribute to hearsay. Further names are ignored. */
+const MAX_OWN_NAMES = 65_536
 
 const nothing = new Uint8Array(0)
 
@@ -123,7 +130,8 @@ function writePair(out: ByteWriter, pair: KvPair): void {
   if (pair.updateTimeMs !== 0) fields.int(UPDATE_TIME, pair.updateTimeMs)
   if (pair.savedAtMs) fields.int(SAVED_AT, pair.savedAtMs)
   if (pair.deletionLog) fields.bytes(DELETION_LOG, pair.deletionLog)
-  if (pair.isOfHearsay) fields.bool(OF_HEARSAY, true)
+  if (pair.ownNames) for (const name of pair.ownNames) fields.text(OWN_NAME, name)
+  if (pair.isShared) fields.bool(SHARED, true)
 }
 
 /**
@@ -148,7 +156,8 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
     pair.updateTimeMs === 0 &&
     !pair.savedAtMs &&
     !pair.deletionLog &&
-    !pair.isOfHearsay &&
+    !pair.ownNames &&
+    !pair.isShared &&
     pair.value.length > 0 &&
     message.length === pairBytes(pair) &&
     pair.value.byteOffset + pair.value.length === message.byteOffset + valueEnd(pair.key, pair.value.length)
@@ -159,7 +168,7 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
  * Returns an upper bound of the size of an encoded pair. It is exact unless the pair has a timestamp or an empty field.
  */
 export function pairBytes(pair: KvPair): number {
-  const { key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog, isOfHearsay } = pair
+  const { key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog, ownNames, isShared } = pair
   return (
     delimitedSize(KEY, textSize(key)) +
     delimitedSize(VALUE, value.length) +
@@ -168,7 +177,8 @@ export function pairBytes(pair: KvPair): number {
     (updateTimeMs === 0 ? 0 : tagSize(UPDATE_TIME) + MAX_VARINT_BYTES) +
     (savedAtMs ? tagSize(SAVED_AT) + MAX_VARINT_BYTES : 0) +
     (deletionLog ? delimitedSize(DELETION_LOG, deletionLog.length) : 0) +
-    (isOfHearsay ? tagSize(OF_HEARSAY) + 1 : 0)
+    (ownNames?.reduce((sum, name) => sum + delimitedSize(OWN_NAME, textSize(name)), 0) ?? 0) +
+    (isShared ? tagSize(SHARED) + 1 : 0)
   )
 }
 
@@ -191,7 +201,8 @@ function readPair(fields: FieldReader): KvPair {
   let updateTimeMs = asUnixMs(0)
   let savedAt: bigint | undefined
   let deletionLog: Uint8Array | undefined
-  let isOfHearsay = false
+  let ownNames: string[] | undefined
+  let isShared = false
   while (fields.next()) {
     switch (fields.number) {
       case KEY:
@@ -215,15 +226,21 @@ function readPair(fields: FieldReader): KvPair {
       case DELETION_LOG:
         deletionLog = fields.bytes()
         break
-      case OF_HEARSAY:
-        isOfHearsay = fields.bool()
+      case OWN_NAME:
+        ownNames ??= []
+        if (ownNames.length < MAX_OWN_NAMES) ownNames.push(fields.text())
+        else fields.skip()
+        break
+      case SHARED:
+        isShared = fields.bool()
         break
       default:
         fields.skip()
     }
   }
   let pair: KvPair = { key, value, codecId, deleted, updateTimeMs }
-  if (isOfHearsay) pair = { ...pair, isOfHearsay }
+  if (ownNames) pair = { ...pair, ownNames }
+  if (isShared) pair = { ...pair, isShared }
   if (deletionLog) return { ...pair, deletionLog }
   return savedAt ? { ...pair, savedAtMs: asTime(savedAt) } : pair
 }

@@ -4,20 +4,19 @@
  * which it was received. After that the entry is remembered: it stays readable, and is not sent.
  */
 
-import { Fifo } from '@hearsay/runtime'
 import { isEmpty } from '../rules/states.ts'
 import { NEVER } from '../rules/type-rules.ts'
-import { type EncodedPair, encodePair } from './codec.ts'
+import { type EncodedPair, encodePair, type KvPair } from './codec.ts'
 import { Entry, pairOf } from './entry.ts'
 import type { RemotePair } from './inputs-effects.ts'
-import type { Replica } from './replica.ts'
+import type { Replica, Result } from './replica.ts'
 
 /** What the store knows about the dskit members of its cluster. */
 export interface Contact {
   /** Identifies the current period of unbroken contact with them, or is `undefined` during a break. */
   period(): number | undefined
-  /** Whether one of them is alive or suspect. */
-  readonly hasMembers: boolean
+  /** Whether input that was buffered before the current period, here or by a peer, can no longer arrive. */
+  readonly isSettled: boolean
   /** Whether this process has ever known one of them. */
   readonly hasMet: boolean
   /** Whether a sender (`RemotePair.member`) is one of them. */
@@ -27,30 +26,30 @@ export interface Contact {
 /** Number of dskit states that must lack a remembered entry before it is discarded. One member may just lag. */
 export const STATES_BEFORE_DISCARD = 3
 
-/** The time by which the entries of a new dskit member can arrive ahead of the news that it has joined. */
-const MEMBER_LAG_MS = 10_000
+const noCodecs: ReadonlySet<string> = new Set()
 
 interface Provenance {
   /** The period of contact in which the entry was last received. */
   readonly period: number | undefined
   /** Number of dskit states that have lacked the entry since it became remembered. */
   missCount: number
-  /** Whether it has a local edit, which a received version must be merged with. */
-  isEdited: boolean
 }
 
 export class ForeignEntries {
   /** Without it, no dskit member can join this cluster, and every entry is sent. */
   contact: Contact | undefined
   readonly #replica: Replica
-  /** The foreign entries by key and name. All others are hearsay's. */
+  /** The entries that are not known to be hearsay's, by key and name. */
   readonly #byKey = new Map<string, Map<string, Provenance>>()
-  /** Entries that were attributed to hearsay within {@link MEMBER_LAG_MS}, only because no dskit member was known. */
-  readonly #presumed = new Fifo<{ readonly at: number; readonly key: string; readonly names: readonly string[] }>()
+  #hasSharedSnapshot = false
   #cached: { readonly period: number | undefined; readonly codecIds: ReadonlySet<string> } | undefined
 
   constructor(replica: Replica) {
     this.#replica = replica
+  }
+
+  get hasAny(): boolean {
+    return this.contact !== undefined && this.#byKey.size > 0
   }
 
   /** Whether any of these entries is another program's. */
@@ -72,6 +71,7 @@ export class ForeignEntries {
 
   /** The codecs of the values with remembered entries, or whose last foreign entries have just been discarded. */
   rememberedCodecIds(): ReadonlySet<string> {
+    if (!this.#isShared) return noCodecs
     const period = this.contact?.period()
     if (this.#cached === undefined || this.#cached.period !== period) {
       const keys = [...this.#byKey].flatMap(([key, { size }]) =>
@@ -106,84 +106,68 @@ export class ForeignEntries {
     return deleted ? undefined : new Entry({ ...entry, state })
   }
 
-  /** Returns the pair for a snapshot, flagged if the next process may send all of it. */
-  savedPair(entry: Entry, onError: (cause: unknown) => void): EncodedPair | undefined {
-    const pair = entry.savedPair(onError)
-    // A snapshot is encoded in steps, so foreign entries may have been discarded since it captured this version.
-    const isOwn =
-      this.contact && entry.type.without && !this.#byKey.has(entry.key) && this.#replica.entry(entry.key) === entry
-    return isOwn && entry.isEncoded ? encodePair({ ...pairOf(entry, entry.value), isOfHearsay: true }) : pair
+  /** Returns the names for `KvPair.ownNames`, if there are any. */
+  ownNames(key: string): readonly string[] | undefined {
+    const entry = this.contact && this.#replica.entry(key)
+    if (!entry?.type.without) return undefined
+    const { type, state } = entry
+    const known = this.#byKey.get(key)
+    const names = type.names(state).filter((name) => !known?.has(name) && type.originOf?.(state, name) !== 'hearsay')
+    return names.length > 0 ? names : undefined
   }
 
-  /** Records entries whose writer and age are unknown, such as those of a snapshot. */
-  remember(key: string, names: readonly string[]): void {
-    this.#add(key, names, undefined)
+  /** Returns the pair for a snapshot, with what is known about the writers of its entries. */
+  savedPair(entry: Entry, onError: (cause: unknown) => void): EncodedPair | undefined {
+    const pair = entry.savedPair(onError)
+    if (!this.contact || !entry.type.without || !entry.isEncoded) return pair
+    const isShared = this.#isShared && this.#byKey.has(entry.key)
+    return encodePair({ ...pairOf(entry, entry.value), ownNames: this.ownNames(entry.key) ?? [], isShared })
+  }
+
+  /** Call after a saved pair is merged, with the names of the entries that it changed. */
+  restored({ key, ownNames = [], isShared = false }: KvPair, changed: readonly string[]): void {
+    this.#hasSharedSnapshot ||= isShared
+    this.#add(key, changed, undefined)
+    for (const name of ownNames) this.#release(key, name)
   }
 
   /** Records the entries of an edit by a hearsay member. */
   edited(key: string, names: readonly string[]): void {
-    const known = this.#byKey.get(key)
-    const entry = known && this.#replica.entry(key)
-    if (!entry) return
-    for (const name of names) {
-      const provenance = known.get(name)
-      if (provenance && entry.type.originOf?.(entry.state, name) === 'creator') provenance.isEdited = true
-      else this.#release(key, name)
-    }
+    if (!this.#byKey.has(key)) return
+    for (const name of names) if (this.#originOf(key, name) !== 'creator') this.#release(key, name)
   }
 
-  /** Call before a pair is merged. The entries that a dskit member has sent replace their remembered versions. */
-  confirm({ pair, member }: RemotePair, state: unknown): void {
-    const { key, codecId } = pair
-    const known = this.#byKey.get(key)
-    const entry = known && this.#replica.entry(key)
-    if (!known || entry?.type.codecId !== codecId || member === undefined || !this.contact?.isDskit(member)) return
-    const period = this.contact.period()
-    if (period === undefined) return
-    const { type } = entry
-    const names = type.names(state).filter(this.#isRememberedIn(key))
-    const isRevived = entry.deleted && !pair.deleted && this.remembered(key).length > 0
-    if (names.length === 0 && !isRevived) return
-    const replaced = new Set(names.filter((name) => !known.get(name)!.isEdited))
-    const theirs = type.without!(state, (name) => !replaced.has(name), true)
-    const ours = type.without!(entry.state, (name) => replaced.has(name), true)
-    const next = type.merge(ours, theirs, this.#replica.wallNow).state
-    // The ordinary merge has the same result, unless a remembered version would win it.
-    if (isRevived || type.merge(next, entry.state, this.#replica.wallNow).change !== undefined)
-      this.#replica.overwrite(entry, { state: next, ...(isRevived && { deleted: false, deletedAt: NEVER }) }, theirs)
-    this.#add(key, names, period)
-  }
-
-  /** Call after a pair is merged, with the names in it and the names of those entries that it changed. */
-  received({ pair: { key }, member, source }: RemotePair, names: readonly string[], changed: readonly string[]): void {
-    const { contact } = this
-    if (contact === undefined) return
+  /** Runs the merge of a received state, and records where its entries come from. */
+  receive(input: RemotePair, { type, state }: Pick<Entry, 'type' | 'state'>, merge: () => Result): Result {
+    const { pair, member, source } = input
+    const { key } = pair
+    const contact = this.contact!
+    const before = this.#replica.entry(key)
+    if (before && before.type !== type) return merge()
+    const isFromDskit = member !== undefined && contact.isDskit(member)
+    // Only the reply to a push/pull is certain to be recent.
+    const period = contact.isSettled || (isFromDskit && source === 'repair') ? contact.period() : undefined
+    const confirms = isFromDskit && period !== undefined
+    const names = type.names(state)
+    const remembered = names.filter(this.#isRememberedIn(key))
+    // The deletion of the key is as doubtful as its entries.
+    if (confirms && before?.deleted && !pair.deleted && this.remembered(key).length > 0)
+      this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
+    if (remembered.length > 0) this.#replace(key, state, new Set(remembered))
+    const result = merge()
+    const changed = result.change === undefined ? [] : type.names(result.change)
     // A routed pair that is entirely new is an edit. Otherwise it repeats a whole value for `whenPropagated`.
-    if (source === 'routed' && changed.length === names.length) return this.edited(key, changed)
-    // A push/pull is anonymous, but introduces its sender to the member list.
-    const isFromHearsay = member === undefined ? source === 'repair' && !contact.hasMet : !contact.isDskit(member)
-    if (isFromHearsay && !contact.hasMembers) {
-      for (const name of contact.hasMet ? changed : names) this.#release(key, name)
-      this.#expirePresumed(this.#replica.now)
-      if (changed.length > 0) this.#presumed.push({ at: this.#replica.now, key, names: changed })
-    } else {
-      const known = this.#byKey.get(key)
-      this.#add(
-        key,
-        changed.filter((name) => !known?.has(name)),
-        contact.period(),
-      )
-      // A hearsay instance may have taken over an entry.
-      const entry = this.#replica.entry(key)
-      for (const name of changed) if (entry?.type.originOf?.(entry.state, name) === 'hearsay') this.#release(key, name)
+    if (source === 'routed' && changed.length === names.length) this.edited(key, changed)
+    else {
+      const untracked = changed.filter((name) => !this.#byKey.get(key)?.has(name))
+      const own = new Set(before && untracked.length > 0 ? type.names(before.visible) : [])
+      const isForeign = (name: string): boolean =>
+        !own.has(name) || (isFromDskit && this.#originOf(key, name) !== 'creator')
+      this.#add(key, [...untracked.filter(isForeign), ...(confirms ? remembered : [])], period)
     }
-  }
-
-  /** Call when a cluster without dskit members gains one. */
-  membersAppeared(now: number): void {
-    this.#expirePresumed(now)
-    for (let next = this.#presumed.shift(); next; next = this.#presumed.shift())
-      this.#add(next.key, next.names, this.contact?.period())
+    for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.#release(key, name)
+    if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
+    return result
   }
 
   /** Call when the whole state of a dskit member has been merged. It lacked the entries that are still remembered. */
@@ -198,6 +182,8 @@ export class ForeignEntries {
       if (gone.size === 0) continue
       const kept = type.without!(state, (name) => gone.has(name))
       for (const name of gone) known.delete(name)
+      if (type.names(entry.visible).some((name) => gone.has(name)))
+        this.#replica.effects.push({ kind: 'remembered-discarded', key })
       this.#replica.overwrite(entry, { state: kept }, type.replace(state, kept, this.#replica.wallNow).change ?? kept)
     }
     this.#cached = undefined
@@ -207,8 +193,45 @@ export class ForeignEntries {
     if (this.#byKey.delete(key)) this.#cached = undefined
   }
 
+  /**
+   * Whether dskit members are known to have been in this cluster. Until then, entries of unknown origin, as from an
+   * earlier release, are replicated among hearsay members.
+   */
+  get #isShared(): boolean {
+    return this.contact !== undefined && (this.contact.hasMet || this.#hasSharedSnapshot)
+  }
+
+  /** Accepts a peer's word that entries are hearsay's, except where another program may have written them since. */
+  #acceptOwn(key: string, theirs: unknown, names: readonly string[]): void {
+    const { type, state } = this.#replica.entry(key)!
+    const newer = new Set(type.names(type.merge(theirs, state, this.#replica.wallNow).change ?? type.empty()))
+    for (const name of names) if (!newer.has(name)) this.#release(key, name)
+  }
+
+  #originOf(key: string, name: string): 'hearsay' | 'creator' | undefined {
+    const entry = this.#replica.entry(key)
+    return entry?.type.originOf?.(entry.state, name)
+  }
+
+  /**
+   * Replaces remembered entries with newer versions where a merge would combine their fields, and so give a new
+   * partition the lock of its predecessor. An older version must still lose, or it would undo a removal.
+   */
+  #replace(key: string, state: unknown, remembered: ReadonlySet<string>): void {
+    const { wallNow } = this.#replica
+    const entry = this.#replica.entry(key)!
+    const { type } = entry
+    const { change = type.empty() } = type.merge(entry.state, state, wallNow)
+    const newer = new Set(type.names(change).filter((name) => remembered.has(name)))
+    const theirs = type.without!(state, (name) => !newer.has(name), true)
+    const ours = type.without!(entry.state, (name) => newer.has(name), true)
+    const next = type.merge(ours, theirs, wallNow).state
+    if (type.merge(next, entry.state, wallNow).change !== undefined)
+      this.#replica.overwrite(entry, { state: next }, theirs)
+  }
+
   #isRememberedIn(key: string): (name: string) => boolean {
-    const known = this.contact && this.#byKey.get(key)
+    const known = this.#isShared ? this.#byKey.get(key) : undefined
     const period = this.contact?.period()
     return (name) => {
       const provenance = known?.get(name)
@@ -226,7 +249,7 @@ export class ForeignEntries {
     // Rebuilding the table drops the names that are no longer stored, which bounds it by the size of the value.
     const known = new Map<string, Provenance>()
     for (const name of type.names(state)) {
-      const provenance = added.has(name) ? { period, missCount: 0, isEdited: false } : before?.get(name)
+      const provenance = added.has(name) ? { period, missCount: 0 } : before?.get(name)
       if (provenance) known.set(name, provenance)
     }
     this.#byKey.set(key, known)
@@ -238,9 +261,5 @@ export class ForeignEntries {
     if (!known?.delete(name)) return
     if (known.size === 0) this.#byKey.delete(key)
     this.#cached = undefined
-  }
-
-  #expirePresumed(now: number): void {
-    while (this.#presumed.first && now - this.#presumed.first.at > MEMBER_LAG_MS) this.#presumed.shift()
   }
 }

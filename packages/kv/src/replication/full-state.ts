@@ -1,7 +1,6 @@
 /** Builds the local state for a push/pull from all entries that may be sent. */
 
-import type { UnixMs } from '../contract/system.ts'
-import { type EncodedPair, encodeFullState, encodePair, fullStateBytes } from './codec.ts'
+import { type EncodedPair, encodeFullState, encodePair, fullStateBytes, type KvPair } from './codec.ts'
 import type { EntryTable } from './entries.ts'
 import { type Entry, pairOf } from './entry.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
@@ -33,12 +32,12 @@ export class FullStates {
    * Encodes a full state from {@link encodable} entries. Entries beyond the
    * size limit are omitted, and the next state starts with them: concurrent writers can exceed the limit together,
    * and a peer would reject an oversized state entirely. Rings and published state are always included, so that a new
-   * member has them once it has joined. `savedAtOf` gives the `savedAtMs` of a key's pair, if it has one.
+   * member has them once it has joined. `extensionsOf` gives hearsay's additional fields of a key's pair.
    */
-  encode(entries: readonly Entry[], savedAtOf?: (key: string) => UnixMs | undefined): Uint8Array {
+  encode(entries: readonly Entry[], extensionsOf: (key: string) => Partial<KvPair> | undefined): Uint8Array {
     const all = entries.map((entry) => {
-      const savedAtMs = savedAtOf?.(entry.key)
-      return savedAtMs ? encodePair({ ...pairOf(entry, entry.value), savedAtMs }) : entry.encoded
+      const extensions = extensionsOf(entry.key)
+      return extensions ? encodePair({ ...pairOf(entry, entry.value), ...extensions }) : entry.encoded
     })
     const maxBytes = this.#maxBytes
     if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)

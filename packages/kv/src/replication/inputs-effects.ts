@@ -139,6 +139,8 @@ export const isAccepted = (outcome: KvOutcome): boolean =>
 
 /** An action or a report from the state machine. A driver must handle effects in order. */
 export type KvEffect =
+  /** Remembered entries of other programs were removed from this store, because their members do not have them. */
+  | { readonly kind: 'remembered-discarded'; readonly key: string }
   | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
   /** The result of a pair; the last effect of a `remote-pair`. */

@@ -281,7 +281,11 @@ export class KvMachine {
       .encodable(onSkipped, isWithheld ? unlogged : undefined)
       .map((entry) => this.foreignEntries.sendable(entry, isOwnOnly))
       .filter((entry) => entry !== undefined)
-    return this.#fullStates.encode(entries, (key) => this.#restorer.savedAtOf(key, now))
+    return this.#fullStates.encode(entries, (key) => {
+      const savedAtMs = this.#restorer.savedAtOf(key, now)
+      const ownNames = this.foreignEntries.ownNames(key)
+      return savedAtMs ? { savedAtMs } : ownNames && { ownNames }
+    })
   }
 
   /** The entries of {@link fullState}. */

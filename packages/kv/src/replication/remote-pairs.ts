@@ -86,10 +86,9 @@ function mergePair(replica: Replica, rules: TypeRules, input: RemotePair): Resul
     deletedAt,
     known: undefined,
   } as const
-  const foreign = type.without && replica.foreign.contact && replica.foreign
-  foreign?.confirm(input, live)
-  const { outcome, cause, change } = replica.merge(key, incoming, 'relayed', input, isWhole)
-  foreign?.received(input, type.names(live), change === undefined ? [] : type.names(change))
+  const merge = (): Result => replica.merge(key, incoming, 'relayed', input, isWhole)
+  const { outcome, cause } =
+    type.without && replica.foreign.contact ? replica.foreign.receive(input, incoming, merge) : merge()
   return { outcome, cause, state }
 }
 

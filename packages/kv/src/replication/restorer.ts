@@ -235,7 +235,7 @@ export class Restorer {
     replica.record(merged, current)
     if (current === undefined && pair.value.length < LARGE_VALUE_BYTES && rules.isPackable) merged.entry.pack()
     replica.store(merged, 'snapshot', replica.maySend(pair.codecId) ? pairBytes(pair) : 0)
-    if (!pair.isOfHearsay) replica.foreign.remember(pair.key, merged.names)
+    replica.foreign.restored(pair, merged.names)
     replica.applyLog(pair.key)
     return merged.outcome
   }

@@ -2,7 +2,7 @@
 
 import type { Driver } from '@hearsay/runtime'
 import { watchClockJumps } from '@hearsay/runtime/internal'
-import type { KvBroadcast, KvDelegate, KvHost, KvPeers } from '../contract/delegate.ts'
+import type { KvBroadcast, KvDelegate, KvHost, KvPeers, StateRecipient } from '../contract/delegate.ts'
 import type { KvStoreOptions } from '../contract/options.ts'
 import { remediesOf } from '../contract/remedies.ts'
 import type { KvSystem } from '../contract/system.ts'
@@ -21,6 +21,7 @@ import type { LogMergeTarget } from '../replication/log-merge.ts'
 import { mergeLogInSteps } from '../replication/log-merge.ts'
 import type { KvMachine } from '../replication/machine.ts'
 import { LOG_PAIR } from '../replication/stale-data.ts'
+import { ringWithUnsharedStopped } from '../replication/stopped-instances.ts'
 import type { MessageHistory } from '../telemetry/message-history.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { register } from '../values/register.ts'
@@ -131,17 +132,22 @@ export class ClusterLink {
         this.peers?.membersChanged()
         this.#contact?.refresh()
       },
-      // Anti-entropy sends whole values, so it skips the types with remembered entries and leaves them to push/pulls.
-      keepsUp: (member) => !!this.peers?.isReplicatedDirectly(member) && foreign.rememberedCodecIds().size === 0,
+      // Anti-entropy skips the types with remembered entries, and only a push/pull tells which entries are hearsay's.
+      keepsUp: (member) => !!this.peers?.isReplicatedDirectly(member) && !foreign.hasAny,
       // The push/pulls of a handover are joins, which would omit a state that was exchanged recently.
       needsState: () => this.peers?.isHandingOver || this.#store.machine.staleData.isWithheld(this.#store.system.now()),
       onMessage: (payload, { member }) => {
         if (!this.#store.closing.aborted) this.receiver.broadcast(payload, member && propagations.processOf(member))
       },
       // mutant: push-pull-state
-      localState: (join, isRequest = false) =>
-        this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, isRequest),
+      localState: (join, recipient) =>
+        this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, recipient),
       onUnlisted: (member) => this.#contact?.unlistedBy(member),
+      mayBridge: (state) => {
+        const key = ringWithUnsharedStopped(machine, state, system.wallNow())
+        if (key !== undefined) warn('bridge-declined', key)
+        return key === undefined
+      },
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
       mergeRemoteState: (state, _join, { member }) => {
         if (this.#store.closing.aborted) return
@@ -177,11 +183,14 @@ export class ClusterLink {
     this.propagations.close(this.#store.closing.reason)
   }
 
-  #localState(join: boolean, isRequest: boolean): Uint8Array {
+  #localState(join: boolean, recipient: StateRecipient | undefined): Uint8Array {
     this.#contact?.refresh()
     // A request is sent before the process at that address is known. Members get foreign entries when they ask for
     // them.
-    const isOwnOnly = isRequest || (!join && this.#contact?.hasNewcomer)
+    const isOwnOnly =
+      recipient === 'unknown' ||
+      (recipient === 'dskit' && !this.#contact?.hasMet) ||
+      (!join && this.#contact?.hasNewcomer)
     const isWithheld = this.#store.machine.staleData.isWithheld(this.#store.system.now())
     const state = this.#store.machine.fullState(
       () => this.#store.counters.messagesToBroadcastDropped++,

@@ -14,6 +14,10 @@ const PING_INTERVAL_MS = 1000
 const CONTACT_TIMEOUT_MS = 3500
 /** Number of members that are pinged when the previous ping was not acknowledged. */
 const FALLBACK_PINGS = 3
+/** During a break, pings are this many ticks apart, because a replacement at the same address logs each one. */
+const BREAK_PING_TICKS = 5
+/** Time after a break in which sockets and the sessions of peers may still deliver input from before it. */
+const SETTLING_MS = 30_000
 /** Interval between fetches once the first ones have not resolved every remembered entry. */
 const SLOW_FETCH_MS = 30_000
 /** Time for which entries must have been remembered before a warning is logged. */
@@ -28,7 +32,6 @@ export interface DskitContactOptions {
 }
 
 export class DskitContact implements Contact {
-  hasMet = false
   readonly #options: DskitContactOptions
   /** The dskit members that are alive or suspect. */
   #members: readonly string[] = []
@@ -43,6 +46,11 @@ export class DskitContact implements Contact {
   #confirmed: { readonly at: number; readonly wallAt: number } | undefined
   /** The member that has acknowledged the latest ping. */
   #responder: string | undefined
+  #metAt: number | undefined
+  #settlesAt = Number.NEGATIVE_INFINITY
+  /** Number of ticks since the last acknowledgement. */
+  #silentTicks = 0
+  #hasAskedPeer = false
   #fetchCount = 0
   #fetchAt = Number.NEGATIVE_INFINITY
   #countsFrom = Number.NEGATIVE_INFINITY
@@ -55,8 +63,12 @@ export class DskitContact implements Contact {
     this.#scheduleTick()
   }
 
-  get hasMembers(): boolean {
-    return this.#members.length > 0
+  get isSettled(): boolean {
+    return this.#options.system.now() >= this.#settlesAt
+  }
+
+  get hasMet(): boolean {
+    return this.#metAt !== undefined
   }
 
   isDskit(sender: string): boolean {
@@ -79,16 +91,15 @@ export class DskitContact implements Contact {
 
   /** Reads the member list. */
   refresh(): void {
-    const { host, foreign, system } = this.#options
+    const { host, system } = this.#options
     const before = new Set(this.#members)
     this.#members = host.memberNames!().filter((name) => !isClockIncarnation(host.incarnationOf!(name) ?? 0))
     if (this.#confirmed && !this.#members.some((name) => this.#witnesses.has(name))) this.#end()
-    if (this.#members.every((name) => before.has(name))) return
-    // Input that was buffered during a break may be outdated, so each later period begins with an acknowledgement.
-    if (this.hasMet) system.afterIo(() => this.#ping())
-    else this.#begin()
-    this.hasMet = true
-    if (before.size === 0) foreign.membersAppeared(system.now())
+    const newcomers = this.#members.filter((name) => !before.has(name))
+    if (newcomers.length === 0) return
+    if (this.hasMet) return system.afterIo(() => this.#ping(newcomers))
+    this.#metAt = system.now()
+    this.#begin()
   }
 
   /**
@@ -118,9 +129,11 @@ export class DskitContact implements Contact {
     this.#period++
     this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
     this.#witnesses = new Set(this.#members)
+    if (system.now() - this.#metAt! > CONTACT_TIMEOUT_MS) this.#settlesAt = system.now() + SETTLING_MS
     // Until every hearsay peer has noticed the same break, one could send a discarded entry back as a current one.
     this.#countsFrom = system.now() + CONTACT_TIMEOUT_MS - PING_INTERVAL_MS
     this.#fetchCount = 0
+    this.#silentTicks = 0
     this.#fetchAt = Number.NEGATIVE_INFINITY
   }
 
@@ -134,16 +147,18 @@ export class DskitContact implements Contact {
       this.#scheduleTick()
       this.refresh()
       this.#fetch()
-      this.#ping()
+      if (++this.#silentTicks < BREAK_PING_TICKS || this.#silentTicks % BREAK_PING_TICKS === 0) this.#ping()
+      this.#askPeer()
       this.#warn()
     })
   }
 
-  #ping(): void {
-    if (this.#isClosed || !this.hasMembers) return
+  /** Pings a witness or, during a break, some of `likely`. */
+  #ping(likely: readonly string[] = this.#members): void {
+    if (this.#isClosed || this.#members.length === 0) return
     const { host, system } = this.#options
     const members = this.#members
-    const candidates = this.period() === undefined ? members : members.filter((name) => this.#witnesses.has(name))
+    const candidates = this.period() === undefined ? likely : members.filter((name) => this.#witnesses.has(name))
     const responder = candidates.find((name) => name === this.#responder)
     const period = this.#period
     const sent = { at: system.now(), wallAt: system.wallNow() }
@@ -155,6 +170,7 @@ export class DskitContact implements Contact {
       this.#confirmed = sent
       this.#witnesses = new Set(members)
       this.#responder = name
+      this.#silentTicks = 0
       if (isInBreak) this.#fetch()
     }
     this.#responder = undefined
@@ -172,6 +188,17 @@ export class DskitContact implements Contact {
       this.#responder = undefined
       if (++this.#fetchCount > 4 * STATES_BEFORE_DISCARD) this.#fetchAt = system.now() + SLOW_FETCH_MS
     }
+  }
+
+  /**
+   * Fetches the state of some hearsay peers, because that of a dskit seed does not show which entries are hearsay's.
+   */
+  #askPeer(): void {
+    if (this.#hasAskedPeer || !this.hasMet) return
+    const { host, system } = this.#options
+    const peers = host.memberNames!().filter((name) => isClockIncarnation(host.incarnationOf!(name) ?? 0))
+    for (const name of stateReceivers(peers, system.random).slice(0, FALLBACK_PINGS)) host.exchangeWith?.(name)
+    this.#hasAskedPeer = true
   }
 
   #warn(): void {

@@ -89,8 +89,17 @@ const keyWarnings = {
   },
   remembered: {
     message:
-      'no dskit member has confirmed the stored entries of other programs, so they may be outdated and are not sent. Check that the servers are running and reachable',
+      'no dskit member has confirmed the stored entries of other programs, so they may be outdated and are not sent. Check that the servers are running and reachable. If their cluster was replaced and this member has not joined it, restart this member',
     code: 'HEARSAY_ENTRIES_REMEMBERED',
+  },
+  'remembered-discarded': {
+    message: 'discarded entries from before a break in contact with the servers, because the servers do not have them',
+    code: 'HEARSAY_ENTRIES_DISCARDED',
+  },
+  'bridge-declined': {
+    message:
+      "found a separate group of servers and did not join it, because that would spread stopped instances from one group's ring to the other. Restart the members of the outdated group, or forget those instances",
+    code: 'HEARSAY_REJOIN_DECLINED',
   },
   'hint-merged': {
     message:

@@ -1,7 +1,7 @@
 /** The options of the state machine, and the context that its components share. */
 import { given, type Some } from '@hearsay/runtime'
 import { formatAddress, type Ping, type Versions } from '@hearsay/wire'
-import type { MachineHooks } from '../delegates.ts'
+import type { MachineHooks, StateRecipient } from '../delegates.ts'
 import { BroadcastQueue } from './broadcast-queue.ts'
 import { Deadlines } from './deadlines.ts'
 import { Outbox, type PacketSpace, type Routing } from './gossip.ts'
@@ -44,7 +44,7 @@ export interface MachineOptions {
   /** Returns a uniformly distributed number in [0, 1). */
   readonly random: () => number
   /** Returns the application state. Called whenever a push/pull is sent. */
-  readonly localState: (join: boolean, isRequest?: boolean) => Uint8Array
+  readonly localState: (join: boolean, recipient?: StateRecipient) => Uint8Array
   /** @internal Whether the Go members of this cluster are dskit's. Default false. */
   readonly isDskitTransport?: boolean
   readonly hooks?: MachineHooks | undefined
@@ -89,6 +89,7 @@ export interface Context {
   keepsUp(endpoint: string): boolean
   /** Returns whether a join exchanges application state with every seed instead of one seed per cluster. */
   needsState(): boolean
+  mayBridge(state: Uint8Array): boolean
   readonly isDskitTransport: boolean
   readonly queue: BroadcastQueue
   readonly out: Outbox
@@ -158,6 +159,7 @@ export function makeContext(options: MachineOptions): Context {
     tellsPings: options.hooks?.tellsPings ?? false,
     keepsUp: (to) => options.hooks?.keepsUp?.(nameAt(table, to) ?? '') ?? false,
     isDskitTransport: options.isDskitTransport ?? false,
+    mayBridge: (state) => options.hooks?.mayBridge?.(state) ?? true,
     needsState: () => options.hooks?.needsState?.() ?? false,
     bindPort: options.bindPort ?? port,
     isOwnEndpoint: (asked) => asked === endpoint || options.isOwnEndpoint?.(asked) === true,

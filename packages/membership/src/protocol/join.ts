@@ -7,6 +7,7 @@ import type { Ping, PushPull } from '@hearsay/wire'
 import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
+import { isHarmfulBridge } from './dskit-groups.ts'
 import type { RequestId, SeedOutcome } from './inputs-effects.ts'
 import type { Inquiries } from './inquiries.ts'
 import { indices, NO_PEER, type PeerIndex, type PeerTable, StateNumber } from './members.ts'
@@ -222,7 +223,8 @@ export class Rejoins {
     const { table } = this.#context
     this.counts.attempts++
     this.#inquiries.ask(to, (state, now) => {
-      if (state && mayJoin(state, now) && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
+      const isWanted = state && mayJoin(state, now) && !isHarmfulBridge(this.#context, state)
+      if (isWanted && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
       else onEnd?.(state ? 'declined' : 'failed')
     })
   }

@@ -1,11 +1,11 @@
 /** Contacts the seeds that are not among the live members, for as long as the process runs. */
-import type { NodeState, PushPull } from '@hearsay/wire'
+import type { PushPull } from '@hearsay/wire'
 import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import type { Inquiries } from './inquiries.ts'
 import type { AttemptEnd, Rejoins } from './join.ts'
-import { indices, isLivePeer, NO_PEER, StateNumber } from './members.ts'
+import { isLivePeer, NO_PEER, StateNumber } from './members.ts'
 
 /** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
 export const SOON_MS = 2000
@@ -143,30 +143,12 @@ export class MissingSeeds {
     const mayJoin = (state: PushPull, answeredAt: number): boolean => {
       // A load balancer always counts as missing. Each join through it would copy the whole store in both directions.
       isOwnCluster = seed.name === undefined && this.#isOwnCluster(state)
-      const isReused =
-        seed.name !== undefined &&
-        !isAlone &&
-        this.#isOtherCluster(state, address, seed.missingSinceMs ?? answeredAt, seed.name)
-      const isForeign = isReused || this.#wouldBridgeDskit(state)
+      if (seed.name === undefined || isAlone) return !isOwnCluster
+      const isForeign = this.#isOtherCluster(state, address, seed.missingSinceMs ?? answeredAt, seed.name)
       if (isForeign) out.ignored('address-reused', address)
-      return !isForeign && !isOwnCluster
+      return !isForeign
     }
     this.#rejoins.attemptIf(address, mayJoin, onEnd)
-  }
-
-  /**
-   * Returns whether a join would connect two groups of dskit members that do not know each other. They do not retry
-   * seeds themselves, so the survivor of a replaced cluster would otherwise never bring its outdated rings to the new
-   * one.
-   */
-  #wouldBridgeDskit(state: PushPull): boolean {
-    if (!this.#context.isDskitTransport) return false
-    const { table } = this.#context
-    const isGo = (incarnation: number): boolean => startedAtMs(incarnation) === undefined
-    const ours = [...indices(table)].filter((peer) => isLivePeer(table, peer) && isGo(table.incarnation(peer)))
-    const theirs = [...state.nodes].filter(({ incarnation }) => isGo(incarnation))
-    const isKnown = ({ name }: NodeState): boolean => table.find(name) !== NO_PEER || this.#rejoins.contacts.has(name)
-    return ours.length > 0 && theirs.length > 0 && !theirs.some(isKnown)
   }
 
   /** Returns whether a state lists this member as alive, and otherwise only members that it knows to be live. */

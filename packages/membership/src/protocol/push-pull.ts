@@ -11,8 +11,10 @@ import {
   type StreamMessage,
   type Versions,
 } from '@hearsay/wire'
+import type { StateRecipient } from '../delegates.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
+import { dskitMembersIn } from './dskit-groups.ts'
 import { pickForRound, type Routing } from './gossip.ts'
 import { indices, isAlivePeer, isLivePeer, NO_PEER, nameAt, type PeerIndex, StateNumber } from './members.ts'
 import { disagreement, type HeldMerge, HeldMerges, strictDisagreement } from './merge-checks.ts'
@@ -77,7 +79,7 @@ export class PushPulls {
   hasMerged: boolean
   readonly #context: Context
   readonly #changes: StatusChanges
-  readonly #localState: (join: boolean, isRequest: boolean) => Uint8Array
+  readonly #localState: (join: boolean, recipient?: StateRecipient) => Uint8Array
   readonly #asksBeforeMerge: boolean
   readonly #exchanges = new Map<number, Exchange>()
   readonly #held: HeldMerges
@@ -90,7 +92,7 @@ export class PushPulls {
   constructor(
     context: Context,
     changes: StatusChanges,
-    localState: (join: boolean, isRequest: boolean) => Uint8Array,
+    localState: (join: boolean, recipient?: StateRecipient) => Uint8Array,
     asksBeforeMerge: boolean,
   ) {
     this.#context = context
@@ -173,7 +175,7 @@ export class PushPulls {
       this.#stateSource = { exchange, candidates, knownUntil: Number.POSITIVE_INFINITY, isReliedOn: false }
     }
     const timeoutMs = tuning.streamTimeoutMs
-    const message = this.#state(join, membersOnly, true)
+    const message = this.#state(join, membersOnly, 'unknown')
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs })
   }
 
@@ -182,7 +184,9 @@ export class PushPulls {
    * request's entries.
    */
   serve(exchange: number, from: string, request: PushPull, now: number): void {
-    this.#context.out.push({ kind: 'close-stream', exchange, reply: this.#state(request.join, request.membersOnly) })
+    const recipient = dskitMembersIn(this.#context, request).length > 0 ? 'dskit' : undefined
+    const reply = this.#state(request.join, request.membersOnly, recipient)
+    this.#context.out.push({ kind: 'close-stream', exchange, reply })
     this.#admit({ remote: request, join: request.join, from, isAnswer: false, onEnd: undefined }, now)
   }
 
@@ -239,10 +243,10 @@ export class PushPulls {
     this.#context.deadlines.set(deadlineOrder['push-pull'], at)
   }
 
-  #state(join: boolean, membersOnly = false, isRequest = false): PushPull {
+  #state(join: boolean, membersOnly = false, recipient?: StateRecipient): PushPull {
     const nodes = this.#context.table.states()
     if (membersOnly) return { type: 'push-pull', join, nodes, userState: noBytes, membersOnly }
-    return { type: 'push-pull', join, nodes, userState: this.#localState(join, isRequest) }
+    return { type: 'push-pull', join, nodes, userState: this.#localState(join, recipient) }
   }
 
   /**

@@ -37,9 +37,16 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
     const entry = ring.get(name)
     return entry && isOfHearsay(name, entry, undefined) ? 'hearsay' : undefined
   },
+  stoppedNames: (ring, wallNow) => ring.names().filter((name) => mayHaveStopped(ring.get(name)!, wallNow)),
   toJson: ringToJson,
   fromJson: ringFromJson,
 }
+
+/** Age up to which a heartbeat shows a running instance. A crashed member is not declared dead any sooner. */
+const RECENT_HEARTBEAT_MS = 20_000
+
+const mayHaveStopped = ({ isTombstone, state, timestamp }: InstanceDesc, wallNow: UnixMs): boolean =>
+  !isTombstone && (state === InstanceState.LEAVING || wallNow - Number(timestamp) * 1000 > RECENT_HEARTBEAT_MS)
 
 /** Merges two rings, keeping for each name the entry that wins by {@link compareEntries}. */
 export function mergeRings(state: RingDesc, incoming: RingDesc, wallNow: UnixMs): Merged<RingDesc> {
