@@ -8,10 +8,10 @@ import {
   effectiveConfig,
   flagProblem,
   hostName,
-  prepareJoin,
   profileHint,
   warnIgnored,
   watchKeys,
+  withOwnIdentity,
 } from '@hearsay/config/internal'
 import {
   createNode,
@@ -96,7 +96,7 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
   })
   const stores = ringStoresOf(config, log)
   try {
-    config = await prepareJoin(config, log)
+    config = await withOwnIdentity(config, log)
     node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
     // The API calls `node.ring(key)` without options, which reuses the options that are set here.
     for (const { key, ...options } of config.rings) node.ring(key, options)

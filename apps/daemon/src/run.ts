@@ -2,7 +2,7 @@
 
 import { exitCodes, printable } from '@hearsay/cli'
 import { nodeOptions, parseConfig, problemLines } from '@hearsay/config'
-import { prepareJoin, watchKeys } from '@hearsay/config/internal'
+import { watchKeys, withOwnIdentity } from '@hearsay/config/internal'
 import { createNode, type HearsayNode, type MemberEvent, type UserEvent } from '@hearsay/node'
 import { joinFailure, loggerOf, startError } from './daemon.ts'
 import { check, type MainIo, untilSignalled } from './main.ts'
@@ -47,7 +47,7 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
     let node: HearsayNode
     try {
       node = await (io.createNode ?? createNode)({
-        ...nodeOptions(await prepareJoin(config, log), log),
+        ...nodeOptions(await withOwnIdentity(config, log), log),
         onJoinFailed,
       })
     } catch (error) {

@@ -7,7 +7,9 @@ import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
+import type { Values } from './flags/flags.ts'
 import {
+  hasHearsayKey,
   isFileOfMimir,
   isReadForRings,
   keysOfMimir,
@@ -17,7 +19,7 @@ import {
   unreadParts,
   variableSyntaxOf,
 } from './mimir.ts'
-import { isServerOnly } from './setting-scopes.ts'
+import { advertisesListener, isServerOnly } from './setting-scopes.ts'
 import { readAtMost } from './system.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
@@ -76,8 +78,17 @@ export interface FileOptions {
   readonly fileText: string | undefined
 }
 
-/** Reads a configuration file. Never throws: problems are returned with their line numbers. */
-export function readConfigFile(file: string, table: FlagTable, options: FileOptions): ConfigFile {
+/**
+ * Reads a configuration file. Never throws: problems are returned with their line numbers.
+ *
+ * @param resolve Returns the effective values, after flags and variables have overridden the file's.
+ */
+export function readConfigFile(
+  file: string,
+  table: FlagTable,
+  options: FileOptions,
+  resolve: (inFile: readonly Assignment[]) => Values,
+): ConfigFile {
   const { repairs, fileText } = options
   const read = fileText === undefined ? readText(file) : { text: fileText }
   if ('problem' in read) return { ...noConfigFile, problems: [{ flag: '-config.file', message: read.problem }] }
@@ -99,7 +110,14 @@ export function readConfigFile(file: string, table: FlagTable, options: FileOpti
     isServerOnly(path, texts, origin === 'page') &&
     // A value from this process's environment, such as `${POD_IP}`, describes this member.
     !supplied.some(({ value, offset }) => texts.includes(value) && line <= lineOf(offset) && lineOf(offset) <= lastLine)
-  const settings = readSettings(root, isOfServer, table, place, expansion && missingOn)
+  const readExcept = (skips: typeof isOfServer) => readSettings(root, skips, table, place, expansion && missingOn)
+  let settings = readExcept(isOfServer)
+  if (origin !== 'own' && hasHearsayKey(root)) {
+    const values = resolve(settings.assignments)
+    settings = readExcept(
+      (path, texts, entry) => isOfServer(path, texts, entry) && !advertisesListener(path, texts.join(), values),
+    )
+  }
   const inText = problems.map(({ line, message }) => {
     const [variable] = message.startsWith(NOT_YAML) ? missingOn({ line, lastLine: line }) : []
     const cause = variable ? `; the environment has no value for ${variable.name}` : ''

@@ -199,7 +199,8 @@ function readRequest(
   // Problems are sorted by line number, after those that do not come from the file.
   const lineOf = ({ flag }: FlagProblem) => Number(/:(\d+)(: |$)/.exec(flag)?.[1] ?? 0)
   const kind = values['config.check'] ? 'check' : 'run'
-  if (problems.length === 0) return { request: { kind, config: withServerJoining(config, file.origin) } }
+  const isOfServer = file.origin !== 'own' || line.elsewhere.some(({ setting }) => isFlagOfMimir(setting.slice(1)))
+  if (problems.length === 0) return { request: { kind, config: isOfServer ? withServerJoining(config) : config } }
   const sorted = problems.toSorted((a, b) => lineOf(a) - lineOf(b))
   return { request: { kind: 'invalid', problems: sorted }, isRepaired: file.isRepaired }
 }
@@ -222,7 +223,12 @@ function configFile(sources: readonly (readonly Assignment[])[], options: FileOp
   const { values, given } = resolveFlags(table, sources, 'lan')
   if (values['config.file'] === '') return noConfigFile
   const expands = given.has('config.expand-env') ? values['config.expand-env'] : options.expands
-  return readConfigFile(values['config.file'], flags, { ...options, expands })
+  return readConfigFile(
+    values['config.file'],
+    flags,
+    { ...options, expands },
+    (inFile) => resolveFlags(flags, [inFile, ...sources], 'lan').values,
+  )
 }
 
 /**

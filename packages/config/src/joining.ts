@@ -3,18 +3,25 @@ import { isIPv6 } from 'node:net'
 import type { Config } from './config.ts'
 import { isFromFile } from './flags/flags.ts'
 import { avoidsGossip } from './kvstore.ts'
-import type { Origin } from './mimir.ts'
 
 /** The port that dskit dials for a seed without one, whichever port it listens on. */
 const DSKIT_SEED_PORT = 7946
 
 const SEED_FLAGS = ['memberlist.join', 'memberlist.rejoin-seed-nodes'] as const
 
-/** Applies dskit's seed port to a server's file, and does not abort for seeds that the servers never use. */
-export function withServerJoining(config: Config, origin: Origin): Config {
-  if (config.profile !== 'mimir' || origin === 'own') return config
-  const isPortImplied = SEED_FLAGS.some((name) => isFromFile(config, name) && config.values[name].some(lacksPort))
-  const values = { ...(isPortImplied ? withDskitPort(config) : config).values }
+/**
+ * Adapts a configuration that has a server's file or flags: applies dskit's seed port, and does not abort for seeds
+ * that the servers never use. The port must not depend on which one responds, because a host may run two clusters.
+ */
+export function withServerJoining(config: Config): Config {
+  if (config.profile !== 'mimir') return config
+  const values = { ...config.values }
+  // Only hearsay has port ranges, so seeds that are passed along with one refer to that range.
+  const usesRange =
+    config.given.has('memberlist.bind-port-range') &&
+    !SEED_FLAGS.some((name) => isFromFile(config, name) && values[name].some(lacksPort))
+  if (!usesRange && !dialsDskitPort(config))
+    for (const name of SEED_FLAGS) values[name] = values[name].map((seed) => withPort(seed))
   const ignored = [...config.ignored]
   const areSeedsUnused = isFromFile(config, 'memberlist.join') && avoidsGossip(config.kvstores)
   for (const name of ['memberlist.abort-if-join-fails', 'memberlist.abort-if-fast-join-fails'] as const) {
@@ -29,15 +36,7 @@ export function withServerJoining(config: Config, origin: Origin): Config {
 export const dialsDskitPort = ({ values, given }: Config): boolean =>
   !given.has('memberlist.bind-port-range') && [0, DSKIT_SEED_PORT].includes(values['memberlist.bind-port'])
 
-/** Adds dskit's port to all seeds without one. Joining through two ports could merge two clusters. */
-export function withDskitPort(config: Config): Config {
-  if (dialsDskitPort(config)) return config
-  const values = { ...config.values }
-  for (const name of SEED_FLAGS) values[name] = values[name].map((seed) => withPort(seed))
-  return { ...config, values }
-}
-
-export const lacksPort = (seed: string): boolean => withPort(seed) !== seed
+const lacksPort = (seed: string): boolean => withPort(seed) !== seed
 
 export function withPort(seed: string, port = DSKIT_SEED_PORT): string {
   const hostAt = seed.indexOf('/') + 1

@@ -123,7 +123,10 @@ const isDefaultStore = ({ store, 'consul.hostname': host }: BlockTexts): boolean
 
 /** Whether all blocks select etcd or Consul. The servers then never start to gossip, and ignore their seeds. */
 export const avoidsGossip = (blocks: readonly KvstoreSettings[] = []): boolean =>
-  blocks.length > 0 && blocks.every(({ store }) => store === 'etcd' || store === 'consul')
+  blocks.length > 0 &&
+  blocks.every(({ store, multi }) =>
+    (multi ? [multi.primary, multi.secondary] : [store]).every((each) => each === 'etcd' || each === 'consul'),
+  )
 
 /** Merges adjacent blocks with identical store settings, so that they share connections. */
 function merged(blocks: readonly KvstoreSettings[]): readonly KvstoreSettings[] {

@@ -1,18 +1,14 @@
-/** Queries the seeds before a member starts: which port they use, and whether a server has its name or address. */
+/** Queries the seeds before a member starts, to learn whether a server has its name or address. */
 import { type Logger, type Member, observe } from '@hearsay/node'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { type Config, nodeOptions, warnIgnored } from './config.ts'
 import { isFromFile, type Values } from './flags/flags.ts'
-import { dialsDskitPort, lacksPort, withDskitPort, withPort } from './joining.ts'
+import { dialsDskitPort, withPort } from './joining.ts'
 import { isFlagOfMimir } from './mimir.ts'
 import { hostName } from './system.ts'
 
 /** Timeout for each seed. The daemon's start waits for it. */
 const SEED_TIMEOUT_MS = 3000
-
-/** Returns the configuration with which to join. */
-export const prepareJoin = async (config: Config, log: Logger): Promise<Config> =>
-  withOwnIdentity(await withSeedPort(config, log), log)
 
 async function membersAt(seeds: readonly string[], config: Config, log: Logger): Promise<readonly Member[]> {
   const { label, encryptionKeys, tls } = nodeOptions(config, log)
@@ -23,29 +19,10 @@ async function membersAt(seeds: readonly string[], config: Config, log: Logger):
 }
 
 /**
- * A seed without a port means this member's port in hearsay, and 7946 in dskit. Where either may be meant, this chooses
- * one for the life of the process: dskit's only if it leads to Go members and this member's port leads nowhere.
- */
-async function withSeedPort(config: Config, log: Logger): Promise<Config> {
-  const { values, given, profile, isServerFile } = config
-  const { 'memberlist.join': seeds, 'memberlist.bind-port': port } = values
-  const isOwn = given.has('memberlist.bind-port-range') || (isFromFile(config, 'memberlist.join') && !isServerFile)
-  if (profile !== 'mimir' || isOwn || dialsDskitPort(config) || !seeds.some(lacksPort)) return config
-  const onOwnPort = seeds.map((seed) => withPort(seed, port)).filter((seed) => seed.endsWith(`:${port}`))
-  if ((await membersAt(onOwnPort, config, log)).length > 0) return config
-  const onDskitPort = seeds.filter(lacksPort).map((seed) => withPort(seed))
-  const hasServers = (await membersAt(onDskitPort, config, log)).some(isServer)
-  log.info('chose a port for the seeds without one; write HOST:PORT to choose another', {
-    seeds: (hasServers ? onDskitPort : onOwnPort).join(),
-  })
-  return hasServers ? withDskitPort(config) : config
-}
-
-/**
  * Returns the configuration without a name or an advertised address that a Go member uses. The seeds are queried
  * without joining, because the servers notice a conflict as soon as it is announced.
  */
-async function withOwnIdentity(config: Config, log: Logger): Promise<Config> {
+export async function withOwnIdentity(config: Config, log: Logger): Promise<Config> {
   const { values, given, profile, isServerFile, ignored } = config
   if (values['memberlist.join'].length === 0 || (profile !== 'mimir' && !isServerFile)) return config
   const hasServerFlags = ignored.some((setting) => setting.startsWith('-') && isFlagOfMimir(setting.slice(1)))

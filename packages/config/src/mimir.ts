@@ -110,7 +110,12 @@ const serverMarkers = [
 /** Whom a file describes: hearsayd, a server, or a server with all its defaults, as its `/config` page does. */
 export type Origin = 'own' | 'server' | 'page'
 
-/** A file is a server's if it has a setting that only a server reads, even if keys of hearsayd were added to it. */
+export const hasHearsayKey = (root: Value): boolean => hearsaySettings.some((path) => has(root, path))
+
+/**
+ * A file is a server's if it has a setting that only a server reads, even if keys of hearsayd were added to it. Without
+ * such keys, the ring settings of Loki's `common` block suffice.
+ */
 export function originOf(root: Value): Origin {
   const isSet = (path: string): boolean => has(root, path)
   const blocks = ['common', 'common.ring', 'ingester.partition_ring', ...ringBlocks.map(([path]) => path)]
@@ -124,7 +129,8 @@ export function originOf(root: Value): Origin {
     return value.entries().some(({ key }) => hasUnread(`${path}.${key}`))
   }
   const isServer = serverMarkers.some(isSet) || (serverSettings(root) && [...blocksOfMimir, 'common'].some(hasUnread))
-  if (!isServer) return 'own'
+  const isTrimmed = isReadForRings(root, 'common') && !hasHearsayKey(root)
+  if (!isServer && !isTrimmed) return 'own'
   return pageSettings.every(isSet) ? 'page' : 'server'
 }
 
@@ -133,7 +139,7 @@ export function variableSyntaxOf(root: Value): VariableSyntax {
   if (originOf(root) === 'own') return 'hearsay'
   const product = productOfFile((path) => valueAt(root, path))
   // A copy that was edited for hearsayd may have variables in both notations.
-  const isEdited = hearsaySettings.some((path) => has(root, path))
+  const isEdited = hasHearsayKey(root)
   if (product === 'mimir') return isEdited ? 'hearsay' : 'mimir'
   if (!product && !has(root, 'ingester.lifecycler') && !has(root, 'auth_enabled')) return 'hearsay'
   return isEdited ? 'mixed' : 'envsubst'

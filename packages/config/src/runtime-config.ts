@@ -167,10 +167,18 @@ export function watchMultiSwitch(
   const reload = (): void => {
     try {
       const found = readTexts(files, (reason) => log.info('an optional runtime file is absent', { reason }))
-      // After startup, dskit loads nothing while a file that is optional only on startup is absent.
-      if (last && files.some((entry, index) => found[index] === undefined && entry.endsWith('startup'))) return
       const texts = found.map((text, index) => text ?? last?.[index])
       const change = switchOf(files, texts, warn)
+      // After startup, dskit loads nothing while a file that is optional only on startup is absent.
+      const absentAt = files.findIndex((entry, index) => found[index] === undefined && entry.endsWith('startup'))
+      if (last && absentAt >= 0) {
+        // A file that was never here may exist on the servers, which then switch without this member.
+        if (last[absentAt] === undefined && JSON.stringify(change) !== applied)
+          warn(
+            `the change of ${BLOCK} is not applied while ${pathOf(files[absentAt]!)} is absent; if the servers have that file, copy it here or omit it from -runtime-config.file`,
+          )
+        return
+      }
       last = texts
       if (JSON.stringify(change) === applied) return
       applied = ''

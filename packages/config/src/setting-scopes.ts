@@ -1,10 +1,12 @@
 /** Classifies every setting that is read from a file, and so decides what a member takes from a server's file. */
+import { isIPv4 } from 'node:net'
+import type { Values } from './flags/flags.ts'
 import { isLocalAddress } from './system.ts'
 
 export type Scope =
   /** Cluster-wide: applies to this member as it does to the server. */
   | 'cluster'
-  /** The server's identity. Used only if this process's environment supplies the value. */
+  /** The server's identity. Used only if the environment supplies it, or an edited copy {@link advertisesListener}. */
   | 'identity'
   /** The server's identity. Used only if this machine can listen on the address. */
   | 'identity-if-local'
@@ -122,6 +124,14 @@ export type ClusterSetting = {
 }[keyof Scopes]
 
 export const hearsaySettings: readonly string[] = [...scopes.keys()].filter((path) => scopes.get(path) === 'hearsay')
+
+/** Whether a setting advertises an address or a port on which this member listens. */
+export function advertisesListener(path: string, text: string, values: Values): boolean {
+  if (path === 'memberlist.advertise_port')
+    return !values['memberlist.bind-port-range'] && text === String(values['memberlist.bind-port'])
+  const covers = (bound: string): boolean => bound === text || bound === '::' || (bound === '0.0.0.0' && isIPv4(text))
+  return path === 'memberlist.advertise_addr' && isLocalAddress(text) && values['memberlist.bind-addr'].some(covers)
+}
 
 /** Whether a setting in a server's file applies to that server alone. `texts` are its values. */
 export function isServerOnly(path: string, texts: readonly string[], isPage: boolean): boolean {

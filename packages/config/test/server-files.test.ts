@@ -7,6 +7,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Config, parseSources, problemLines } from '../src/config.ts'
 import { yamlPath } from '../src/flags/flag.ts'
 import { flags } from '../src/flags/flags.ts'
+import { avoidsGossip } from '../src/kvstore.ts'
 import { readMultiSwitch, watchMultiSwitch } from '../src/runtime-config.ts'
 import { settingScopes } from '../src/setting-scopes.ts'
 
@@ -14,6 +15,7 @@ const LOKI = 'schema_config: {}\n'
 const MIMIR = 'blocks_storage: {}\n'
 const EDITED = `profile: mimir\n${LOKI}`
 const RING = 'ingester: {ring: {heartbeat_timeout: 10m}}\n'
+const COMMON = 'common: {ring: {kvstore: {store: memberlist}}}\n'
 const PAGE = `${LOKI}memberlist: {gossip_nodes: 3, leave_timeout: 20s, message_history_buffer_bytes: 0}\n`
 
 function configOf(fileText: string, ...argv: string[]): Config {
@@ -29,13 +31,13 @@ it('classifies every setting that a file can contain', () => {
 })
 
 describe.each([
-  ['memberlist: {advertise_addr: 127.0.0.1}', 'memberlist.advertise-addr'],
+  ['memberlist: {advertise_addr: 127.0.0.1, bind_addr: [127.0.0.2]}', 'memberlist.advertise-addr'],
   ['memberlist: {advertise_port: 7000}', 'memberlist.advertise-port'],
   ['memberlist: {bind_addr: [203.0.113.7]}', 'memberlist.bind-addr'],
   ['memberlist: {zone_aware_routing: {role: bridge}}', 'memberlist.zone-aware-routing.role'],
   ['server: {http_listen_address: 203.0.113.7}', 'server.http-listen-address'],
 ])('%s', (setting, flag) => {
-  it.each([LOKI, MIMIR, EDITED, 'ingester: {ring: {num_tokens: 1}}\n', 'auth_enabled: false\n'])(
+  it.each([LOKI, MIMIR, EDITED, COMMON, 'ingester: {ring: {num_tokens: 1}}\n', 'auth_enabled: false\n'])(
     'is ignored and reported beside %j',
     (block) => {
       const { given, ignored } = configOf(block + setting)
@@ -43,9 +45,12 @@ describe.each([
     },
   )
 
-  it.each(['', RING, `profile: mimir\n${RING}`])("applies in hearsayd's own file, beside %j", (block) => {
-    expect(configOf(block + setting).given.has(flag)).toBe(true)
-  })
+  it.each(['', RING, `profile: mimir\n${RING}`, `profile: mimir\n${COMMON}`])(
+    "applies in hearsayd's own file, beside %j",
+    (block) => {
+      expect(configOf(block + setting).given.has(flag)).toBe(true)
+    },
+  )
 })
 
 it.each([
@@ -55,6 +60,35 @@ it.each([
   [RING, '203.0.113.9, gossip_nodes: 3, leave_timeout: 20s, message_history_buffer_bytes: 0', '203.0.113.9'],
 ])('beside %j, advertise_addr: %j advertises %j', (block, written, address) => {
   expect(configOf(`${block}memberlist: {advertise_addr: ${written}}`).values['memberlist.advertise-addr']).toBe(address)
+})
+
+it.each([
+  [EDITED, '127.0.0.1', [], [true, true]],
+  [EDITED, '127.0.0.1', ['-memberlist.bind-port=7947'], [true, false]],
+  [EDITED, '127.0.0.1', ['-memberlist.bind-addr=127.0.0.2'], [false, true]],
+  [EDITED, '203.0.113.7', [], [false, true]],
+  [LOKI, '127.0.0.1', [], [false, false]],
+])('beside %j, with %s:7946 and the flags %j, the advertised address and port apply: %j', (block, ip, argv, used) => {
+  const { given } = configOf(`${block}memberlist: {advertise_addr: ${ip}, advertise_port: 7946}`, ...argv)
+  expect([given.has('memberlist.advertise-addr'), given.has('memberlist.advertise-port')]).toEqual(used)
+})
+
+it.each([
+  [LOKI, [], 'a:7946'],
+  ['', ['-target=all'], 'a:7946'],
+  ['', ['-ring.prefix=a/'], 'a'],
+  [RING, [], 'a'],
+])('with the file %j and the flags %j, -memberlist.join=a means %s', (file, argv, seed) => {
+  const { values } = configOf(file, '-memberlist.join=a', '-memberlist.bind-port=7947', ...argv)
+  expect(values['memberlist.join']).toEqual([seed])
+})
+
+it.each([
+  ['consul', true],
+  ['memberlist', false],
+])('a multi store of etcd and %s leaves the seeds unused: %s', (secondary, isUnused) => {
+  const kvstore = { store: 'multi', etcd: { endpoints: ['a'] }, multi: { primary: 'etcd', secondary } }
+  expect(avoidsGossip(configOf(JSON.stringify({ ingester: { ring: { kvstore } } })).kvstores)).toBe(isUnused)
 })
 
 it("skips a page's disabled component, and reports its masked password", () => {
@@ -91,6 +125,7 @@ it.each([
   [LOKI, 'pa$$word', ['-config.expand-env'], 'pa$word'],
   [LOKI, '$A\n  join_members: [${NO:-${A}}]', [], '$A'],
   [EDITED, 'Xk7$mq2Lp9-$A-${A}', [], 'Xk7$mq2Lp9-a-a'],
+  [COMMON, 'Xk7$mq2Lp9-${A}', [], 'Xk7$mq2Lp9-a'],
   [RING, '${NO:-b}', [], 'b'],
   [MIMIR, 'x$NO', [], 'x$NO'],
   [MIMIR, 'x$A', [], 'xa'],
@@ -136,6 +171,23 @@ describe('an optional runtime file', () => {
     writeFileSync(base, 'multi_kv_config: {primary: consul, mirror_enabled: true}')
     await logs(outcome)
     expect(log.warn).not.toHaveBeenCalled()
+  })
+
+  it('that was never present causes a warning when it blocks a switch in another file', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-runtime-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const base = join(folder, 'base')
+    writeFileSync(base, '')
+    const [apply, log] = [vi.fn(), { debug() {}, info() {}, warn: vi.fn(), error() {} }]
+    onTestFinished(watchMultiSwitch([base, `${base}.absent;optional-on-startup`], apply, log))
+    await vi.waitFor(
+      () => {
+        writeFileSync(base, 'multi_kv_config: {primary: etcd}')
+        expect(JSON.stringify(log.warn.mock.calls)).toContain('not applied')
+      },
+      { timeout: 20_000 },
+    )
+    expect(apply).not.toHaveBeenCalled()
   })
 
   it.each([

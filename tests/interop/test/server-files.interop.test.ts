@@ -77,18 +77,18 @@ describe('hearsayd among dskit members', () => {
     await using go = await DskitPeer.start('go', { 'memberlist.bind-port': await freePort() })
     expect(await go.join(host)).toBe(1)
     const file = fileWith({ ...loki, memberlist: { join_members: [host] } })
-    const seeds = source === 'file' ? `-config.file=${file}` : `-memberlist.join=${host}`
-    const daemon = await startDaemon(seeds, `-memberlist.bind-port=${await freePort()}`)
+    const seeds = source === 'file' ? [`-config.file=${file}`] : ['-target=all', `-memberlist.join=${host}`]
+    const daemon = await startDaemon(...seeds, `-memberlist.bind-port=${await freePort()}`)
     await waitFor('the seed is joined', () => daemon.node.members().some(({ name }) => name === 'seed'))
     expect(daemon.log()).not.toContain('SEED_UNREACHABLE')
     await daemon.stop()
   })
 
-  it('joins only the cluster on its own port if the host of a seed in a flag has two', async () => {
+  it('joins only the cluster on its own port if the host of a seed in a flag has two, even if it starts later', async () => {
     const [host, port] = [ownLoopback(), await freePort()]
     await using other = await DskitPeer.start('other', { 'bind-addr': host, 'memberlist.bind-port': 7946 })
-    await using _seed = await DskitPeer.start('seed', { 'bind-addr': host, 'memberlist.bind-port': port })
     const daemon = await startDaemon(`-memberlist.join=${host}`, `-memberlist.bind-port=${port}`)
+    await using _seed = await DskitPeer.start('seed', { 'bind-addr': host, 'memberlist.bind-port': port })
     await waitFor('the seed is joined', () => daemon.node.members().some(({ name }) => name === 'seed'))
     expect(await other.metric('memberlist_client_cluster_members_count')).toBe(1)
     await daemon.stop()
