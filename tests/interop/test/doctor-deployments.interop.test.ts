@@ -216,7 +216,9 @@ async function agreedReports(
     const { key, zones } = deployment.ingesters
     const tokens = zones.map((_, at) => at * 1000)
     const replicas = await Promise.all(tokens.map((token) => replicasOf(daemon.ready.http, key, token)))
-    const isInDoubt = notes.some(({ code }) => code === 'REPLICAS_TOO_FEW' || code === 'QUORUM_UNCERTAIN')
+    const isInDoubt = [...findings, ...notes].some(
+      ({ code }) => code === 'REPLICAS_TOO_FEW' || code === 'QUORUM_UNCERTAIN',
+    )
     expect(replicas.includes(undefined), source).toBe(
       isInDoubt || findings.some(({ quorum }) => quorum?.writes === false),
     )
@@ -378,8 +380,8 @@ describe.concurrent('all commands, pages and routes', () => {
     const changes = Array.from('aabbcc', (zone) => ({ zone, state: zone === 'a' ? 'LEAVING' : 'ACTIVE' }))
     const go = await deploy(context, deployment, changes)
     context.expect((await doctor(go.address, fileOf(deployment), '--zone-aware=false')).codes).toEqual(['QUORUM_LOST'])
-    const { status, notes } = (await agreedReports(context, go, deployment, ['file']))[0]!
-    context.expect([status, notes[0]?.code]).toEqual([0, 'QUORUM_UNCERTAIN'])
+    const { status, findings } = (await agreedReports(context, go, deployment, ['file']))[0]!
+    context.expect([status, findings]).toMatchObject([5, [{ code: 'QUORUM_UNCERTAIN', severity: 'warning' }]])
   })
 })
 

@@ -3,7 +3,7 @@ import type { InstanceView } from '@hearsay/ring'
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { MemberFacts, RingFacts } from './facts.ts'
-import { memberFinder } from './member-finder.ts'
+import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
 
 /**
@@ -24,7 +24,10 @@ export function whyNotForgettable(
   // A heartbeat far in the future counts as unhealthy, but still shows that the instance is running.
   const hasHeartbeat = isHeartbeatHealthy || isSlow || heartbeatAtMs > ring.view.wallNow + MAX_CLOCK_DIFFERENCE_MS
   const member = memberFinder(ring, liveMembers)(instance)
-  if (!hasHeartbeat && member === undefined) return undefined
+  if (!hasHeartbeat && member === undefined)
+    return possiblyRunning(ring, servers).has(id)
+      ? `a live member on the host of ${id} may be running it, and a running instance registers again. Stop it first`
+      : undefined
   const reason = hasHeartbeat ? `${id} has a recent heartbeat` : `${member}, the member of ${id}, is alive`
   return `${reason}, and a running instance registers again. Stop it first`
 }

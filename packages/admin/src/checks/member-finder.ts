@@ -1,8 +1,14 @@
 /** Infers which member runs a ring instance, because dskit's entries do not record it. */
 import type { InstanceView } from '@hearsay/ring'
+import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { hostOf, stableName } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { groupBy } from './findings.ts'
+
+/** The longest heartbeat timeout in Grafana's Helm charts and jsonnet. */
+const LONGEST_TIMEOUT_MS = 600_000
+/** Heartbeats that are this close do not show which instance outlived the other. */
+const SIMULTANEOUS_MS = 5000
 
 /** Returns the name of the member that runs an instance, or `undefined` if none matches. */
 type MemberFinder = (instance: InstanceView) => string | undefined
@@ -21,4 +27,29 @@ export function memberFinder({ view }: Pick<RingFacts, 'view'>, members: readonl
     const isOnlyPair = onHost.length === 1 && instancesByHost.get(hostOf(address))?.length === 1
     return (isOnlyPair ? onHost[0] : onHost.find((member) => member.address === address))?.name
   }
+}
+
+/**
+ * Returns the IDs of the unmatched instances that an unmatched Go member on their host may be running. Each member
+ * accounts for one instance, starting with the latest heartbeat. Empty if a configured timeout decides instead.
+ */
+export function possiblyRunning(
+  ring: Pick<RingFacts, 'view' | 'configured'>,
+  members: readonly MemberFacts[],
+): ReadonlySet<string> {
+  if (ring.configured.heartbeatTimeoutMs !== undefined) return new Set()
+  const { instances, wallNow } = ring.view
+  const memberOf = memberFinder(ring, members)
+  const matched = new Set(instances.map(memberOf))
+  const spare = members.filter(({ name, incarnation }) => !matched.has(name) && !isClockIncarnation(incarnation))
+  const spareByHost = groupBy(spare, ({ address }) => hostOf(address))
+  const candidates = instances
+    .filter((each) => memberOf(each) === undefined && !each.isDead && each.state !== 'LEAVING')
+    .filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs < LONGEST_TIMEOUT_MS)
+    .sort((a, b) => b.heartbeatAtMs - a.heartbeatAtMs)
+  const running = [...groupBy(candidates, ({ address }) => hostOf(address))].flatMap(([host, onHost]) => {
+    const firstGone = onHost[spareByHost.get(host)?.length ?? 0]
+    return onHost.filter(({ heartbeatAtMs }) => !firstGone || heartbeatAtMs > firstGone.heartbeatAtMs + SIMULTANEOUS_MS)
+  })
+  return new Set(running.map(({ id }) => id))
 }

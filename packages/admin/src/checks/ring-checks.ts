@@ -5,7 +5,7 @@ import { checkClocks, isOwnClockSuspect } from './clock-checks.ts'
 import { isGatewayRing, isIngesterRing, isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
-import { memberFinder } from './member-finder.ts'
+import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
 import { describeQuorum, quorumOf, servesAllKeys } from './quorum.ts'
 import { RESTART_GRACE_MS } from './ring-health.ts'
@@ -15,6 +15,9 @@ const ZONE_RATIO_TOLERANCE = 1.25
 
 const OWN_CLOCK_REMEDY =
   'The heartbeats of all live members are equally old, so check the clock of this machine first: it is probably ahead. If it is right, check their clocks and logs, and that heartbeat_timeout exceeds heartbeat_period.'
+
+const TIMEOUT_REMEDY =
+  "A flag may have set a longer heartbeat timeout on the servers than the assumed one: pass it as --heartbeat-timeout, or the URL of a server's /config page as --config. For hearsayd, set the ring's heartbeat_timeout in its file. If the timeout is right:"
 
 /** Runs all single-view checks on the rings. `liveMembers` lists the members that are known to be running. */
 export function checkRings(rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): readonly Finding[] {
@@ -69,14 +72,23 @@ function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: 
   const stopped = memberOf ? failing.filter((each) => isStale(ring, each) || memberOf(each) === undefined) : stale
   const restarting = isLost || lacksGateways(ring) ? [] : stopped.filter((instance) => isRestarting(ring, instance))
   const unhealthy = stale.filter((instance) => !restarting.includes(instance))
-  const findings: Finding[] = []
+  let findings: Finding[] = []
   const isClockSuspect = stale.length > 0 && isOwnClockSuspect(ring, rings, liveMembers)
   if (found && isUncertain) findings.push(quorumUncertain(ring, found, failing))
   if (quorum && isLost) findings.push(quorumLost(ring, quorum, failing, isClockSuspect))
   if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, liveMembers, isClockSuspect))
+  if (unhealthy.length > 0 && isTimeoutSuspect(ring, stale, liveMembers))
+    findings = findings.map((finding) => ({ ...finding, remedy: `${TIMEOUT_REMEDY} ${finding.remedy}` }))
   if (isTooSmall && isQuorumRing(ring.key)) findings.push(replicasTooFew(ring))
   if (restarting.length > 0) findings.push(instancesRestarting(ring, quorum, restarting))
   return findings
+}
+
+/** Whether the servers' timeout is assumed, and every stale instance may be running. */
+function isTimeoutSuspect(ring: RingFacts, stale: readonly InstanceView[], members: readonly MemberFacts[]): boolean {
+  if (ring.configured.heartbeatTimeoutMs !== undefined || ring.role === 'owner') return false
+  const [memberOf, possible] = [memberFinder(ring, members), possiblyRunning(ring, members)]
+  return stale.every((each) => !each.isDead && (memberOf(each) !== undefined || possible.has(each.id)))
 }
 
 const isBroken = (quorum: Quorum | undefined): boolean => quorum !== undefined && !(quorum.reads && quorum.writes)
@@ -158,9 +170,8 @@ function quorumUncertain(ring: RingFacts, quorum: Quorum, failing: readonly Inst
   const { summary, details, remedy } = quorumLost(ring, quorum, failing, false)
   return {
     code: 'QUORUM_UNCERTAIN',
-    // Servers that have zones usually use them, so a loss with zone awareness is the more likely one.
-    severity: zoneAwareness ? 'warning' : 'note',
-    summary: `${summary}, but only if zone awareness is ${zoneAwareness ? 'on' : 'off'}`,
+    severity: 'warning',
+    summary: `${summary}, but only if zone awareness is ${zoneAwareness ? 'on' : 'off'}, as assumed`,
     details,
     remedy: `To be sure, pass --zone-aware, or the URL of a server's /config page as --config. If quorum is lost: ${remedy}`,
   }
@@ -179,10 +190,12 @@ function instancesUnhealthy(
     const liveMember = (isDead ? undefined : memberOf(instance)) ?? null
     return { id, addr, zone, state, heartbeatAgeMs: Math.round(ageOf(ring, instance)), liveMember }
   })
+  const possible = possiblyRunning(ring, liveMembers)
   const lines = instances.map(({ id, addr, state, heartbeatAgeMs, liveMember }) => {
     const unknown =
       liveMembers.length === 0 ? 'no member responded, so it is unknown whether one runs it' : 'no live member runs it'
-    const member = liveMember === null ? unknown : `its member ${liveMember} is alive`
+    const unmatched = possible.has(id) ? 'a live member on its host may be running it' : unknown
+    const member = liveMember === null ? unmatched : `its member ${liveMember} is alive`
     return `${id} at ${addr} is ${state}, last heartbeat ${duration(Math.max(0, heartbeatAgeMs))} ago; ${member}`
   })
   const gone = 'Restart any instance that has no live member, or forget it if it is permanently gone.'

@@ -1,7 +1,7 @@
 /** Distinguishes slow heartbeats from missing ones in a ring whose heartbeat timeout is unknown. */
 import { isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
-import { memberFinder } from './member-finder.ts'
+import { memberFinder, possiblyRunning } from './member-finder.ts'
 
 /** The longest heartbeat period in Grafana's Helm charts and jsonnet. */
 const LONGEST_PERIOD_MS = 120_000
@@ -14,7 +14,7 @@ const USUAL_HEARTBEAT_AGE_MS = 30_000
 /**
  * Returns a longer heartbeat timeout under which the running instances are healthy, or `undefined` if the current
  * timeout is configured, or suffices for the heartbeat period. It covers one period, or two if several instances are
- * slow. Instances without a member are ignored, unless none has one and `requiresMember` is false, as in etcd.
+ * slow. Instances that no member may run are ignored, unless none is matched and `requiresMember` is false, as in etcd.
  */
 export function extendedTimeoutMs(
   ring: Pick<RingFacts, 'key' | 'role' | 'configured' | 'view' | 'baseTimeoutMs'>,
@@ -27,9 +27,10 @@ export function extendedTimeoutMs(
   if (periodMs + GOSSIP_DELAY_MS <= ring.baseTimeoutMs) return undefined
   if (instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
   const memberOf = memberFinder(ring, liveMembers)
-  const withMember = instances.filter((instance) => memberOf(instance) !== undefined)
+  const possible = possiblyRunning(ring, liveMembers)
+  const withMember = instances.filter((instance) => memberOf(instance) !== undefined || possible.has(instance.id))
   const running =
-    requiresMember || withMember.length > 0 ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
+    requiresMember || instances.some(memberOf) ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
   const slowCount = withMember.filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS).length
   const limitMs = (slowCount > 1 ? 2 : 1) * periodMs + GOSSIP_DELAY_MS
   const oldestMs = running
