@@ -83,6 +83,7 @@ export class SeedJoiner {
   #behindSeedSinceMs: number | undefined
   readonly #balancers = new Set<string>()
   #roundsInFlight = 0
+  #isStarted = false
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
   constructor(memberlist: Memberlist, options: SeedJoinerOptions = {}) {
@@ -195,6 +196,7 @@ export class SeedJoiner {
 
   /** Starts the background join rounds, which continue until {@link stop}. */
   start(): void {
+    this.#isStarted = true
     const { rejoinIntervalMs, rejoinEveryMs } = this.#settings
     this.#seeds.watch(() => void detached(() => this.#round()), this.#stopped.signal)
     // mutant: joined-later
@@ -284,7 +286,8 @@ export class SeedJoiner {
   async #rejoinPeriodically(): Promise<void> {
     const { rejoinEveryMs } = this.#settings
     let pauseMs = rejoinEveryMs * (1 - this.#system.random())
-    for (; !(await this.#isStoppedAfter(pauseMs)); pauseMs = rejoinEveryMs) await this.#round(this.#rejoinSeeds)
+    for (; !(await this.#isStoppedAfter(pauseMs)); pauseMs = rejoinEveryMs)
+      await this.#round(this.#rejoinSeeds, undefined, true)
   }
 
   async #isStoppedAfter(pauseMs: number): Promise<boolean> {
@@ -293,13 +296,15 @@ export class SeedJoiner {
   }
 
   /** Runs one join round and returns the number of addresses reached. */
-  async #round(list = this.#seeds, timeoutMs = this.#settings.joinTimeoutMs): Promise<number> {
+  async #round(list = this.#seeds, timeoutMs = this.#settings.joinTimeoutMs, isPeriodic = false): Promise<number> {
     const { logger } = this.#settings
     let seeds: readonly string[] = []
     this.#roundsInFlight++
     const result = await withTimeout(this.#system, timeoutMs, this.#stopped.signal, async (signal) => {
       seeds = await list.ask(signal)
-      return seeds.length > 0 || this.#memberlist.portRange ? await this.#memberlist.join(seeds, { signal }) : undefined
+      // dskit has the first round and the periodic ones too, so those behave as its own do.
+      const options = { signal, isAutomatic: this.#isStarted && !isPeriodic }
+      return seeds.length > 0 || this.#memberlist.portRange ? await this.#memberlist.join(seeds, options) : undefined
     }).catch((error: unknown) => {
       // A timeout is not logged here, because each seed gets its own failure reason.
       if (!this.#stopped.signal.aborted && textProperty(error, 'code') !== 'ABORTED')

@@ -94,6 +94,8 @@ export interface Delegate {
   onUnlisted?(member: string): void
   /** @internal Returns whether a rejoin may connect this cluster's dskit members with others, whose state this is. */
   mayBridge?(state: Uint8Array): boolean
+  /** @internal Returns a promise if the reply to a join should wait for it. It must resolve within about a second. */
+  beforeJoinReply?(): Promise<void> | undefined
   /**
    * Receives the peer's application state from a push/pull, unless it is empty. Called on every delegate. `state` is
    * valid only during the call.
@@ -200,6 +202,11 @@ export class Delegates {
   /** Delivers a peer's application state. `state` is valid only during the call. */
   remoteState(state: Uint8Array, join: boolean, source: MessageSource): void {
     this.#each((delegate) => delegate.mergeRemoteState?.(state, join, source))
+  }
+
+  /** @internal */
+  beforeJoinReply(): Promise<void> | undefined {
+    return this.#all.find((delegate) => delegate.beforeJoinReply)?.beforeJoinReply?.()
   }
 
   /** @internal */

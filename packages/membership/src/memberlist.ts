@@ -25,6 +25,7 @@ import type { Effect, Input, SeedOutcome } from './protocol/inputs-effects.ts'
 import { isOfHost, ownEndpoints } from './protocol/local-member.ts'
 import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
+import { copyOfState } from './protocol/merge-checks.ts'
 import { MAX_PING_PAYLOAD_BYTES } from './protocol/tuning.ts'
 import { SeedMemory } from './seed-memory.ts'
 import { type JoinResult, joinSeeds, resolveSeed, SharedLookups } from './seeds.ts'
@@ -87,8 +88,8 @@ export class Memberlist {
     this.#settings = settings
     this.#nameConflict = new NameConflictTracker(system)
     this.#network = new Network(settings, counters, (input) => {
-      if (input.kind === 'stream-request') this.#advertised?.connectedFrom(input.from)
-      this.#input(input)
+      if (input.kind === 'stream-request') this.#serve(input)
+      else this.#input(input)
     })
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
     this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
@@ -262,8 +263,14 @@ export class Memberlist {
    *
    * Rejects with `LEFT`, `CLOSED`, or `ABORTED` if the signal aborts before the first reply.
    */
-  join(seeds: readonly string[], { signal }: SignalOption = {}): Promise<JoinResult> {
-    return this.#call(() => this.#join(seedList(seeds), signal))
+  join(
+    seeds: readonly string[],
+    options: SignalOption & {
+      /** @internal Set for a background join, which must not connect groups of dskit members that should stay apart. */
+      readonly isAutomatic?: boolean
+    } = {},
+  ): Promise<JoinResult> {
+    return this.#call(() => this.#join(seedList(seeds), options.signal, options.isAutomatic))
   }
 
   /**
@@ -585,23 +592,23 @@ export class Memberlist {
     return droppable((async () => ask(this.#running()))())
   }
 
-  #join(seeds: readonly string[], signal: AbortSignal | undefined): Promise<JoinResult> {
+  #join(seeds: readonly string[], signal: AbortSignal | undefined, isAutomatic = false): Promise<JoinResult> {
     this.#seeds.remember(seeds)
     const host = {
       resolver: this.#resolver,
       defaultPort: this.#seedPort,
       resolved: (seed: string, addresses: readonly string[]) => this.#seeds.resolved(seed, addresses),
-      contact: (address: string) => this.#contact(address, signal),
+      contact: (address: string) => this.#contact(address, signal, isAutomatic),
       isTransferringState: (address: string) => this.#network.streams.isTransferringState(address),
     }
     return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
   }
 
-  async #contact(address: string, signal?: AbortSignal): Promise<SeedOutcome> {
+  async #contact(address: string, signal?: AbortSignal, isAutomatic = false): Promise<SeedOutcome> {
     this.#running()
     if (this.#advertised?.isOutOfReachFrom(address))
       return { address, ok: false, reason: `${address} was not contacted: ${this.#advertised.loopbackProblem}` }
-    const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
+    const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address], isAutomatic }, signal)).seeds[0]!
     if (outcome.ok) this.#seeds.reached(address)
     return outcome
   }
@@ -678,6 +685,16 @@ export class Memberlist {
     this.#listeners.end()
     this.#calls.end(closed())
     await Promise.all([this.#incarnations?.close(), this.#ownsTransport ? this.#settings.transport.close() : undefined])
+  }
+
+  #serve(input: Extract<Input, { readonly kind: 'stream-request' }>): void {
+    const { from, message } = input
+    this.#advertised?.connectedFrom(from)
+    if (message.type !== 'push-pull' || !message.join || message.membersOnly) return this.#input(input)
+    const ready = this.#listeners.delegates.beforeJoinReply()
+    if (!ready) return this.#input(input)
+    const held = { ...input, message: copyOfState(message) }
+    void ready.then(() => this.#input(held))
   }
 
   #perform(effect: Effect): void {

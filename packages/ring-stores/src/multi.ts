@@ -176,6 +176,10 @@ export class MultiRingStore implements RingStore {
     for (const store of this.#stores.values()) store.declare?.(type)
   }
 
+  adopt(key: string, name: string): void {
+    for (const store of this.#stores.values()) store.adopt?.(key, name)
+  }
+
   ringKeys(): readonly string[] {
     return [...new Set([this.#store, this.#formerPrimary].flatMap((store) => (store ? ringKeysOf(store) : [])))]
   }

@@ -135,6 +135,30 @@ it.for([
   expect([isDeclined(), node.member('seed') === undefined]).toEqual([heartbeatAge > 0, heartbeatAge > 0])
 })
 
+it.for([
+  ['heals a partition during which an instance started and crashed', 200, false],
+  ['does not revive an instance that the other side of a partition has removed', 900, true],
+] as const)("a provider's new seed %s", async ([, ageSeconds, shouldDecline], { expect }) => {
+  await using near = await DskitPeer.start('near', flags)
+  await using far = await DskitPeer.start('far', flags)
+  const now = Math.floor(Date.now() / 1000)
+  await near.register(KEY, 'common', [1], { registeredAt: now - 1000, heartbeatAge: 400 })
+  await far.register(KEY, 'common', [1], { registeredAt: now - 1000 })
+  await near.register(KEY, 'stopped', [2], { registeredAt: now - ageSeconds, heartbeatAge: 100 })
+  const { logger, lines } = keptLog()
+  const seeds = [near.address]
+  await using node = await ourNode('ours', {
+    profile: 'mimir',
+    join: [{ name: 'list', seeds: () => [...seeds] }],
+    rejoinIntervalMs: 200,
+    logger,
+  })
+  seeds.push(far.address)
+  const isDeclined = () => lines.some(({ fields }) => fields.code === 'HEARSAY_REJOIN_DECLINED')
+  await waitFor('the seed is tried', () => isDeclined() || node.member('far'))
+  expect([isDeclined(), node.member('far') === undefined]).toEqual([shouldDecline, shouldDecline])
+})
+
 it('marks a ring as old in `ring`, `lookup` and the live page once its servers are gone', async ({ expect }) => {
   await using go = await DskitPeer.start('loki')
   await go.register(KEY, 'ingester', [1])

@@ -158,6 +158,17 @@ describe('the entries of a replaced cluster', () => {
     expect(namesIn(next[0]!)).toEqual(generation('new'))
   })
 
+  it("do not become hearsay's by being mirrored from another store", async () => {
+    const { scene, a, b, crash } = await setUp()
+    const other = await scene.server('other', '10.0.1.9:7946', [])
+    await scene.finish(other.parts.own({ partition: 1, instanceId: 'old' }).joined)
+    await scene.wait(60_000)
+    await scene.finish(a.kv.update('parts', partitionRingDesc, () => other.kv.get('parts', partitionRingDesc)!))
+    crash()
+    await scene.wait(10_000)
+    for (const { kv } of [a, b]) expect(kv.remembered('parts')).toEqual(['1', 'old'])
+  })
+
   it("do not merge a partition's lock into the new partition", async () => {
     const { scene, old, a, crash } = await setUp()
     await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
@@ -190,6 +201,16 @@ describe('the entries of a running cluster', () => {
       expect(namesIn(next)).toEqual(generation('old'))
       await scene.wait(60_000)
     }
+  })
+
+  it('reach a server that joins through a member that is paused', async () => {
+    const { scene, a } = await setUp()
+    a.process.pause(4500)
+    await scene.wait(4000)
+    expect(namesIn(await scene.server('joiner', '10.0.1.9:7946', [a.node.address]))).toEqual([
+      'joiner',
+      ...generation('old'),
+    ])
   })
 
   it('keep a removal that only hearsay has seen before a break', async () => {

@@ -34,7 +34,10 @@ export function evaluateNodeRings(
         gossiped: entry?.codecId === 'ringDesc' ? (entry.state as RingDesc) : undefined,
         view: (reading) => ring.view({ ...reading, followsMembership: true }),
       },
-      cluster,
+      // Without contact, a suspect member is no evidence that its instance merely has slow heartbeats.
+      node.kv.remembered?.(key).length
+        ? { ...cluster, liveMembers: members.filter(({ status }) => status === 'alive') }
+        : cluster,
     )
   })
 }

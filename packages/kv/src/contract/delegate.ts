@@ -95,6 +95,8 @@ export interface KvDelegate {
   onUnlisted?(member: string): void
   /** @internal Returns whether a rejoin may connect this cluster's dskit members with others, whose state this is. */
   mayBridge?(state: Uint8Array): boolean
+  /** @internal Returns a promise if the reply to a join should wait for it. It must resolve within about a second. */
+  beforeJoinReply?(): Promise<void> | undefined
   /** Merges a peer's full state. `state` is valid only during the call. */
   mergeRemoteState(state: Uint8Array, join: boolean, source: KvSource): void
   /** Handles a message received over a direct connection (`KvHost.peers`). `payload` is valid only during the call. */

@@ -200,8 +200,11 @@ export interface ValueType<State, Json = unknown> {
    * creator's when another program edits it. By default, an entry belongs to its last writer.
    */
   originOf?(state: State, name: string): 'hearsay' | 'creator' | undefined
-  /** @internal Returns the instances of a ring that are not known to be running, excluding removed ones. */
-  stoppedNames?(state: State, wallNow: UnixMs): readonly string[]
+  /** @internal Returns the times of an entry of a ring, or `undefined` if it is missing or removed. */
+  datesOf?(
+    state: State,
+    name: string,
+  ): { readonly writtenAtMs: number; readonly registeredAtMs?: number; readonly isLeaving?: boolean } | undefined
   /** Returns the JSON form, used for display and by the HTTP API. */
   toJson(state: State): Json
   /** The inverse of {@link toJson}. Throws an error whose message has the path of the first problem. */

@@ -26,6 +26,9 @@ export interface Contact {
 /** Number of dskit states that must lack a remembered entry before it is discarded. One member may just lag. */
 export const STATES_BEFORE_DISCARD = 3
 
+/** Age from which an entry in an edit is a copy, as when a ring is mirrored from etcd, and so has an unknown writer. */
+const COPIED_AGE_MS = 3000
+
 const noCodecs: ReadonlySet<string> = new Set()
 
 interface Provenance {
@@ -128,13 +131,25 @@ export class ForeignEntries {
   restored({ key, ownNames = [], isShared = false }: KvPair, changed: readonly string[]): void {
     this.#hasSharedSnapshot ||= isShared
     this.#add(key, changed, undefined)
-    for (const name of ownNames) this.#release(key, name)
+    for (const name of ownNames) this.adopt(key, name)
   }
 
   /** Records the entries of an edit by a hearsay member. */
-  edited(key: string, names: readonly string[]): void {
-    if (!this.#byKey.has(key)) return
-    for (const name of names) if (this.#originOf(key, name) !== 'creator') this.#release(key, name)
+  edited(key: string, names: readonly string[], before: Entry | undefined): void {
+    const entry = this.contact && this.#replica.entry(key)
+    if (!entry?.type.without) return
+    const { wallNow } = this.#replica
+    const copies: string[] = []
+    for (const name of names) {
+      const { writtenAtMs = wallNow } = entry.type.datesOf?.(entry.state, name) ?? {}
+      if (wallNow - writtenAtMs > COPIED_AGE_MS) copies.push(name)
+      else if (this.#originOf(key, name) !== 'creator') this.adopt(key, name)
+    }
+    this.#add(
+      key,
+      copies.filter((name) => !before?.type.datesOf?.(before.state, name)),
+      this.contact!.period(),
+    )
   }
 
   /** Runs the merge of a received state, and records where its entries come from. */
@@ -157,7 +172,7 @@ export class ForeignEntries {
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)
     // A routed pair that is entirely new is an edit. Otherwise it repeats a whole value for `whenPropagated`.
-    if (source === 'routed' && changed.length === names.length) this.edited(key, changed)
+    if (source === 'routed' && changed.length === names.length) this.edited(key, changed, before)
     else {
       const untracked = changed.filter((name) => !this.#byKey.get(key)?.has(name))
       const own = new Set(before && untracked.length > 0 ? type.names(before.visible) : [])
@@ -165,7 +180,7 @@ export class ForeignEntries {
         !own.has(name) || (isFromDskit && this.#originOf(key, name) !== 'creator')
       this.#add(key, [...untracked.filter(isForeign), ...(confirms ? remembered : [])], period)
     }
-    for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.#release(key, name)
+    for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
     return result
   }
@@ -205,7 +220,7 @@ export class ForeignEntries {
   #acceptOwn(key: string, theirs: unknown, names: readonly string[]): void {
     const { type, state } = this.#replica.entry(key)!
     const newer = new Set(type.names(type.merge(theirs, state, this.#replica.wallNow).change ?? type.empty()))
-    for (const name of names) if (!newer.has(name)) this.#release(key, name)
+    for (const name of names) if (!newer.has(name)) this.adopt(key, name)
   }
 
   #originOf(key: string, name: string): 'hearsay' | 'creator' | undefined {
@@ -256,7 +271,8 @@ export class ForeignEntries {
     if (period === undefined || this.#cached?.codecIds.size) this.#cached = undefined
   }
 
-  #release(key: string, name: string): void {
+  /** Records that an entry is hearsay's. */
+  adopt(key: string, name: string): void {
     const known = this.#byKey.get(key)
     if (!known?.delete(name)) return
     if (known.size === 0) this.#byKey.delete(key)

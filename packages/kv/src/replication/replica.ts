@@ -197,7 +197,7 @@ export class Replica {
     if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
       entry.cache(payload, sizeBytes)
     this.store(merged, received ? 'remote' : 'local', payload?.length ?? 0)
-    if (!received && !incoming.deleted) this.foreign.edited(key, names)
+    if (!received && !incoming.deleted) this.foreign.edited(key, names, current)
     if (payload !== undefined) {
       const { rules, version } = entry
       const part = rules.coalescible(entry, change)

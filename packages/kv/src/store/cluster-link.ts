@@ -148,6 +148,7 @@ export class ClusterLink {
         if (key !== undefined) warn('bridge-declined', key)
         return key === undefined
       },
+      beforeJoinReply: () => this.#contact?.beforeJoinReply(),
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
       mergeRemoteState: (state, _join, { member }) => {
         if (this.#store.closing.aborted) return

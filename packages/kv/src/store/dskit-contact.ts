@@ -18,6 +18,8 @@ const FALLBACK_PINGS = 3
 const BREAK_PING_TICKS = 5
 /** Time after a break in which sockets and the sessions of peers may still deliver input from before it. */
 const SETTLING_MS = 30_000
+/** Longest delay of the reply to a join: half of dskit's stream timeout. */
+const JOIN_REPLY_DELAY_MS = 1000
 /** Interval between fetches once the first ones have not resolved every remembered entry. */
 const SLOW_FETCH_MS = 30_000
 /** Time for which entries must have been remembered before a warning is logged. */
@@ -117,6 +119,26 @@ export class DskitContact implements Contact {
   unlistedBy(member: string): void {
     this.refresh()
     if (this.#members.includes(member)) this.#begin()
+  }
+
+  /**
+   * Tries to confirm the remembered entries before the reply to a join. A restarting ingester that does not find its
+   * entry in that reply would pick new tokens.
+   */
+  beforeJoinReply(): Promise<void> | undefined {
+    const { system, foreign } = this.#options
+    const isPending = (): boolean =>
+      !this.#isClosed && this.#members.length > 0 && foreign.rememberedCodecIds().size > 0
+    if (!isPending()) return undefined
+    this.#fetch()
+    this.#responder = undefined
+    this.#ping()
+    const until = system.now() + JOIN_REPLY_DELAY_MS
+    return new Promise((resolve) => {
+      const check = (): unknown =>
+        isPending() && system.now() < until ? system.arm(JOIN_REPLY_DELAY_MS / 20, check) : resolve()
+      check()
+    })
   }
 
   close(): void {

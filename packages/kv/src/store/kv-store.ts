@@ -227,7 +227,7 @@ export class KvStore {
 
   /** @internal Records that an entry is this member's own, although it had no need to write it. */
   adopt(key: string, name: string): void {
-    this.#machine.foreignEntries.edited(storedKey(key), [name])
+    this.#machine.foreignEntries.adopt(storedKey(key), name)
   }
 
   /** Returns the metadata of every key in {@link keys}, without values. */

@@ -5,7 +5,7 @@
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
-import { StateNumber } from './members.ts'
+import { isAlivePeer, NO_PEER, StateNumber } from './members.ts'
 
 /** Returns the names of the dskit members that a state lists as alive or suspect. */
 export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<PushPull, 'nodes'>): string[] {
@@ -16,12 +16,15 @@ export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<Pu
   )
 }
 
+export const dskitPeers = (context: Context): string[] =>
+  context.isDskitTransport ? dskitMembersIn(context, { nodes: context.table.states() }) : []
+
 /** Returns whether joining the sender of a state would connect two groups of dskit members that should stay apart. */
 export function isHarmfulBridge(context: Context, state: PushPull): boolean {
-  const theirs = new Set(dskitMembersIn(context, state))
-  if (theirs.size === 0) return false
-  const ours = dskitMembersIn(context, { nodes: context.table.states() })
-  if (ours.length === 0 || ours.some((name) => theirs.has(name))) return false
-  // A hearsay member answers an inquiry without its rings. The dskit members of its group are retried too.
-  return state.membersOnly === true || !context.mayBridge(state.userState)
+  const theirs = dskitMembersIn(context, state)
+  if (theirs.length === 0 || dskitPeers(context).length === 0) return false
+  if (!state.membersOnly) return !context.mayBridge(state.userState)
+  // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
+  const { table } = context
+  return !theirs.some((name) => table.find(name) !== NO_PEER && isAlivePeer(table, table.find(name)))
 }

@@ -106,7 +106,12 @@ export type { PushPull }
 /** Inputs that come from the application. */
 export type Command =
   /** Performs a push/pull with each of these endpoints. */
-  | { readonly kind: 'join'; readonly request: RequestId; readonly addresses: readonly string[] }
+  | {
+      readonly kind: 'join'
+      readonly request: RequestId
+      readonly addresses: readonly string[]
+      readonly isAutomatic?: boolean
+    }
   | { readonly kind: 'leave'; readonly request: RequestId; readonly timeoutMs: number }
   /** Rejoins the cluster after `leave`. */
   | { readonly kind: 'rejoin'; readonly request: RequestId }

@@ -7,7 +7,7 @@ import type { Ping, PushPull } from '@hearsay/wire'
 import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
-import { isHarmfulBridge } from './dskit-groups.ts'
+import { dskitPeers, isHarmfulBridge } from './dskit-groups.ts'
 import type { RequestId, SeedOutcome } from './inputs-effects.ts'
 import type { Inquiries } from './inquiries.ts'
 import { indices, NO_PEER, type PeerIndex, type PeerTable, StateNumber } from './members.ts'
@@ -17,13 +17,17 @@ import { replyAddress } from './probe.ts'
 import type { ExchangeEnd, PushPulls } from './push-pull.ts'
 import { JOIN_CONCURRENCY } from './tuning.ts'
 
-/** Contacts each address once, a few at a time, and settles the request when all are done. */
+/**
+ * Contacts each address once, a few at a time, and settles the request when all are done. With `inquiries`, it declines
+ * each address that would be a harmful bridge.
+ */
 export function join(
   context: Context,
   pushPulls: PushPulls,
   previousAddress: PreviousAddress,
   request: RequestId,
   addresses: readonly string[],
+  inquiries?: Inquiries,
 ): void {
   previousAddress.joins()
   const { table, out } = context
@@ -49,9 +53,16 @@ export function join(
       finish({ address, ok: false, reason: `${address} was not contacted: this member has left` })
       return next()
     }
-    contact(context, pushPulls, previousAddress, address, (outcome) => {
+    const done = (outcome: SeedOutcome): void => {
       next()
       finish(outcome)
+    }
+    const proceed = (): void => contact(context, pushPulls, previousAddress, address, done)
+    if (!inquiries || dskitPeers(context).length === 0) return proceed()
+    inquiries.ask(address, (state) => {
+      if (state && !isHarmfulBridge(context, state)) return proceed()
+      const reason = state ? 'leads to a separate group of servers' : 'did not answer'
+      done({ address, ok: false, reason: `${address} ${reason}` })
     })
   }
   for (let started = 0; started < JOIN_CONCURRENCY; started++) next()

@@ -255,7 +255,14 @@ export class Machine {
       case 'join':
         if (this.#localMember.hasLeft)
           return this.#context.out.push({ kind: 'settle', request: input.request, outcome: hasLeft })
-        return join(this.#context, this.#pushPulls, this.#previousAddress, input.request, input.addresses)
+        return join(
+          this.#context,
+          this.#pushPulls,
+          this.#previousAddress,
+          input.request,
+          input.addresses,
+          input.isAutomatic ? this.#inquiries : undefined,
+        )
       case 'leave':
         return this.#commands.leave(input.request, input.timeoutMs, now)
       case 'rejoin':

@@ -37,16 +37,18 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
     const entry = ring.get(name)
     return entry && isOfHearsay(name, entry, undefined) ? 'hearsay' : undefined
   },
-  stoppedNames: (ring, wallNow) => ring.names().filter((name) => mayHaveStopped(ring.get(name)!, wallNow)),
+  datesOf(ring, name) {
+    const entry = ring.get(name)
+    if (entry === undefined || entry.isTombstone) return undefined
+    return {
+      writtenAtMs: Number(entry.timestamp) * 1000,
+      registeredAtMs: Number(entry.registeredTimestamp) * 1000,
+      isLeaving: entry.state === InstanceState.LEAVING,
+    }
+  },
   toJson: ringToJson,
   fromJson: ringFromJson,
 }
-
-/** Age up to which a heartbeat shows a running instance. A crashed member is not declared dead any sooner. */
-const RECENT_HEARTBEAT_MS = 20_000
-
-const mayHaveStopped = ({ isTombstone, state, timestamp }: InstanceDesc, wallNow: UnixMs): boolean =>
-  !isTombstone && (state === InstanceState.LEAVING || wallNow - Number(timestamp) * 1000 > RECENT_HEARTBEAT_MS)
 
 /** Merges two rings, keeping for each name the entry that wins by {@link compareEntries}. */
 export function mergeRings(state: RingDesc, incoming: RingDesc, wallNow: UnixMs): Merged<RingDesc> {

@@ -54,6 +54,14 @@ export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJs
     return isWhole ? ring : new PartitionRingDesc(partitions, owners)
   },
   originOf: (ring, name) => (ring.owners.has(name) ? undefined : 'creator'),
+  datesOf({ owners, partitions }, name) {
+    const [owner, partition] = [owners.get(name), partitions.get(Number(name))]
+    if (owner) return isDeletedOwner(owner) ? undefined : { writtenAtMs: Number(owner.updatedTimestamp) * 1000 }
+    if (partition === undefined || isDeletedPartition(partition)) return undefined
+    return {
+      writtenAtMs: Math.max(Number(partition.stateTimestamp), Number(partition.stateChangeLockedTimestamp)) * 1000,
+    }
+  },
   toJson: partitionRingToJson,
   fromJson: partitionRingFromJson,
 }
