@@ -136,15 +136,13 @@ it.for([
 })
 
 it.for([
-  ['heals a partition during which an instance started and crashed', 200, false],
-  ['does not revive an instance that the other side of a partition has removed', 900, true],
-] as const)("a provider's new seed %s", async ([, ageSeconds, shouldDecline], { expect }) => {
+  ['is joined if both groups have the stopped instance', false],
+  ['is declined if only one group has a stopped instance', true],
+] as const)("a provider's new seed %s", async ([, shouldDecline], { expect }) => {
   await using near = await DskitPeer.start('near', flags)
   await using far = await DskitPeer.start('far', flags)
-  const now = Math.floor(Date.now() / 1000)
-  await near.register(KEY, 'common', [1], { registeredAt: now - 1000, heartbeatAge: 400 })
-  await far.register(KEY, 'common', [1], { registeredAt: now - 1000 })
-  await near.register(KEY, 'stopped', [2], { registeredAt: now - ageSeconds, heartbeatAge: 100 })
+  for (const peer of shouldDecline ? [near] : [near, far])
+    await peer.register(KEY, 'stopped', [2], { heartbeatAge: 100 })
   const { logger, lines } = keptLog()
   const seeds = [near.address]
   await using node = await ourNode('ours', {

@@ -169,6 +169,20 @@ describe('the entries of a replaced cluster', () => {
     for (const { kv } of [a, b]) expect(kv.remembered('parts')).toEqual(['1', 'old'])
   })
 
+  it.each([1, 2, 3])('stay with a surviving server, which a member rejoins after isolation (seed %i)', async (seed) => {
+    const { scene, a, b, crash } = await setUp(seed)
+    await scene.server('survivor', '10.0.1.9:7946', seeds)
+    await scene.wait(10_000)
+    b.process.crash()
+    for (const address of [...seeds, '10.0.1.9:7946']) scene.network.cut(address, a.node.address, 'both')
+    crash()
+    await scene.wait(400_000)
+    const next = await scene.servers('new')
+    scene.network.heal()
+    await scene.wait(90_000)
+    expect([a.node.member('survivor')?.status, namesIn(next[0]!)]).toEqual(['alive', generation('new')])
+  })
+
   it("do not merge a partition's lock into the new partition", async () => {
     const { scene, old, a, crash } = await setUp()
     await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
@@ -304,4 +318,15 @@ it('entries from an earlier release, whose writer is unknown, reach hearsay memb
   await scene.wait(90_000)
   expect(namesIn(server)).toEqual(['new'])
   expect(peer.warnings).toEqual(['HEARSAY_ENTRIES_DISCARDED'])
+})
+
+it('a partition that only one group of servers has prevents a reconnection', async () => {
+  const scene = new Scene()
+  const server = await scene.server('old', seeds[0]!, [])
+  const { kv } = await scene.ours(1)
+  expect(kv.delegate().mayBridge(new Uint8Array())).toBe(true)
+  await scene.finish(server.parts.own({ partition: 1, instanceId: 'old' }).joined)
+  await scene.wait(60_000)
+  expect(kv.delegate().mayBridge(new Uint8Array())).toBe(false)
+  expect(kv.delegate().mayBridge(server.kv.delegate().localState(false))).toBe(true)
 })

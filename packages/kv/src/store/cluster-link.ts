@@ -145,7 +145,8 @@ export class ClusterLink {
       onUnlisted: (member) => this.#contact?.unlistedBy(member),
       mayBridge: (state) => {
         const key = ringWithUnsharedStopped(machine, state, system.wallNow())
-        if (key !== undefined) warn('bridge-declined', key)
+        // Without contact, the local group may consist only of members whose failure has not been detected yet.
+        if (key !== undefined && this.#contact?.period() !== undefined) warn('bridge-declined', key)
         return key === undefined
       },
       beforeJoinReply: () => this.#contact?.beforeJoinReply(),

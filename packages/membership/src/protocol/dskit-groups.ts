@@ -5,7 +5,12 @@
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
+import type { Inquiries } from './inquiries.ts'
+import type { FailedContacts } from './join.ts'
 import { isAlivePeer, NO_PEER, StateNumber } from './members.ts'
+
+/** Maximum number of failed dskit members that are queried before a rejoin. The latest ones are chosen. */
+const MAX_SURVIVOR_INQUIRIES = 16
 
 /** Returns the names of the dskit members that a state lists as alive or suspect. */
 export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<PushPull, 'nodes'>): string[] {
@@ -16,15 +21,72 @@ export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<Pu
   )
 }
 
-export const dskitPeers = (context: Context): string[] =>
+const dskitPeers = (context: Context): string[] =>
   context.isDskitTransport ? dskitMembersIn(context, { nodes: context.table.states() }) : []
 
 /** Returns whether joining the sender of a state would connect two groups of dskit members that should stay apart. */
-export function isHarmfulBridge(context: Context, state: PushPull): boolean {
+function isHarmfulBridge(context: Context, state: PushPull): boolean {
   const theirs = dskitMembersIn(context, state)
   if (theirs.length === 0 || dskitPeers(context).length === 0) return false
   if (!state.membersOnly) return !context.mayBridge(state.userState)
   // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
   const { table } = context
   return !theirs.some((name) => table.find(name) !== NO_PEER && isAlivePeer(table, table.find(name)))
+}
+
+/** Approves the joins that this member starts by itself. */
+export class BridgeGuard {
+  readonly #context: Context
+  readonly #inquiries: Inquiries
+  readonly #contacts: FailedContacts
+  /** The attempts that wait for the search for a survivor, which takes at most one stream timeout. */
+  readonly #waiting: ((survivor: string | undefined) => void)[] = []
+
+  constructor(context: Context, inquiries: Inquiries, contacts: FailedContacts) {
+    this.#context = context
+    this.#inquiries = inquiries
+    this.#contacts = contacts
+  }
+
+  /** Whether this member knows any dskit member, live or failed. */
+  get isNeeded(): boolean {
+    if (!this.#context.isDskitTransport) return false
+    return this.#contacts.goMembers().length > 0 || dskitPeers(this.#context).length > 0
+  }
+
+  approveSeed(to: string, proceed: () => void, decline: (reason: string) => void): void {
+    this.#inquiries.ask(to, (state) => {
+      if (!state) return decline('did not answer')
+      this.approve(state, (isApproved) => (isApproved ? proceed() : decline('may lead to a separate group of servers')))
+    })
+  }
+
+  /**
+   * Decides whether to join the address that returned a state. If all known dskit members have failed, one that still
+   * runs takes precedence: it may still list this member, and would learn of a new cluster through it.
+   */
+  approve(state: PushPull, decide: (isApproved: boolean) => void): void {
+    const context = this.#context
+    const theirs = dskitMembersIn(context, state)
+    const failed = theirs.length > 0 ? this.#contacts.goMembers() : []
+    if (failed.length === 0 || dskitPeers(context).length > 0) return decide(!isHarmfulBridge(context, state))
+    const onSurvivor = (survivor: string | undefined): void => {
+      const required = survivor === undefined ? dskitPeers(context) : [survivor]
+      decide(required.length === 0 || required.some((name) => theirs.includes(name)))
+    }
+    if (this.#waiting.push(onSurvivor) === 1) this.#findSurvivor(failed.slice(-MAX_SURVIVOR_INQUIRIES))
+  }
+
+  #findSurvivor(names: readonly string[]): void {
+    const running: string[] = []
+    let inFlight = names.length
+    for (const name of names) {
+      const to = this.#contacts.endpoint(name)
+      this.#inquiries.ask(to, (state) => {
+        if (state && this.#inquiries.senderEntry(state, name, to)?.state === StateNumber.alive) running.push(name)
+        // The first by name is chosen, so that hearsay members that return together join the same group.
+        if (--inFlight === 0) for (const waiting of this.#waiting.splice(0)) waiting(running.sort()[0])
+      })
+    }
+  }
 }

@@ -7,7 +7,7 @@ import type { Ping, PushPull } from '@hearsay/wire'
 import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
-import { dskitPeers, isHarmfulBridge } from './dskit-groups.ts'
+import { BridgeGuard } from './dskit-groups.ts'
 import type { RequestId, SeedOutcome } from './inputs-effects.ts'
 import type { Inquiries } from './inquiries.ts'
 import { indices, NO_PEER, type PeerIndex, type PeerTable, StateNumber } from './members.ts'
@@ -18,8 +18,8 @@ import type { ExchangeEnd, PushPulls } from './push-pull.ts'
 import { JOIN_CONCURRENCY } from './tuning.ts'
 
 /**
- * Contacts each address once, a few at a time, and settles the request when all are done. With `inquiries`, it declines
- * each address that would be a harmful bridge.
+ * Contacts each address once, a few at a time, and settles the request when all are done. A background join passes
+ * `guard`, which approves each address first.
  */
 export function join(
   context: Context,
@@ -27,7 +27,7 @@ export function join(
   previousAddress: PreviousAddress,
   request: RequestId,
   addresses: readonly string[],
-  inquiries?: Inquiries,
+  guard?: BridgeGuard,
 ): void {
   previousAddress.joins()
   const { table, out } = context
@@ -58,12 +58,8 @@ export function join(
       finish(outcome)
     }
     const proceed = (): void => contact(context, pushPulls, previousAddress, address, done)
-    if (!inquiries || dskitPeers(context).length === 0) return proceed()
-    inquiries.ask(address, (state) => {
-      if (state && !isHarmfulBridge(context, state)) return proceed()
-      const reason = state ? 'leads to a separate group of servers' : 'did not answer'
-      done({ address, ok: false, reason: `${address} ${reason}` })
-    })
+    if (!guard?.isNeeded) return proceed()
+    guard.approveSeed(address, proceed, (reason) => done({ address, ok: false, reason: `${address} ${reason}` }))
   }
   for (let started = 0; started < JOIN_CONCURRENCY; started++) next()
 }
@@ -181,6 +177,7 @@ export class Rejoins {
   readonly counts = { attempts: 0, successes: 0 }
   /** Failed members that are still candidates for reconnection. */
   readonly contacts: FailedContacts
+  readonly bridges: BridgeGuard
   readonly #context: Context
   readonly #pushPulls: PushPulls
   readonly #inquiries: Inquiries
@@ -193,6 +190,7 @@ export class Rejoins {
     this.#inquiries = inquiries
     this.#pushPulls = pushPulls
     this.contacts = new FailedContacts(context.table)
+    this.bridges = new BridgeGuard(context, inquiries, this.contacts)
   }
 
   /** Records a member that was declared dead, for later reconnection. */
@@ -234,9 +232,12 @@ export class Rejoins {
     const { table } = this.#context
     this.counts.attempts++
     this.#inquiries.ask(to, (state, now) => {
-      const isWanted = state && mayJoin(state, now) && !isHarmfulBridge(this.#context, state)
-      if (isWanted && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
-      else onEnd?.(state ? 'declined' : 'failed')
+      const finish = (isApproved: boolean): void => {
+        if (isApproved && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
+        else onEnd?.(state ? 'declined' : 'failed')
+      }
+      if (state && mayJoin(state, now)) this.bridges.approve(state, finish)
+      else finish(false)
     })
   }
 
@@ -307,7 +308,10 @@ export class Rejoins {
 export class FailedContacts {
   readonly #table: PeerTable
   /** Failed members in order of failure. `endpoint` is set only once the member's record has been removed. */
-  readonly #byName = new OrderedMap<string, { readonly sinceMs: number; endpoint: string | undefined }>()
+  readonly #byName = new OrderedMap<
+    string,
+    { readonly sinceMs: number; readonly isGo: boolean; endpoint: string | undefined }
+  >()
 
   constructor(table: PeerTable) {
     this.#table = table
@@ -319,8 +323,17 @@ export class FailedContacts {
 
   /** Adds a member. If there are more than `limit`, the oldest are removed. */
   add(peer: PeerIndex, now: number, limit: number): void {
-    this.#byName.set(this.#table.name(peer), { sinceMs: now, endpoint: undefined })
+    this.#byName.set(this.#table.name(peer), {
+      sinceMs: now,
+      isGo: startedAtMs(this.#table.incarnation(peer)) === undefined,
+      endpoint: undefined,
+    })
     while (this.#byName.size > limit) this.#byName.delete(this.#byName.oldest![0])
+  }
+
+  /** Returns the names of the Go members, in order of failure. */
+  goMembers(): string[] {
+    return [...this.#byName].flatMap(([name, { isGo }]) => (isGo ? name : []))
   }
 
   has(name: string): boolean {

@@ -261,7 +261,7 @@ export class Machine {
           this.#previousAddress,
           input.request,
           input.addresses,
-          input.isAutomatic ? this.#inquiries : undefined,
+          input.isAutomatic ? this.#rejoins.bridges : undefined,
         )
       case 'leave':
         return this.#commands.leave(input.request, input.timeoutMs, now)

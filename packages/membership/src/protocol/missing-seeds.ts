@@ -139,7 +139,7 @@ export class MissingSeeds {
     }
     // An isolated member has no cluster that could be merged by mistake, so it trusts its seeds.
     const isAlone = table.liveCount === 1
-    if (isAlone && !seed.hasReachedSelf) return this.#rejoins.attempt(address, onEnd)
+    if (isAlone && !seed.hasReachedSelf && !this.#rejoins.bridges.isNeeded) return this.#rejoins.attempt(address, onEnd)
     const mayJoin = (state: PushPull, answeredAt: number): boolean => {
       // A load balancer always counts as missing. Each join through it would copy the whole store in both directions.
       isOwnCluster = seed.name === undefined && this.#isOwnCluster(state)

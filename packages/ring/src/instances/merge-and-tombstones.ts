@@ -42,7 +42,6 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
     if (entry === undefined || entry.isTombstone) return undefined
     return {
       writtenAtMs: Number(entry.timestamp) * 1000,
-      registeredAtMs: Number(entry.registeredTimestamp) * 1000,
       isLeaving: entry.state === InstanceState.LEAVING,
     }
   },
