@@ -125,10 +125,16 @@ it.for([
   ['declines, with a warning, to bring a stopped instance to another group of servers', 150],
 ] as const)('a seed retry %s', async ([, heartbeatAge], { expect }) => {
   await using survivor = await DskitPeer.start('survivor', flags)
-  await survivor.register(KEY, 'old', [1], { heartbeatAge })
+  if (heartbeatAge > 0) await survivor.register(KEY, 'old', [1], { heartbeatAge })
+  else await survivor.takePart(KEY, 'old', { zone: '', port: 9000, tokens: 1 })
   const port = await freePort()
   const { logger, lines } = keptLog()
-  await using node = await ourNode('ours', { profile: 'mimir', join: [survivor.address, `127.0.0.1:${port}`], logger })
+  await using node = await ourNode('ours', {
+    profile: 'mimir',
+    join: [survivor.address, `127.0.0.1:${port}`],
+    tuning: { rejoin: { intervalMs: 1000 } },
+    logger,
+  })
   await using seed = await DskitPeer.start('seed', { ...flags, 'memberlist.bind-port': port })
   const isDeclined = () => lines.some(({ fields }) => fields.code === 'HEARSAY_REJOIN_DECLINED')
   await waitFor('the seed is retried', async () => isDeclined() || (await namesIn(seed)).includes('old'))

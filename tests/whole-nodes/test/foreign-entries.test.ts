@@ -320,13 +320,42 @@ it('entries from an earlier release, whose writer is unknown, reach hearsay memb
   expect(peer.warnings).toEqual(['HEARSAY_ENTRIES_DISCARDED'])
 })
 
-it('a partition that only one group of servers has prevents a reconnection', async () => {
-  const scene = new Scene()
-  const server = await scene.server('old', seeds[0]!, [])
-  const { kv } = await scene.ours(1)
-  expect(kv.delegate().mayBridge(new Uint8Array())).toBe(true)
-  await scene.finish(server.parts.own({ partition: 1, instanceId: 'old' }).joined)
-  await scene.wait(60_000)
-  expect(kv.delegate().mayBridge(new Uint8Array())).toBe(false)
-  expect(kv.delegate().mayBridge(server.kv.delegate().localState(false))).toBe(true)
+describe('a reconnection with another group of servers', () => {
+  async function setUpGroup() {
+    const scene = new Scene()
+    const server = await scene.server('old', seeds[0]!, [])
+    const { kv, node } = await scene.ours(1)
+    const { mayBridge } = kv.delegate()
+    /** Checks twice, as successive retries do. */
+    const isApproved = async (state: Uint8Array = new Uint8Array()) => {
+      mayBridge(state)
+      await scene.wait(16_000)
+      return mayBridge(state)
+    }
+    return { scene, server, node, isApproved }
+  }
+
+  it("may spread a running instance and hearsay's partition, but not a server's partition", async () => {
+    const { scene, server, node, isApproved } = await setUpGroup()
+    await scene.finish(node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
+    expect(await isApproved()).toBe(true)
+    await scene.finish(server.parts.own({ partition: 1, instanceId: 'old' }).joined)
+    expect(await isApproved()).toBe(false)
+  })
+
+  it('does not spread an instance that has just crashed', async () => {
+    const { server, isApproved } = await setUpGroup()
+    server.process.crash()
+    expect(await isApproved()).toBe(false)
+  })
+
+  it('does not revive an instance that crashed after the other group had forgotten it', async () => {
+    const { scene, server, isApproved } = await setUpGroup()
+    const other = await scene.server('old', '10.0.1.9:7946', [], 'other')
+    await scene.finish(other.ring.leave())
+    await scene.wait(40_000)
+    server.process.crash()
+    await scene.wait(30_000)
+    expect(await isApproved(other.kv.delegate().localState(false))).toBe(false)
+  })
 })

@@ -1,36 +1,72 @@
-/** Predicts whether merging two groups of dskit members would bring stopped instances into either one's rings. */
+/** Checks that merging two groups of dskit members would add only running instances to either one's rings. */
 
 import type { UnixMs } from '../contract/system.ts'
 import { decodeFullState, valueBytes } from './codec.ts'
 import type { KvMachine } from './machine.ts'
 
-/** Age up to which a heartbeat shows a running instance. A crashed member is not declared dead any sooner. */
+/** Age from which a heartbeat no longer suggests a running instance. */
 const RECENT_HEARTBEAT_MS = 20_000
+/** Time for which the heartbeats of one check are the baseline of later ones. It covers the next retry of a seed. */
+const BASELINE_MS = 45_000
 
-/**
- * Returns the key of a ring with an entry that only this store or only the other group's full state has, and that is
- * not known to be running. Partitions have no heartbeats, so they count too. Throws if one of their rings cannot be
- * decoded.
- */
-export function ringWithUnsharedStopped(
-  machine: KvMachine,
-  fullState: Uint8Array,
-  wallNow: UnixMs,
-): string | undefined {
-  const theirPairs = new Map(decodeFullState(fullState).pairs.map((pair) => [pair.key, pair]))
-  return [...new Set([...machine.ringKeys, ...theirPairs.keys()])].find((key) => {
-    const [entry, pair] = [machine.entry(key), theirPairs.get(key)]
-    const type = pair ? machine.type(pair.codecId) : entry?.type
-    if (!type?.datesOf) return false
-    const spreads = (from: unknown, to: unknown): boolean => {
-      const known = new Set(type.names(to))
-      return type.names(from).some((name) => {
-        const dates = known.has(name) ? undefined : type.datesOf!(from, name)
-        return dates !== undefined && (dates.isLeaving || wallNow - dates.writtenAtMs > RECENT_HEARTBEAT_MS)
-      })
+/** A ring that prevents the merge. Unless `isStopped`, it only lacks proof, which a later check may find. */
+export interface Objection {
+  readonly key: string
+  readonly isStopped: boolean
+}
+
+export class StoppedInstances {
+  readonly #machine: KvMachine
+  /** The first heartbeats seen since `#baselineAt`, by key and name. Only a later one proves that an instance runs. */
+  readonly #baseline = new Map<string, number>()
+  #baselineAt = Number.NEGATIVE_INFINITY
+
+  constructor(machine: KvMachine) {
+    this.#machine = machine
+  }
+
+  /** Compares this store with the other group's full state. Throws if one of their rings cannot be decoded. */
+  check(fullState: Uint8Array, now: number, wallNow: UnixMs): Objection | undefined {
+    if (now - this.#baselineAt > BASELINE_MS) {
+      this.#baseline.clear()
+      this.#baselineAt = now
     }
-    const ours = entry?.type === type ? entry.state : type.empty()
-    const theirs = pair ? type.decode(valueBytes(pair)) : type.empty()
-    return spreads(ours, theirs) || spreads(theirs, ours)
-  })
+    let unproven: Objection | undefined
+    for (const { key, name, heartbeatMs } of this.#spreading(fullState, wallNow)) {
+      if (heartbeatMs === undefined || wallNow - heartbeatMs > RECENT_HEARTBEAT_MS) return { key, isStopped: true }
+      const id = JSON.stringify([key, name])
+      if (!this.#baseline.has(id)) this.#baseline.set(id, heartbeatMs)
+      if (heartbeatMs <= this.#baseline.get(id)!) unproven = { key, isStopped: false }
+    }
+    return unproven
+  }
+
+  /** Yields the foreign entries that a merge would add to either side, and the partitions that it would change. */
+  *#spreading(
+    fullState: Uint8Array,
+    wallNow: UnixMs,
+  ): Generator<{ key: string; name: string; heartbeatMs: number | undefined }> {
+    const machine = this.#machine
+    const theirPairs = new Map(decodeFullState(fullState).pairs.map((pair) => [pair.key, pair]))
+    for (const key of new Set([...machine.ringKeys, ...theirPairs.keys()])) {
+      const [entry, pair] = [machine.entry(key), theirPairs.get(key)]
+      const type = pair ? machine.type(pair.codecId) : entry?.type
+      if (!type?.datesOf) continue
+      const ours = entry?.type === type ? entry.state : type.empty()
+      const theirs = pair ? type.decode(valueBytes(pair)) : type.empty()
+      const own = new Set(machine.foreignEntries.ownNames(key))
+      for (const [from, to] of [
+        [ours, theirs],
+        [theirs, ours],
+      ]) {
+        const { change = type.empty() } = type.merge(to, from, wallNow)
+        for (const name of type.names(change)) {
+          const [dates, origin] = [type.datesOf(change, name), type.originOf?.(change, name)]
+          if (dates === undefined || origin === 'hearsay' || (from === ours && own.has(name))) continue
+          if (origin !== 'creator' && type.datesOf(to, name)) continue
+          yield { key, name, heartbeatMs: dates.isLeaving || origin === 'creator' ? undefined : dates.writtenAtMs }
+        }
+      }
+    }
+  }
 }

@@ -21,7 +21,7 @@ import type { LogMergeTarget } from '../replication/log-merge.ts'
 import { mergeLogInSteps } from '../replication/log-merge.ts'
 import type { KvMachine } from '../replication/machine.ts'
 import { LOG_PAIR } from '../replication/stale-data.ts'
-import { ringWithUnsharedStopped } from '../replication/stopped-instances.ts'
+import { StoppedInstances } from '../replication/stopped-instances.ts'
 import type { MessageHistory } from '../telemetry/message-history.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { register } from '../values/register.ts'
@@ -116,6 +116,7 @@ export class ClusterLink {
     const propagations = this.propagations
     const { system, machine, warn } = this.#store
     const foreign = machine.foreignEntries
+    const stopped = new StoppedInstances(machine)
     return {
       attach: (host) => {
         this.sent.host = host
@@ -144,10 +145,10 @@ export class ClusterLink {
         this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, recipient),
       onUnlisted: (member) => this.#contact?.unlistedBy(member),
       mayBridge: (state) => {
-        const key = ringWithUnsharedStopped(machine, state, system.wallNow())
+        const objection = stopped.check(state, system.now(), system.wallNow())
         // Without contact, the local group may consist only of members whose failure has not been detected yet.
-        if (key !== undefined && this.#contact?.period() !== undefined) warn('bridge-declined', key)
-        return key === undefined
+        if (objection?.isStopped && this.#contact?.period() !== undefined) warn('bridge-declined', objection.key)
+        return objection === undefined
       },
       beforeJoinReply: () => this.#contact?.beforeJoinReply(),
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,

@@ -98,7 +98,7 @@ const keyWarnings = {
   },
   'bridge-declined': {
     message:
-      "found a separate group of servers and did not join it, because that would spread stopped instances from one group's ring to the other. Restart the members of one group, or forget those instances",
+      "found a separate group of servers and did not join it, because that would spread stopped instances or partitions from one group's ring to the other. Restart the members of one group, or forget those instances",
     code: 'HEARSAY_REJOIN_DECLINED',
   },
   'hint-merged': {

@@ -40,7 +40,7 @@ export class BridgeGuard {
   readonly #inquiries: Inquiries
   readonly #contacts: FailedContacts
   /** The attempts that wait for the search for a survivor, which takes at most one stream timeout. */
-  readonly #waiting: ((survivor: string | undefined) => void)[] = []
+  readonly #waiting: ((survivor: string | undefined, mustWait: boolean) => void)[] = []
 
   constructor(context: Context, inquiries: Inquiries, contacts: FailedContacts) {
     this.#context = context
@@ -70,7 +70,8 @@ export class BridgeGuard {
     const theirs = dskitMembersIn(context, state)
     const failed = theirs.length > 0 ? this.#contacts.goMembers() : []
     if (failed.length === 0 || dskitPeers(context).length > 0) return decide(!isHarmfulBridge(context, state))
-    const onSurvivor = (survivor: string | undefined): void => {
+    const onSurvivor = (survivor: string | undefined, mustWait: boolean): void => {
+      if (mustWait) return decide(false)
       const required = survivor === undefined ? dskitPeers(context) : [survivor]
       decide(required.length === 0 || required.some((name) => theirs.includes(name)))
     }
@@ -78,14 +79,32 @@ export class BridgeGuard {
   }
 
   #findSurvivor(names: readonly string[]): void {
-    const running: string[] = []
+    const running = new Map<string, readonly string[]>()
+    const replaced = new Map<string, readonly string[]>()
+    const finish = (): void => {
+      // The first by name is chosen, so that hearsay members that return together join the same group.
+      const [survivor] = [...running.keys()].sort()
+      // The gossip of a rejoin also goes to recently failed members, and so to another cluster at their addresses.
+      const isGossipedTo = (name: string): boolean =>
+        running.get(survivor!)!.includes(name) || this.#context.table.find(name) !== NO_PEER
+      const mustWait =
+        survivor !== undefined &&
+        [...replaced].some(([name, listed]) => !listed.includes(survivor) && isGossipedTo(name))
+      for (const waiting of this.#waiting.splice(0)) waiting(survivor, mustWait)
+    }
     let inFlight = names.length
     for (const name of names) {
       const to = this.#contacts.endpoint(name)
       this.#inquiries.ask(to, (state) => {
-        if (state && this.#inquiries.senderEntry(state, name, to)?.state === StateNumber.alive) running.push(name)
-        // The first by name is chosen, so that hearsay members that return together join the same group.
-        if (--inFlight === 0) for (const waiting of this.#waiting.splice(0)) waiting(running.sort()[0])
+        if (state) {
+          const isRunning = this.#inquiries.senderEntry(state, name, to)?.state === StateNumber.alive
+          const found = isRunning ? running : replaced
+          found.set(
+            name,
+            Array.from(state.nodes, (node) => node.name),
+          )
+        }
+        if (--inFlight === 0) finish()
       })
     }
   }
