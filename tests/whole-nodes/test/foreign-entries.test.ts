@@ -183,9 +183,11 @@ describe('the entries of a replaced cluster', () => {
     expect([a.node.member('survivor')?.status, namesIn(next[0]!)]).toEqual(['alive', generation('new')])
   })
 
-  it("do not merge a partition's lock into the new partition", async () => {
+  it.each([false, true])("do not merge a partition's lock into the new partition (co-owned: %s)", async (isCoOwned) => {
     const { scene, old, a, crash } = await setUp()
     await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
+    await scene.wait(40_000)
+    if (isCoOwned) await scene.finish(a.node.partitionRing('parts').own({ partition: 1, instanceId: 'mine' }).joined)
     await scene.finish(
       new PartitionRingEditor({
         key: 'parts',

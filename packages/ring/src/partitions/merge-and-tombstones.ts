@@ -47,11 +47,14 @@ export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJs
     const owners = new Map([...ring.owners].filter(([name]) => !isOmitted(name)))
     // An owner needs its partition, whichever program created it.
     const owned = new Set([...owners.values()].flatMap((each) => (isDeletedOwner(each) ? [] : each.ownedPartition)))
-    const partitions = new Map(
-      [...ring.partitions].filter(([id]) => (!isExact && owned.has(id)) || !isOmitted(String(id))),
-    )
-    const isWhole = owners.size === ring.owners.size && partitions.size === ring.partitions.size
-    return isWhole ? ring : new PartitionRingDesc(partitions, owners)
+    const omitted = [...ring.partitions].filter(([id]) => isOmitted(String(id)))
+    if (omitted.length === 0 && owners.size === ring.owners.size) return ring
+    const partitions = new Map(ring.partitions)
+    for (const [id, each] of omitted)
+      if (isExact || !owned.has(id)) partitions.delete(id)
+      // A lock is merged separately, so it would apply to a newer partition with this id.
+      else partitions.set(id, { ...each, stateChangeLocked: false, stateChangeLockedTimestamp: 0 })
+    return new PartitionRingDesc(partitions, owners)
   },
   originOf: (ring, name) => (ring.owners.has(name) ? undefined : 'creator'),
   datesOf({ owners, partitions }, name) {
