@@ -345,6 +345,15 @@ describe('a reconnection with another group of servers', () => {
     expect(await isApproved()).toBe(false)
   })
 
+  it("does not remove the other group's partition", async () => {
+    const { scene, server, isApproved } = await setUpGroup()
+    const other = await scene.server('old', '10.0.1.9:7946', [], 'other')
+    for (const { parts } of [server, other]) await scene.finish(parts.own({ partition: 0, instanceId: 'old' }).joined)
+    await scene.wait(40_000)
+    await scene.finish(server.kv.update('parts', partitionRingDesc, () => partitionRingDesc.empty()))
+    expect(await isApproved(other.kv.delegate().localState(false))).toBe(false)
+  })
+
   it('does not spread an instance that has just crashed', async () => {
     const { server, isApproved } = await setUpGroup()
     server.process.crash()

@@ -62,8 +62,12 @@ export class StoppedInstances {
         const { change = type.empty() } = type.merge(to, from, wallNow)
         for (const name of type.names(change)) {
           const [dates, origin] = [type.datesOf(change, name), type.originOf?.(change, name)]
+          const replaced = type.datesOf(to, name)
+          // A running instance registers again after a removal. A partition or its owner does not.
+          if (dates === undefined && replaced && type.codecId !== 'ringDesc')
+            yield { key, name, heartbeatMs: undefined }
           if (dates === undefined || origin === 'hearsay' || (from === ours && own.has(name))) continue
-          if (origin !== 'creator' && type.datesOf(to, name)) continue
+          if (origin !== 'creator' && replaced) continue
           yield { key, name, heartbeatMs: dates.isLeaving || origin === 'creator' ? undefined : dates.writtenAtMs }
         }
       }
