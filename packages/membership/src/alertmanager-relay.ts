@@ -37,7 +37,12 @@ const HEARSAY_PREFIX = '~'
  */
 const FIRST_BYTE = 0x0a
 
-export function alertmanagerRelay(memberlist?: Pick<Memberlist, 'resumedAtMs'>, clock?: Pick<System, 'now'>): Delegate {
+/** Declared here, because the published declarations of `Memberlist` omit this internal member. */
+interface Pauses {
+  readonly resumedAtMs: number
+}
+
+export function alertmanagerRelay(memberlist?: Pauses, clock?: Pick<System, 'now'>): Delegate {
   /** Hashes of the forwarded messages, oldest first. */
   const seen = new Set<string>()
   let host: DelegateHost | undefined
@@ -69,7 +74,7 @@ export function alertmanagerRelay(memberlist?: Pick<Memberlist, 'resumedAtMs'>, 
  * forward them as a state again.
  */
 export function alertmanagerStateRelay(
-  memberlist: Pick<Memberlist, 'ping' | 'send' | 'resumedAtMs'>,
+  memberlist: Pick<Memberlist, 'ping' | 'send'> & Pauses,
   clock: Pick<System, 'now'>,
 ): Delegate {
   let host: DelegateHost | undefined
