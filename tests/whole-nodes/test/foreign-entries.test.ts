@@ -370,3 +370,17 @@ describe('a reconnection with another group of servers', () => {
     expect(await isApproved(other.kv.delegate().localState(false))).toBe(false)
   })
 })
+
+it('gossip that arrives just after a break is not forwarded, because it may have been buffered', async () => {
+  const { scene, old, a } = await setUp()
+  const gone = await scene.server('gone', '10.0.1.9:7946', [])
+  const buffered = gone.kv.delegate().localState(false).subarray(4) // The only pair, without its length prefix.
+  a.process.pause(5000)
+  await scene.wait(8000)
+  expect(a.kv.remembered(KEY)).toEqual([])
+  a.kv.delegate().onMessage(buffered, { from: seeds[0]!, channel: 'packet', member: 'old-0' })
+  await scene.wait(100)
+  expect(a.kv.remembered(KEY)).toEqual(['gone'])
+  await scene.wait(60_000)
+  for (const each of [...old, a]) expect(namesIn(each)).toEqual(generation('old'))
+})
