@@ -92,8 +92,11 @@ export interface Delegate {
   isIncompressible?(state: Uint8Array): boolean
   /** @internal Called, on dskit's transport, when a member's reply to a push/pull does not list the local member. */
   onUnlisted?(member: string): void
-  /** @internal Returns whether a rejoin may connect this cluster's dskit members with others, whose state this is. */
-  mayBridge?(state: Uint8Array): boolean
+  /**
+   * @internal Returns whether a rejoin may connect this cluster's dskit members with another group. `state` is that
+   * group's, or `undefined` if it has no dskit member.
+   */
+  mayBridge?(state: Uint8Array | undefined): boolean
   /** @internal Returns a promise if the reply to a join should wait for it. It must resolve within about a second. */
   beforeJoinReply?(): Promise<void> | undefined
   /**
@@ -341,7 +344,7 @@ export interface MachineHooks {
   /** Returns whether a join exchanges application state with every seed. Default: with one seed per cluster. */
   readonly needsState?: () => boolean
   /** @internal See `Delegate.mayBridge`. Default: true. */
-  readonly mayBridge?: (state: Uint8Array) => boolean
+  readonly mayBridge?: (state: Uint8Array | undefined) => boolean
   /** Whether to emit `merge-ask` before merging a peer's members during a join. Default false. */
   readonly asksBeforeMerge?: boolean
 }

@@ -93,8 +93,11 @@ export interface KvDelegate {
   isIncompressible?(state: Uint8Array): boolean
   /** @internal Called, on dskit's transport, when a member's reply to a push/pull does not list the local member. */
   onUnlisted?(member: string): void
-  /** @internal Returns whether a rejoin may connect this cluster's dskit members with others, whose state this is. */
-  mayBridge?(state: Uint8Array): boolean
+  /**
+   * @internal Returns whether a rejoin may connect this cluster's dskit members with another group. `state` is that
+   * group's, or `undefined` if it has no dskit member.
+   */
+  mayBridge?(state: Uint8Array | undefined): boolean
   /** @internal Returns a promise if the reply to a join should wait for it. It must resolve within about a second. */
   beforeJoinReply?(): Promise<void> | undefined
   /** Merges a peer's full state. `state` is valid only during the call. */

@@ -1,12 +1,13 @@
-/** Checks that merging two groups of dskit members would add only running instances to either one's rings. */
+/** Checks that a reconnection would add only running instances, and their partitions, to the rings of dskit members. */
 
 import type { UnixMs } from '../contract/system.ts'
+import type { ValueType } from '../contract/value-type.ts'
 import { decodeFullState, valueBytes } from './codec.ts'
 import type { KvMachine } from './machine.ts'
 
-/** Age from which a heartbeat no longer suggests a running instance. */
+/** Age from which a heartbeat no longer suggests a running instance, unless its heartbeats are known to be slower. */
 const RECENT_HEARTBEAT_MS = 20_000
-/** Time for which the heartbeats of one check are the baseline of later ones. It covers the next retry of a seed. */
+/** Time without a check after which earlier heartbeats prove nothing. It covers the next retry of a seed. */
 const BASELINE_MS = 45_000
 
 /** A ring that prevents the merge. Unless `isStopped`, it only lacks proof, which a later check may find. */
@@ -15,62 +16,107 @@ export interface Objection {
   readonly isStopped: boolean
 }
 
+type Liveness = 'running' | 'unproven' | 'stopped'
+
+/** One group's rings, by key. */
+type Rings = ReadonlyMap<string, { readonly type: ValueType<unknown>; readonly state: unknown }>
+
+/** The latest heartbeat of an instance, and its distance from the one seen before. */
+interface Heartbeat {
+  readonly atMs: number
+  readonly gapMs: number | undefined
+}
+
 export class StoppedInstances {
   readonly #machine: KvMachine
-  /** The first heartbeats seen since `#baselineAt`, by key and name. Only a later one proves that an instance runs. */
-  readonly #baseline = new Map<string, number>()
-  #baselineAt = Number.NEGATIVE_INFINITY
+  /** By key and name, with the time of the check that last used each. Only a second heartbeat proves liveness. */
+  readonly #heartbeats = new Map<string, Heartbeat & { readonly checkedAt: number }>()
+  #now = 0
+  #wallNow = 0 as UnixMs
 
   constructor(machine: KvMachine) {
     this.#machine = machine
   }
 
-  /** Compares this store with the other group's full state. Throws if one of their rings cannot be decoded. */
-  check(fullState: Uint8Array, now: number, wallNow: UnixMs): Objection | undefined {
-    if (now - this.#baselineAt > BASELINE_MS) {
-      this.#baseline.clear()
-      this.#baselineAt = now
-    }
-    let unproven: Objection | undefined
-    for (const { key, name, heartbeatMs } of this.#spreading(fullState, wallNow)) {
-      if (heartbeatMs === undefined || wallNow - heartbeatMs > RECENT_HEARTBEAT_MS) return { key, isStopped: true }
-      const id = JSON.stringify([key, name])
-      if (!this.#baseline.has(id)) this.#baseline.set(id, heartbeatMs)
-      if (heartbeatMs <= this.#baseline.get(id)!) unproven = { key, isStopped: false }
-    }
-    return unproven
+  /**
+   * Compares this store with the other group's full state, which is `undefined` if that group has no dskit member.
+   * Throws if one of their rings cannot be decoded.
+   */
+  check(fullState: Uint8Array | undefined, now: number, wallNow: UnixMs): Objection | undefined {
+    this.#now = now
+    this.#wallNow = wallNow
+    for (const [id, { checkedAt }] of this.#heartbeats) if (now - checkedAt > BASELINE_MS) this.#heartbeats.delete(id)
+    const machine = this.#machine
+    const ours: Rings = new Map([...machine.ringKeys].map((key) => [key, machine.entry(key)!]))
+    if (fullState === undefined) return this.#abandonedRings(ours)[0]
+    const theirs: Rings = new Map(
+      decodeFullState(fullState).pairs.flatMap((pair) => {
+        const type = machine.type(pair.codecId)
+        return type?.datesOf ? [[pair.key, { type, state: type.decode(valueBytes(pair)) }] as const] : []
+      }),
+    )
+    const objections = [...this.#objections(ours, theirs, true), ...this.#objections(theirs, ours, false)]
+    return objections.find(({ isStopped }) => isStopped) ?? objections[0]
   }
 
-  /** Yields the foreign entries that a merge would add to either side, and the partitions that it would change. */
-  *#spreading(
-    fullState: Uint8Array,
-    wallNow: UnixMs,
-  ): Generator<{ key: string; name: string; heartbeatMs: number | undefined }> {
-    const machine = this.#machine
-    const theirPairs = new Map(decodeFullState(fullState).pairs.map((pair) => [pair.key, pair]))
-    for (const key of new Set([...machine.ringKeys, ...theirPairs.keys()])) {
-      const [entry, pair] = [machine.entry(key), theirPairs.get(key)]
-      const type = pair ? machine.type(pair.codecId) : entry?.type
-      if (!type?.datesOf) continue
-      const ours = entry?.type === type ? entry.state : type.empty()
-      const theirs = pair ? type.decode(valueBytes(pair)) : type.empty()
-      const own = new Set(machine.foreignEntries.ownNames(key))
-      for (const [from, to] of [
-        [ours, theirs],
-        [theirs, ours],
-      ]) {
-        const { change = type.empty() } = type.merge(to, from, wallNow)
-        for (const name of type.names(change)) {
-          const [dates, origin] = [type.datesOf(change, name), type.originOf?.(change, name)]
-          const replaced = type.datesOf(to, name)
-          // A running instance registers again after a removal. A partition or its owner does not.
-          if (dates === undefined && replaced && type.codecId !== 'ringDesc')
-            yield { key, name, heartbeatMs: undefined }
-          if (dates === undefined || origin === 'hearsay' || (from === ours && own.has(name))) continue
-          if (origin !== 'creator' && replaced) continue
-          yield { key, name, heartbeatMs: dates.isLeaving || origin === 'creator' ? undefined : dates.writtenAtMs }
-        }
+  /**
+   * A group without dskit members may be the restarted seed of a replacement cluster. Only a ring that has lost its
+   * majority suggests a replacement; a single stopped instance must not keep hearsay members apart.
+   */
+  #abandonedRings(rings: Rings): Objection[] {
+    return [...rings].flatMap(([key, { type, state }]) => {
+      if (!hasHeartbeats(type)) return []
+      const names = type
+        .names(state)
+        .filter((name) => type.datesOf!(state, name) && this.#machine.foreignEntries.includes(key, [name]))
+      const stopped = names.filter((name) => this.#liveness(rings, key, name) === 'stopped')
+      return 2 * stopped.length > names.length ? { key, isStopped: true } : []
+    })
+  }
+
+  /** Checks the foreign entries that a merge would add to one group, and the partitions that it would change. */
+  *#objections(from: Rings, to: Rings, isFromHere: boolean): Generator<Objection> {
+    for (const [key, { type, state }] of from) {
+      if (!type.datesOf) continue
+      const target = to.get(key)?.type === type ? to.get(key)!.state : type.empty()
+      const own = new Set(isFromHere ? this.#machine.foreignEntries.ownNames(key) : [])
+      const { change = type.empty() } = type.merge(target, state, this.#wallNow)
+      const isPartition = (name: string): boolean => type.originOf?.(change, name) === 'creator'
+      const owned = new Set(type.names(type.without!(change, isPartition)))
+      const judge = (name: string): Liveness => {
+        const exists = type.datesOf!(target, name) !== undefined
+        // A running instance registers again after a removal. A partition or its owner does not.
+        if (!type.datesOf!(change, name)) return exists && !hasHeartbeats(type) ? 'stopped' : 'running'
+        if (own.has(name) || type.originOf?.(change, name) === 'hearsay') return 'running'
+        // A new partition is judged by its owners.
+        if (isPartition(name)) return !exists && owned.has(name) ? 'running' : 'stopped'
+        if (exists) return 'running'
+        return hasHeartbeats(type) ? this.#liveness(from, key, name) : this.#ownerLiveness(from, name)
       }
+      for (const liveness of type.names(change).map(judge))
+        if (liveness !== 'running') yield { key, isStopped: liveness === 'stopped' }
     }
   }
+
+  /** An owner has no heartbeat of its own. It is named after its instance, optionally with a partition id. */
+  #ownerLiveness(rings: Rings, owner: string): Liveness {
+    const name = owner.replace(/\/\d+$/, '')
+    const found = [...rings].flatMap(([key, { type }]) => (hasHeartbeats(type) ? this.#liveness(rings, key, name) : []))
+    return (['running', 'unproven'] as const).find((each) => found.includes(each)) ?? 'stopped'
+  }
+
+  #liveness(rings: Rings, key: string, name: string): Liveness {
+    const { type, state } = rings.get(key)!
+    const dates = type.datesOf!(state, name)
+    if (dates === undefined || dates.isLeaving) return 'stopped'
+    const id = JSON.stringify([key, name])
+    const atMs = dates.writtenAtMs
+    const before = this.#heartbeats.get(id)
+    const gapMs = before && (atMs > before.atMs ? atMs - before.atMs : before.gapMs)
+    this.#heartbeats.set(id, { atMs, gapMs, checkedAt: this.#now })
+    if (this.#wallNow - atMs > Math.max(RECENT_HEARTBEAT_MS, gapMs ?? 0)) return 'stopped'
+    return gapMs === undefined ? 'unproven' : 'running'
+  }
 }
+
+const hasHeartbeats = ({ codecId }: ValueType<unknown>): boolean => codecId === 'ringDesc'

@@ -89,7 +89,7 @@ export interface Context {
   keepsUp(endpoint: string): boolean
   /** Returns whether a join exchanges application state with every seed instead of one seed per cluster. */
   needsState(): boolean
-  mayBridge(state: Uint8Array): boolean
+  mayBridge(state: Uint8Array | undefined): boolean
   readonly isDskitTransport: boolean
   readonly queue: BroadcastQueue
   readonly out: Outbox

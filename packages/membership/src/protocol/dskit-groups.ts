@@ -24,10 +24,11 @@ export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<Pu
 const dskitPeers = (context: Context): string[] =>
   context.isDskitTransport ? dskitMembersIn(context, { nodes: context.table.states() }) : []
 
-/** Returns whether joining the sender of a state would connect two groups of dskit members that should stay apart. */
+/** Returns whether joining the sender of a state could connect two groups of dskit members that should stay apart. */
 function isHarmfulBridge(context: Context, state: PushPull): boolean {
   const theirs = dskitMembersIn(context, state)
-  if (theirs.length === 0 || dskitPeers(context).length === 0) return false
+  if (dskitPeers(context).length === 0) return false
+  if (theirs.length === 0) return !context.mayBridge(undefined)
   if (!state.membersOnly) return !context.mayBridge(state.userState)
   // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
   const { table } = context
@@ -55,9 +56,11 @@ export class BridgeGuard {
   }
 
   approveSeed(to: string, proceed: () => void, decline: (reason: string) => void): void {
-    this.#inquiries.ask(to, (state) => {
-      if (!state) return decline('did not answer')
-      this.approve(state, (isApproved) => (isApproved ? proceed() : decline('may lead to a separate group of servers')))
+    this.#inquiries.ask(to, (state, _now, reason = `${to} did not answer`) => {
+      if (!state) return decline(reason)
+      this.approve(state, (isApproved) =>
+        isApproved ? proceed() : decline(`${to} may lead to a separate group of servers`),
+      )
     })
   }
 

@@ -4,8 +4,8 @@ import type { Context } from './context.ts'
 import { StateNumber } from './members.ts'
 import { portOf } from './status-changes.ts'
 
-/** Receives the state of the process at the address, or `undefined` if it returned none. */
-type OnAnswer = (state: PushPull | undefined, now: number) => void
+/** Receives the state of the process at the address, or `undefined` and the reason if it returned none. */
+type OnAnswer = (state: PushPull | undefined, now: number, reason?: string) => void
 
 /**
  * Queries an address before it is joined. A former member's address may now belong to another cluster, and memberlist
@@ -32,10 +32,10 @@ export class Inquiries {
   /**
    * Handles the end of a stream. `reply` is `undefined` if it failed. Returns true if the stream belongs to an inquiry.
    */
-  ended(exchange: number, reply: StreamMessage | undefined, now: number): boolean {
+  ended(exchange: number, reply: StreamMessage | undefined, now: number, reason?: string): boolean {
     const onAnswer = this.#inFlight.get(exchange)
     this.#inFlight.delete(exchange)
-    onAnswer?.(reply?.type === 'push-pull' ? reply : undefined, now)
+    onAnswer?.(reply?.type === 'push-pull' ? reply : undefined, now, reply?.type === 'error' ? reply.error : reason)
     return onAnswer !== undefined
   }
 

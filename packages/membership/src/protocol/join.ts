@@ -59,7 +59,7 @@ export function join(
     }
     const proceed = (): void => contact(context, pushPulls, previousAddress, address, done)
     if (!guard?.isNeeded) return proceed()
-    guard.approveSeed(address, proceed, (reason) => done({ address, ok: false, reason: `${address} ${reason}` }))
+    guard.approveSeed(address, proceed, (reason) => done({ address, ok: false, reason }))
   }
   for (let started = 0; started < JOIN_CONCURRENCY; started++) next()
 }
@@ -185,11 +185,11 @@ export class Rejoins {
   #tickAt = NEVER
   #mayJoinSenderAt = Number.NEGATIVE_INFINITY
 
-  constructor(context: Context, pushPulls: PushPulls, inquiries: Inquiries) {
+  constructor(context: Context, pushPulls: PushPulls, inquiries: Inquiries, contacts: FailedContacts) {
     this.#context = context
     this.#inquiries = inquiries
     this.#pushPulls = pushPulls
-    this.contacts = new FailedContacts(context.table)
+    this.contacts = contacts
     this.bridges = new BridgeGuard(context, inquiries, this.contacts)
   }
 

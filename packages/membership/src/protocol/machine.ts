@@ -8,10 +8,11 @@ import { ClusterMerges } from './cluster-merges.ts'
 import { Commands, hasLeft } from './commands.ts'
 import { type Context, type MachineOptions, makeContext } from './context.ts'
 import type { Deadline } from './deadlines.ts'
+import { FormerCluster } from './former-cluster.ts'
 import { Gossip } from './gossip.ts'
 import type { Command, Effect, Input } from './inputs-effects.ts'
 import { Inquiries } from './inquiries.ts'
-import { join, type RejoinCounts, Rejoins } from './join.ts'
+import { FailedContacts, join, type RejoinCounts, Rejoins } from './join.ts'
 import { LocalMember } from './local-member.ts'
 import { snapshot } from './member-table.ts'
 import { indices, isLivePeer, type Member, NO_PEER, nameAt, type PeerTable } from './members.ts'
@@ -61,7 +62,9 @@ export class Machine {
     this.#announce = options.announce ?? true
     this.#localMember = new LocalMember(context)
     this.#ackPayload = hooks?.ackPayload
-    this.#reaper = new Reaper(context, (peer) => this.#rejoins.contacts.beforeRemoval(peer))
+    const contacts = new FailedContacts(context.table)
+    const formerCluster = new FormerCluster(context, contacts)
+    this.#reaper = new Reaper(context, (peer) => contacts.beforeRemoval(peer))
     this.#addressChanges = new AddressChanges(context)
     this.#previousAddress = new PreviousAddress(context, this.#localMember, this.#addressChanges)
     this.#clusterMerges = new ClusterMerges(context)
@@ -71,8 +74,9 @@ export class Machine {
       addressChanges: this.#addressChanges,
       previousAddress: this.#previousAddress,
       clusterMerges: this.#clusterMerges,
+      formerCluster,
       onFailed: (peer, now) => this.#rejoins.failed(peer, now),
-      isLost: (name) => this.#rejoins.contacts.has(name),
+      isLost: (name) => contacts.has(name),
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
       mayJoin: hooks?.alive,
     })
@@ -81,10 +85,10 @@ export class Machine {
     this.#suspectSeqNo = context.nextSeqNo()
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
-    this.#pushPulls = new PushPulls(context, this.#changes, localState, hooks?.asksBeforeMerge ?? false)
+    this.#pushPulls = new PushPulls(context, this.#changes, formerCluster, localState, hooks?.asksBeforeMerge ?? false)
     this.#inquiries = new Inquiries(context)
     this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
-    this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
+    this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries, contacts)
     this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
   }
@@ -223,7 +227,7 @@ export class Machine {
         if (
           !this.#detector.streamAnswered(input.exchange, undefined, input.isRefused) &&
           !this.#sweeps.streamEnded(input.exchange, undefined, input.isRefused) &&
-          !this.#inquiries.ended(input.exchange, undefined, now) &&
+          !this.#inquiries.ended(input.exchange, undefined, now, input.reason) &&
           !this.#pushPulls.failed(input.exchange, input.reason, now, input.reachedSelf)
         )
           this.#commands.streamEnded(input.exchange, input)
@@ -386,6 +390,8 @@ export class Machine {
    * suspect or dead message in the same packet.
    */
   #packet(messages: readonly PacketMessage[], from: string, now: number): void {
+    const { out } = this.#context
+    if (out.blocked.size > 0 && out.blocked.has(from)) return out.ignored('former-cluster', from)
     const pingsLast = messages.length > 1 && this.#context.policy.hearings
     let isAccused = false
     let suspect: string | undefined

@@ -15,6 +15,7 @@ import type { StateRecipient } from '../delegates.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import { dskitMembersIn } from './dskit-groups.ts'
+import type { FormerCluster } from './former-cluster.ts'
 import { pickForRound, type Routing } from './gossip.ts'
 import { indices, isAlivePeer, isLivePeer, NO_PEER, nameAt, type PeerIndex, StateNumber } from './members.ts'
 import { disagreement, type HeldMerge, HeldMerges, strictDisagreement } from './merge-checks.ts'
@@ -79,6 +80,7 @@ export class PushPulls {
   hasMerged: boolean
   readonly #context: Context
   readonly #changes: StatusChanges
+  readonly #formerCluster: FormerCluster
   readonly #localState: (join: boolean, recipient?: StateRecipient) => Uint8Array
   readonly #asksBeforeMerge: boolean
   readonly #exchanges = new Map<number, Exchange>()
@@ -92,11 +94,13 @@ export class PushPulls {
   constructor(
     context: Context,
     changes: StatusChanges,
+    formerCluster: FormerCluster,
     localState: (join: boolean, recipient?: StateRecipient) => Uint8Array,
     asksBeforeMerge: boolean,
   ) {
     this.#context = context
     this.#changes = changes
+    this.#formerCluster = formerCluster
     this.#localState = localState
     this.#asksBeforeMerge = asksBeforeMerge
     this.#held = new HeldMerges(context.out)
@@ -184,9 +188,15 @@ export class PushPulls {
    * request's entries.
    */
   serve(exchange: number, from: string, request: PushPull, now: number): void {
+    const { out } = this.#context
+    if (this.#formerCluster.isSenderOf(request)) {
+      out.ignored('former-cluster', from)
+      const error = 'this member has joined the replacement of your cluster; restart to join it too'
+      return out.push({ kind: 'close-stream', exchange, reply: { type: 'error', error } })
+    }
     const recipient = dskitMembersIn(this.#context, request).length > 0 ? 'dskit' : undefined
     const reply = this.#state(request.join, request.membersOnly, recipient)
-    this.#context.out.push({ kind: 'close-stream', exchange, reply })
+    out.push({ kind: 'close-stream', exchange, reply })
     this.#admit({ remote: request, join: request.join, from, isAnswer: false, onEnd: undefined }, now)
   }
 
@@ -335,6 +345,7 @@ export class PushPulls {
       isListed = own !== undefined
       sawUs = this.#isLocalMember(own)
     }
+    this.#formerCluster.merged(remote, isAnswer)
     if (isAnswer && !isListed) reachability.notListed(now)
     if (policy.catchUp) {
       // The peer that is joining through this member is expected to be new, so it is not counted.

@@ -15,6 +15,7 @@ import {
 import { startedAtMs } from './clock-incarnation.ts'
 import type { ClusterMerges } from './cluster-merges.ts'
 import type { Context } from './context.ts'
+import type { FormerCluster } from './former-cluster.ts'
 import { pickPeers } from './gossip.ts'
 import type { LocalMember } from './local-member.ts'
 import { sameVersions } from './member-table.ts'
@@ -45,6 +46,7 @@ export interface StatusChangeParts {
   readonly addressChanges: AddressChanges
   readonly previousAddress: PreviousAddress
   readonly clusterMerges: ClusterMerges
+  readonly formerCluster: FormerCluster
   /**
    * Returns whether a member has failed and is a candidate for reconnection. Its record may already have been reaped.
    */
@@ -445,6 +447,7 @@ export class StatusChanges {
   #accept(peer: PeerIndex, message: CompleteAlive, source: Source, now: number): void {
     const { table, out, queue, suspicions, policy } = this.#context
     const before = table.status(peer)
+    if (before !== 'alive') this.#parts.formerCluster.beforeAlive(peer, message.incarnation)
     const isBack = before === 'dead' || before === 'left'
     // A new record also starts as dead, but with a `statusSinceMs` of -Infinity, which excludes it here.
     if (before === 'dead' && table.statusSinceMs(peer) >= 0) this.#parts.clusterMerges.returned(now)
