@@ -49,6 +49,9 @@ export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJs
     const owned = new Set([...owners.values()].flatMap((each) => (isDeletedOwner(each) ? [] : each.ownedPartition)))
     const omitted = [...ring.partitions].filter(([id]) => isOmitted(String(id)))
     if (omitted.length === 0 && owners.size === ring.owners.size) return ring
+    // That a partition was retired is the decision of the omitted owners, and would stop their successors' writes.
+    for (const [name, { ownedPartition }] of ring.owners)
+      if (!owners.has(name) && isRetired(ring.partitions.get(ownedPartition))) owned.delete(ownedPartition)
     const partitions = new Map(ring.partitions)
     for (const [id, each] of omitted)
       if (isExact || !owned.has(id)) partitions.delete(id)
@@ -68,6 +71,9 @@ export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJs
   toJson: partitionRingToJson,
   fromJson: partitionRingFromJson,
 }
+
+const isRetired = (partition: PartitionDesc | undefined): boolean =>
+  partition?.state === PartitionState.Inactive || partition?.state === PartitionState.Deleted
 
 /** The partitions and owners that a merge or an edit changes. */
 interface Changes {
