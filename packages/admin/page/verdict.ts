@@ -55,20 +55,20 @@ export function verdict(
     return {
       tone: 'warn',
       headline: links.length === 1 ? 'A link is broken' : 'Several links are broken',
-      detail: warnings.join(' '),
+      detail: otherFaults.trim(),
     }
-  if (skews.length > 0) return { tone: 'warn', headline: 'Clocks disagree', detail: warnings.join(' ') }
+  if (skews.length > 0) return { tone: 'warn', headline: 'Clocks disagree', detail: otherFaults.trim() }
   if (suspect.length > 0)
     return {
       tone: 'warn',
       headline: suspect.length === 1 ? `${suspect[0]} is suspected` : `${count(suspect.length)} members are suspected`,
-      detail: `${suspect.length > 1 ? `${names(suspect, 6)}. ` : reasonFor(events, 'suspect', suspect[0]!)}A live member can still refute the suspicion.`,
+      detail: `${suspect.length > 1 ? `${names(suspect, 6)}. ` : reasonFor(events, 'suspect', suspect[0]!)}A live member can still refute the suspicion.${otherFaults}`,
     }
   if (node.healthScore > 0)
     return {
       tone: 'warn',
       headline: 'This node is falling behind',
-      detail: `Its own probes are late or lost (health score ${node.healthScore}); the other members appear healthy.`,
+      detail: `Its own probes are late or lost (health score ${node.healthScore}); the other members appear healthy.${otherFaults}`,
     }
   if (finding) return { tone: 'warn', headline: finding.summary, detail: advice(node) }
   const missing = missed(members, events, nowMs)

@@ -68,6 +68,17 @@ describe('the cluster status', () => {
     expect(verdict({ ...node, ...facts } as NodeJson, seen)).toMatchObject({ headline, tone })
   })
 
+  it.each([
+    ['suspect', {}],
+    ['alive', { healthScore: 2 }],
+    ['alive', { problems: [skew] }],
+    ['alive', { problems: [link] }],
+  ] as const)('reports a ring warning beside another one: %s, %o', (state, facts) => {
+    const findings = [{ severity: 'warning', summary: 'The ring is old' }]
+    const seen = members('alive', 'alive', 'alive', state)
+    expect(verdict({ ...node, ...facts, findings } as unknown as NodeJson, seen).detail).toContain('The ring is old.')
+  })
+
   it.each(['alive', 'dead'] as const)('reports clock skew while another member is %s', (state) => {
     const { detail } = verdict({ ...node, problems: [skew] } as NodeJson, members('alive', 'alive', state))
     expect(detail).toContain('The clock of n1 is ahead.')
