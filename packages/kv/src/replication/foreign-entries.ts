@@ -166,8 +166,10 @@ export class ForeignEntries {
     const names = type.names(state)
     const remembered = names.filter(this.#isRememberedIn(key))
     // The deletion of the key is as doubtful as its entries.
-    if (confirms && before?.deleted && !pair.deleted && this.remembered(key).length > 0)
+    if (confirms && before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
       this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
+      this.#replica.effects.push({ kind: 'deletion-discarded', key })
+    }
     if (remembered.length > 0) this.#replace(key, state, new Set(remembered))
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)

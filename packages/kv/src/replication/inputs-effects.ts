@@ -141,6 +141,8 @@ export const isAccepted = (outcome: KvOutcome): boolean =>
 export type KvEffect =
   /** Remembered entries of other programs were removed from this store, because their members do not have them. */
   | { readonly kind: 'remembered-discarded'; readonly key: string }
+  /** The deletion of a key with remembered entries was undone, because a dskit member still has the key. */
+  | { readonly kind: 'deletion-discarded'; readonly key: string }
   | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
   /** The result of a pair; the last effect of a `remote-pair`. */

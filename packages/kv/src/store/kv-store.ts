@@ -621,7 +621,12 @@ export class KvStore {
     this.#subscribers.note(effect)
     this.#cluster.perform(effect)
     if (effect.kind === 'clock-stepped') logClockSetBack(this.#logger, effect.setBackMs)
-    else if (effect.kind === 'hint-withheld' || effect.kind === 'hint-merged' || effect.kind === 'remembered-discarded')
+    else if (
+      effect.kind === 'hint-withheld' ||
+      effect.kind === 'hint-merged' ||
+      effect.kind === 'remembered-discarded' ||
+      effect.kind === 'deletion-discarded'
+    )
       this.#warn(effect.kind, effect.key)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
   }

@@ -96,9 +96,14 @@ const keyWarnings = {
     message: 'discarded entries from before a break in contact with the servers, because the servers do not have them',
     code: 'HEARSAY_ENTRIES_DISCARDED',
   },
+  'deletion-discarded': {
+    message:
+      'discarded the deletion of a key, because it did not reach the servers before a break in contact ended, and they may have been replaced. Delete the key again if that is still intended',
+    code: 'HEARSAY_ENTRIES_DISCARDED',
+  },
   'bridge-declined': {
     message:
-      "found a separate group of servers and did not join it, because that would spread stopped instances or partitions from one group's ring to the other. Restart the members of one group, or forget those instances",
+      "found a separate group of members and has not joined it, because that would spread partitions or instances without a recent heartbeat from one group's ring to the other. If this persists, restart the members of one group, or forget those instances",
     code: 'HEARSAY_REJOIN_DECLINED',
   },
   'hint-merged': {
