@@ -120,6 +120,31 @@ describe('a dskit cluster that is replaced at the same addresses', () => {
   })
 })
 
+it.for(['hearsay', 'dskit'])(
+  'a paused server does not reach the replacement through a %s member',
+  async (kind, { expect }) => {
+    await using paused = await DskitPeer.start('querier', flags)
+    await paused.register(KEY, 'old', [1], { heartbeatAge: 150 })
+    const port = await freePort()
+    const tuning = { probe: { intervalMs: 300, timeoutMs: 150 }, rejoin: { intervalMs: 500 }, streamTimeoutMs: 1000 }
+    const options = { profile: 'mimir', join: [paused.address, `127.0.0.1:${port}`], tuning } as const
+    await using member = await (kind === 'dskit'
+      ? DskitPeer.start('member', flags)
+      : NodeProcess.start('member', 'today', options))
+    await member.join(paused.address)
+    process.kill(paused.pid, 'SIGSTOP')
+    await using next = await DskitPeer.start('next', { ...flags, 'memberlist.bind-port': port })
+    try {
+      await next.register(KEY, 'new', [2])
+      if (kind === 'hearsay') await waitFor('it has reconnected', async () => (await namesIn(member)).includes('new'))
+    } finally {
+      process.kill(paused.pid, 'SIGCONT')
+    }
+    await sleep(8 * PUSH_PULL_MS)
+    expect([await namesIn(next), await namesIn(paused)]).toEqual([['new'], ['old']])
+  },
+)
+
 it.for([
   ['joins two groups of servers whose instances are all running', 0],
   ['declines, with a warning, to bring a stopped instance to another group of servers', 150],

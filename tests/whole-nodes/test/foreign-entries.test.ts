@@ -3,7 +3,15 @@
 import { KvStore } from '@hearsay/kv'
 import { Memberlist, mimir } from '@hearsay/membership'
 import { createNode, type NodeOptions } from '@hearsay/node'
-import { PartitionRing, PartitionRingEditor, partitionRingDesc, Ring, replicaDesc, ringDesc } from '@hearsay/ring'
+import {
+  PartitionRing,
+  PartitionRingEditor,
+  PartitionState,
+  partitionRingDesc,
+  Ring,
+  replicaDesc,
+  ringDesc,
+} from '@hearsay/ring'
 import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
@@ -183,6 +191,61 @@ describe('the entries of a replaced cluster', () => {
     expect([a.node.member('survivor')?.status, namesIn(next[0]!)]).toEqual(['alive', generation('new')])
   })
 
+  it.each([1, 2, 3])('stay with a server that is paused while hearsay joins the successor (seed %i)', async (seed) => {
+    const scene = new Scene(seed)
+    const old = await scene.servers('old')
+    const survivor = await scene.server('survivor', '10.0.1.9:7946', seeds)
+    const join = [...seeds, '10.0.2.1:7946']
+    const ours = [await scene.ours(1, { join }), await scene.ours(2, { join })]
+    await scene.wait(40_000)
+    survivor.process.pause(300_000)
+    for (const { process } of old) process.crash()
+    const next = await scene.server('new', join[3]!, [])
+    await scene.wait(420_000)
+    for (const each of [next, ...ours]) expect(namesIn(each)).toEqual(['new'])
+    survivor.process.crash()
+    await scene.server('restarted', '10.0.1.9:7946', [join[3]!])
+    await scene.wait(60_000)
+    for (const { node } of ours) expect(node.member('restarted')?.status).toBe('alive')
+  })
+
+  it.each([
+    [3, ['new']],
+    [1, ['new', ...generation('old'), 'survivor']],
+  ])('reach a restarted hearsay seed only while most instances run (%i stopped)', async (stoppedCount, expected) => {
+    const { scene, old, a, b } = await setUp()
+    b.process.crash()
+    await scene.server('survivor', '10.0.1.9:7946', seeds)
+    await scene.ours(3, { join: [a.node.address] })
+    await scene.wait(10_000)
+    for (const { process } of [a, ...old.slice(0, stoppedCount)]) process.crash()
+    await scene.wait(200_000)
+    await scene.ours(1, { join: [] })
+    await scene.wait(60_000)
+    const next = await scene.server('new', '10.0.2.1:7946', [a.node.address])
+    await scene.wait(60_000)
+    expect(namesIn(next)).toEqual(expected)
+  })
+
+  it('do not make a co-owned partition Inactive in the successor', async () => {
+    const { scene, old, a, crash } = await setUp()
+    const { kv, parts, process } = old[0]!
+    await scene.finish(parts.own({ partition: 1, instanceId: 'old' }).joined)
+    await scene.wait(40_000)
+    await scene.finish(a.node.partitionRing('parts').own({ partition: 1, instanceId: 'mine' }).joined)
+    const editor = new PartitionRingEditor({ key: 'parts', store: kv, system: process.options.system })
+    await scene.finish(editor.changeState(1, 'Inactive'))
+    await scene.wait(40_000)
+    crash()
+    await scene.wait(150_000)
+    const next = await scene.server('new', seeds[0]!, [a.node.address])
+    await scene.wait(40_000)
+    await scene.finish(next.parts.own({ partition: 1, instanceId: 'new' }).joined)
+    await scene.wait(60_000)
+    for (const each of [next, a])
+      expect(each.kv.get('parts', partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Active)
+  })
+
   it.each([false, true])("do not merge a partition's lock into the new partition (co-owned: %s)", async (isCoOwned) => {
     const { scene, old, a, crash } = await setUp()
     await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
@@ -227,6 +290,30 @@ describe('the entries of a running cluster', () => {
       'joiner',
       ...generation('old'),
     ])
+  })
+
+  it('reach a server that joined through hearsay while the only other one was paused', async () => {
+    const scene = new Scene()
+    const paused = await scene.server('paused', seeds[0]!, [])
+    await scene.finish(paused.parts.own({ partition: 1, instanceId: 'other' }).joined)
+    const { node } = await scene.ours(1)
+    paused.process.pause(60_000)
+    await scene.wait(50_000)
+    const joiner = await scene.server('joiner', '10.0.1.9:7946', [node.address])
+    await scene.wait(90_000)
+    expect(namesIn(joiner)).toEqual(['joiner', 'paused'])
+  })
+
+  it('outlast a deletion of their key during a break, which is reported', async () => {
+    const { scene, old, a, b } = await setUp()
+    for (const address of [...seeds, b.node.address]) scene.network.cut(address, a.node.address, 'both')
+    b.process.crash()
+    await scene.wait(5000)
+    await scene.finish(a.kv.delete(KEY))
+    await scene.wait(8000)
+    scene.network.heal()
+    await scene.wait(10_000)
+    expect([namesIn(old[0]!), a.warnings]).toEqual([generation('old'), ['HEARSAY_ENTRIES_DISCARDED']])
   })
 
   it('keep a removal that only hearsay has seen before a break', async () => {
@@ -337,12 +424,35 @@ describe('a reconnection with another group of servers', () => {
     return { scene, server, node, isApproved }
   }
 
-  it("may spread a running instance and hearsay's partition, but not a server's partition", async () => {
+  it("may spread a running instance, its partition and hearsay's, but not a stopped owner's", async () => {
     const { scene, server, node, isApproved } = await setUpGroup()
     await scene.finish(node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
     expect(await isApproved()).toBe(true)
     await scene.finish(server.parts.own({ partition: 1, instanceId: 'old' }).joined)
+    expect(await isApproved()).toBe(true)
+    await scene.finish(server.parts.own({ partition: 2, instanceId: 'stopped' }).joined)
     expect(await isApproved()).toBe(false)
+  })
+
+  it('may spread instances whose heartbeats are two minutes apart', async () => {
+    const { scene, server, isApproved } = await setUpGroup()
+    for (const id of ['slow-0', 'slow-1']) {
+      const instance = { id, address: seeds[0]! }
+      await scene.finish(
+        new Ring({
+          key: 'slow',
+          heartbeatPeriodMs: 120_000,
+          heartbeatTimeoutMs: 600_000,
+          store: server.kv,
+          instance,
+          system: server.process.options.system,
+        }).join(),
+      )
+      await scene.wait(50_000)
+    }
+    const answers = []
+    for (const _ of upTo(10)) answers.push(await isApproved())
+    expect([answers[0], answers.includes(true)]).toEqual([false, true])
   })
 
   it("does not remove the other group's partition", async () => {
