@@ -10,7 +10,7 @@ import { report } from './report.ts'
 import { type IntervalRun, interval } from './run.ts'
 
 /** The parameters that all repetitions of a cell share. */
-export type Cell = Pick<IntervalRun, 'profile' | 'count' | 'durationMs' | 'pauseMs'>
+export type Cell = Pick<IntervalRun, 'profile' | 'count' | 'durationMs' | 'pauseMs' | 'hasDefaults'>
 
 const run2 = job('e2', interval)
 const names = Object.keys(profiles) as ProfileName[]
@@ -39,7 +39,10 @@ async function experiment(options: ExperimentOptions): Promise<Evidence> {
         ),
       ),
     )
-  const swept = await sweep('e2', run2, cells, () => seedCount(1, options), options)
+  const withDefaults = cells
+    .filter(({ profile }) => !smoke && (profile === 'faithful' || profile === 'improved'))
+    .map((cell) => ({ ...cell, hasDefaults: true }))
+  const swept = await sweep('e2', run2, [...cells, ...withDefaults], () => seedCount(1, options), options)
   const parameters = { profile: 'improved', count: 4, durationMs: 2048, pauseMs: 1024, repetition: 0 } as const
   const bytes = smoke ? [] : [await byteCheck('4 members, 2048 ms, pause 1024 ms, improved', run2, parameters)]
   return report(swept, options, bytes)

@@ -24,7 +24,8 @@ const order: readonly ProfileName[] = ['Buddy', 'SWIM', 'LHA-Probe', 'LHA-Suspic
 
 /** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
-  const found = new Found(swept)
+  const found = new Found(swept.filter(({ cell }) => !cell.hasDefaults))
+  const withDefaults = new Found(swept.filter(({ cell }) => cell.hasDefaults))
   return {
     id: 'e2',
     title: 'Lifeguard false positives and load',
@@ -42,7 +43,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
       ['reading', `${READING_MS} ms for each packet that an anomalous member reads`],
       ['seed of a run', '`seedOf("e2", C, D, I, repetition)`, the same for all configurations'],
     ],
-    tables: [falseTable(found), loadTable(found)],
+    tables: [falseTable(found), ...(options.smoke ? [] : [defaultsTable(withDefaults)]), loadTable(found)],
     plots: [
       { name: 'fp', caption: 'False positives by C', svg: countPlot(found, 'falsePositives') },
       { name: 'fp-healthy', caption: 'False positives at healthy members by C', svg: countPlot(found, 'atHealthy') },
@@ -155,6 +156,16 @@ function falseTable(found: Found): Table {
       0,
     ]),
     note: 'Published values are read from figures 2 and 3 for the same C, and scaled to the same number of runs. True positives are declarations that an anomalous member has failed. The limit is zero, because healthy members never stop responding.',
+  }
+}
+
+function defaultsTable(found: Found): Table {
+  const shown = ['falsePositives', 'atHealthy', 'truePositives'] as const
+  return {
+    heading: 'False positives with the default settings',
+    columns: [{ heading: 'configuration', align: 'left' }, 'FP', 'FP−', 'true positives'],
+    rows: found.names.map((profile) => [profile, ...shown.map((what) => grouped(found.sum(profile, what)))]),
+    note: 'The same runs with α = 4, the default of both memberlist (`faithful`) and hearsay (`improved`).',
   }
 }
 

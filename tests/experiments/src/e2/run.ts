@@ -1,4 +1,5 @@
 /** One Interval run: counts false positives under recurring anomalies. */
+import { lan } from '@hearsay/membership'
 import type { Observer, SimNode } from '@hearsay/simulator'
 import { paperTuning, SIZE } from '../e1/run.ts'
 import { Anomaly, choose, READING_MS } from '../profiles/anomaly.ts'
@@ -16,6 +17,8 @@ export interface IntervalRun {
   readonly repetition: number
   /** Time that an anomalous member needs to read one packet. Default: that of {@link Anomaly}. */
   readonly readingMs?: number
+  /** Whether to use the default suspicion timeouts, which are shorter than the paper's. */
+  readonly hasDefaults?: boolean
   readonly bytes?: boolean
 }
 
@@ -42,7 +45,7 @@ const LENGTH_MS = 120_000
 export function interval(options: IntervalRun): Accusations {
   const { profile, count, durationMs, pauseMs, repetition, readingMs = READING_MS, bytes = false } = options
   const seed = seedOf('e2', count, durationMs, pauseMs, repetition)
-  const cluster = formed({ seed, size: SIZE, profile, tuning: paperTuning, bytes })
+  const cluster = formed({ seed, size: SIZE, profile, tuning: options.hasDefaults ? lan : paperTuning, bytes })
   const { world, network } = cluster
   const startMs = world.now + QUIET_MS
   const members = choose(cluster.nodes, count, world.random('e2'))
