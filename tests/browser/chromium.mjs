@@ -1,0 +1,29 @@
+// Finds and launches Chromium for the browser tests. Installs Debian's if none is found and apt-get may be used;
+// HEARSAY_CHROMIUM selects another executable.
+
+import { createRequire } from 'node:module'
+import { findProgram, requirePrograms } from '../../scripts/debian-packages.mjs'
+
+/**
+ * Returns the path of the executable, and installs it first if necessary.
+ * @returns {string}
+ */
+export function chromiumPath() {
+  const found =
+    process.env.HEARSAY_CHROMIUM ?? ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean)
+  if (found) return found
+  requirePrograms({ chromium: 'chromium' })
+  return /** @type {string} */ (findProgram('chromium'))
+}
+
+/**
+ * Launches a headless browser, which the caller must close.
+ * @returns {Promise<import('../../packages/admin/node_modules/playwright-core/index.js').Browser>}
+ */
+export function openBrowser() {
+  // Playwright is a development dependency of the admin package.
+  const { chromium } = createRequire(new URL('../../packages/admin/', import.meta.url))('playwright-core')
+  // Without a GPU, rendering is faster when it is not delegated to another process.
+  const args = ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage']
+  return chromium.launch({ executablePath: chromiumPath(), args })
+}
