@@ -8,6 +8,7 @@ catalog:
   "@bufbuild/protobuf": 2.13.0
   "@bufbuild/protoc-gen-es": 2.13.0
   "@changesets/cli": 2.31.1
+  "@fastify/websocket": 11.3.8
   "@hono/node-server": 2.1.8
   # The next major version needs Node.js 22.19.
   "@kubernetes/client-node": 1.4.0
@@ -46,6 +47,8 @@ catalog:
   github-slugger: 2.0.0
   hono: 4.13.19
   ioredis: 6.2.0
+  # SQLite for Node.js 20, with binaries that ship through npm.
+  libsql: 0.5.29
   lru-cache: 11.5.3
   markdown-it: 15.0.3
   # The next minor version needs Node.js 22.

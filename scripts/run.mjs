@@ -14,6 +14,11 @@ const programs = {
   demo: { app: 'demo', entry: 'apps/demo/bundle/demo.js' },
   hearsayd: { app: 'daemon', entry: 'apps/daemon/bundle/hearsayd.js' },
   hearsay: { app: 'daemon', entry: 'apps/daemon/bundle/hearsay.js' },
+  // Compiles the packages as they are imported, which is much faster than building them all.
+  rooms: {
+    entry: 'examples/rooms/src/start.js',
+    node: ['--conditions=@hearsay/source', `--import=${new URL('vitest/register-hooks.mjs', import.meta.url)}`],
+  },
 }
 /** Runs Vitest in a folder. Without project names, it runs all that the folder's configuration lists. */
 const vitest = (cwd, ...projects) => ({
@@ -52,8 +57,8 @@ async function main() {
   if (suite?.needs === 'go' && !args.some((arg) => benchmarksWithoutGo.includes(arg))) requireGo()
   await install()
   if (program) {
-    await bundle(program.app)
-    become(join(root, program.entry), args, callersFolder(command))
+    if (program.app) await bundle(program.app)
+    become(join(root, program.entry), args, callersFolder(command), program.node)
   } else {
     if (suite.app) await bundle(suite.app)
     become(join(root, suite.entry), [...suite.args, ...args], join(root, suite.cwd), suite.node)

@@ -1,4 +1,4 @@
 import { defineProject } from 'vitest/config'
-import { nativeSources, shared } from '../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
-export default defineProject({ ...shared, test: { ...nativeSources, name: 'rooms' } })
+export default defineProject({ ...shared, test: { ...nativeSources, ...usual, name: 'rooms' } })

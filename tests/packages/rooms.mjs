@@ -4,11 +4,10 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Database } from '../../examples/rooms/src/database.js'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
 import { check } from './check.mjs'
@@ -24,23 +23,29 @@ const TIMEOUT_MS = 90_000
 const RECORD_RELOADS = `
 import { appendFileSync } from 'node:fs'
 import { Database } from './src/database.js'
-const { load, save } = Database.prototype
-const ownVersions = new Map()
-Database.prototype.save = function (id, room) {
-  ownVersions.set(id, room.version + 1)
-  return save.call(this, id, room)
+const { latest, insert } = Database.prototype
+const ownPositions = new Map()
+Database.prototype.insert = function (id, posts) {
+  ownPositions.set(id, posts.at(-1)?.position)
+  return insert.call(this, id, posts)
 }
-Database.prototype.load = async function (id) {
-  const room = await load.call(this, id)
-  if (room.version > (ownVersions.get(id) ?? 0)) appendFileSync('reloads', id + ' ')
-  return room
+Database.prototype.latest = async function (id, count) {
+  const posts = await latest.call(this, id, count)
+  if (posts.at(-1)?.position > (ownPositions.get(id) ?? -1)) appendFileSync('reloads', id + ' ')
+  return posts
 }`
 
 /** `installInto` installs a packed package in a folder. */
 export async function checkRooms(folder, installInto) {
-  for (const name of ['@hearsay/node', '@hearsay/sharding']) installInto(folder, name)
-  for (const file of ['package.json', 'src'])
-    cpSync(join(root, 'examples', 'rooms', file), join(folder, file), { recursive: true })
+  const example = join(root, 'examples', 'rooms')
+  for (const name of Object.keys(JSON.parse(readFileSync(join(example, 'package.json'), 'utf8')).dependencies)) {
+    const path = join(folder, 'node_modules', name)
+    mkdirSync(dirname(path), { recursive: true })
+    if (name.startsWith('@hearsay/')) installInto(folder, name)
+    else symlinkSync(join(example, 'node_modules', name), path, 'junction')
+  }
+  for (const file of ['package.json', 'src', 'page'])
+    cpSync(join(example, file), join(folder, file), { recursive: true })
   writeFileSync(join(folder, 'record-reloads.js'), RECORD_RELOADS)
   writeFileSync(join(folder, 'reloads'), '')
   const service = new Service(folder)
@@ -85,14 +90,14 @@ const steps = {
     await assertHandedOver(service, clients)
   },
 
-  async 'the last processes save every room'(service, clients) {
+  async 'a full restart loses no append'(service, clients) {
     await Promise.all([...service.servers].map((server) => service.stop(server)))
     for (let count = 0; count < 3; count++) await service.start()
     assertContains(await clients.readAll(), clients.acknowledged)
     assert.notEqual(service.reloads(), '', 'no reload was recorded')
   },
 
-  async 'kill -9 loses only the unsaved appends of the victim'(service, clients) {
+  async 'kill -9 loses no acknowledged append'(service, clients) {
     // The other servers joined later, so no room is being handed over to this one.
     const [victim] = service.servers
     const saved = clients.acknowledged.splice(0)
@@ -103,10 +108,7 @@ const steps = {
       await service.stop(victim, 'SIGKILL')
     })
     for (const { code, message } of clients.failed) assert.equal(code, 'OUTCOME_UNKNOWN', message)
-    const rooms = await clients.readAll()
-    assertContains(rooms, [...saved, ...clients.acknowledged.filter((append) => !isVictims(append))])
-    const isLost = ({ room, op }) => !rooms.get(room).includes(op)
-    assert.ok(clients.acknowledged.some(isLost), 'no room came back from the database')
+    assertContains(await clients.readAll(), [...saved, ...clients.acknowledged])
   },
 
   async 'a restart of the first process of the README loses no append'(service, clients) {
@@ -126,16 +128,10 @@ const steps = {
     assertContains(await clients.readAll(), clients.acknowledged)
   },
 
-  async 'busy rooms are saved periodically, and survive kill -9 of every process'(service, clients) {
-    const earlier = [...clients.acknowledged]
-    const rooms = await clients.readAll()
-    await clients.during(async () => {
-      for (const [room, { length }] of rooms)
-        await until(async () => (await service.database.load(room)).ops.length >= length, `a save of ${room}`)
-    })
+  async 'kill -9 of every process loses no acknowledged append'(service, clients) {
     await Promise.all([...service.servers].map((server) => service.stop(server, 'SIGKILL')))
     await service.start()
-    assertContains(await clients.readAll(), earlier)
+    assertContains(await clients.readAll(), clients.acknowledged)
   },
 }
 
@@ -170,18 +166,15 @@ class Service {
   servers = []
   /** The standard error of all processes. */
   log = ''
-  /** @type {Database} */
-  database
   #folder
   #children = []
   #requests = 0
 
   constructor(folder) {
     this.#folder = folder
-    this.database = new Database(join(folder, 'data'))
   }
 
-  /** Starts a process whose periodic saves are too rare to hide a failed handover. */
+  /** Starts a process with `--save-ms`, which must still be accepted, and must not delay a save. */
   start() {
     const seeds = this.servers.flatMap(({ gossip }) => ['--join', gossip])
     return this.startWith(`server-${this.#children.length}`, [...seeds, '--save-ms', '86400000'])
@@ -194,8 +187,8 @@ class Service {
   async startWith(name, flags) {
     const child = spawn(
       process.execPath,
-      ['--import', './record-reloads.js', 'src/server.js', '--name', name, ...flags],
-      { cwd: this.#folder },
+      ['--import', './record-reloads.js', 'src/server.js', '--name', name, '--rate-limit', '1000000', ...flags],
+      { cwd: this.#folder, env: { ...process.env, DATABASE_URL: '' } },
     )
     this.#children.push(child)
     child.stderr.on('data', (data) => (this.log += `${name}: ${data}`))

@@ -1,44 +1,110 @@
-/**
- * A stand-in for a database that all processes share: the file `ROOM/VERSION.json` for each saved version of a room.
- */
-import { randomUUID } from 'node:crypto'
-import { link, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+/** The posts of all rooms, in one table of SQLite or PostgreSQL. */
+/** @import { Post } from './rooms.js' */
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 
-export class Database {
-  #directory
+/**
+ * @typedef {object} Driver
+ * @property {(sql: string, values: unknown[]) => Promise<{ rows: unknown[] }>} query
+ * @property {() => unknown} end
+ */
 
-  constructor(directory) {
-    this.#directory = directory
+const TIMEOUT_MS = 5000
+/** The primary key rejects the save of a stale copy. The unique id rejects a retry that the room has forgotten. */
+const SCHEMA = `CREATE TABLE IF NOT EXISTS posts (
+  room TEXT NOT NULL, position BIGINT NOT NULL, id TEXT NOT NULL, post TEXT NOT NULL,
+  PRIMARY KEY (room, position), UNIQUE (room, id)
+)`
+const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_PRIMARYKEY', 'SQLITE_CONSTRAINT_UNIQUE']
+
+export class Database {
+  #driver
+
+  /** @param {{ url?: string | undefined, directory: string }} location PostgreSQL at `url`, or else SQLite. */
+  static async open({ url, directory }) {
+    return new Database(url ? await openPostgres(url) : await openSqlite(directory))
   }
 
-  /** Returns the newest version of a room, or an empty room. */
-  async load(id) {
-    const folder = join(this.#directory, id)
-    await mkdir(folder, { recursive: true })
-    const versions = (await readdir(folder)).filter((file) => file.endsWith('.json'))
-    const version = versions.reduce((newest, file) => Math.max(newest, Number.parseInt(file, 10)), 0)
-    const ops = version === 0 ? [] : JSON.parse(await readFile(join(folder, `${version}.json`), 'utf8'))
-    return { version, ops }
+  /** @param {Driver} driver */
+  constructor(driver) {
+    this.#driver = driver
   }
 
   /**
-   * Stores the next version of a loaded room. Returns `false` if another copy of the room has already done so.
-   * In SQL: UPDATE rooms SET ops = $1, version = version + 1 WHERE id = $2 AND version = $3
+   * Stores all posts, or none. Returns `false` if one of their positions or ids exists.
+   * @param {string} room
+   * @param {Post[]} posts
    */
-  async save(id, room) {
-    const draft = join(this.#directory, id, `${randomUUID()}.draft`)
+  async insert(room, posts) {
+    if (posts.length === 0) return true
+    /** @type {unknown[]} */
+    const values = []
+    const bind = (/** @type {unknown} */ value) => `$${values.push(value)}`
+    const rows = posts.map((post) => `(${[room, post.position, post.id, JSON.stringify(post)].map(bind).join()})`)
     try {
-      await writeFile(draft, JSON.stringify(room.ops))
-      // Creating a link is atomic, and fails if the name exists.
-      await link(draft, join(this.#directory, id, `${room.version + 1}.json`))
-      room.version++
+      await this.#driver.query(`INSERT INTO posts VALUES ${rows.join()}`, values)
       return true
     } catch (error) {
-      if (error.code === 'EEXIST') return false
+      if (UNIQUE_VIOLATIONS.includes(/** @type {{ code: string }} */ (error).code)) return false
       throw error
-    } finally {
-      await rm(draft, { force: true })
     }
+  }
+
+  /**
+   * @param {string} room
+   * @param {number} count
+   */
+  async latest(room, count) {
+    return (await this.#select('room = $1 ORDER BY position DESC LIMIT $2', [room, count])).reverse()
+  }
+
+  /**
+   * @param {string} room
+   * @param {number} from
+   * @param {number} count
+   */
+  read(room, from, count) {
+    return this.#select('room = $1 AND position >= $2 ORDER BY position LIMIT $3', [room, from, count])
+  }
+
+  async close() {
+    await this.#driver.end()
+  }
+
+  /**
+   * @param {string} clauses
+   * @param {unknown[]} values
+   * @returns {Promise<Post[]>}
+   */
+  async #select(clauses, values) {
+    const { rows } = await this.#driver.query(`SELECT post FROM posts WHERE ${clauses}`, values)
+    return /** @type {{ post: string }[]} */ (rows).map(({ post }) => JSON.parse(post))
+  }
+}
+
+/** @type {(url: string) => Promise<Driver>} */
+async function openPostgres(url) {
+  const { Pool } = await import('pg')
+  const pool = new Pool({ connectionString: url, connectionTimeoutMillis: TIMEOUT_MS, query_timeout: TIMEOUT_MS })
+  pool.on('error', (error) => console.error(`An idle connection to PostgreSQL failed: ${error.message}`))
+  // Without the lock, replicas that start together can fail to create the table.
+  await pool.query(`SELECT pg_advisory_xact_lock(hashtext('posts')); ${SCHEMA}`)
+  return pool
+}
+
+/** @type {(directory: string) => Promise<Driver>} */
+async function openSqlite(directory) {
+  const { default: Sqlite } = await import('libsql')
+  mkdirSync(directory, { recursive: true })
+  const sqlite = new Sqlite(join(directory, 'rooms.db'))
+  sqlite.exec(`PRAGMA busy_timeout = ${TIMEOUT_MS}; PRAGMA journal_mode = WAL; ${SCHEMA}`)
+  return {
+    async query(sql, values) {
+      const statement = sqlite.prepare(sql.replaceAll(/\$\d+/g, '?'))
+      if (sql.startsWith('SELECT')) return { rows: statement.all(values) }
+      statement.run(values)
+      return { rows: [] }
+    },
+    end: () => sqlite.close(),
   }
 }

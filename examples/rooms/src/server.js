@@ -1,13 +1,17 @@
-/** One process of the room service: `node server.js --help`. */
+/** One replica: `node server.js --help`. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { text } from 'node:stream/consumers'
 import { parseArgs } from 'node:util'
+import { createAdmin } from '@hearsay/admin'
+import { requestListener } from '@hearsay/admin/node'
 import { createNode } from '@hearsay/node'
-import { shardedState } from '@hearsay/sharding'
+import { createApp } from './app.js'
 import { Database } from './database.js'
+import { importJsonRooms } from './import-json.js'
+import { openRooms } from './rooms.js'
 
-const MAX_OP_BYTES = 10_000
+/** Time that HTTP requests get to finish at shutdown. */
+const DRAIN_TIMEOUT_MS = 3000
 
 const { values } = parseArgs({
   options: {
@@ -16,16 +20,23 @@ const { values } = parseArgs({
     gossip: { type: 'string', default: '0' },
     join: { type: 'string', multiple: true, default: [] },
     data: { type: 'string', default: 'data' },
-    'save-ms': { type: 'string', default: '5000' },
+    'rate-limit': { type: 'string', default: '20' },
+    // Accepted for compatibility. Every post is saved before it is confirmed, which satisfies any interval.
+    'save-ms': { type: 'string' },
     help: { type: 'boolean', default: false },
   },
 })
 if (values.help) {
   console.log(
-    'server [--name NAME] [--http PORT] [--gossip PORT] [--join HOST:PORT]… [--data DIRECTORY] [--save-ms MS]',
+    'server [--name NAME] [--http PORT] [--gossip PORT] [--join HOST:PORT]… [--data DIRECTORY] [--rate-limit POSTS]',
   )
   process.exit(0)
 }
+const rateLimit = Number(values['rate-limit'])
+if (!(rateLimit >= 1)) throw Object.assign(new Error('Set --rate-limit to 1 or more.'), { code: 'CONFIG_INVALID' })
+
+const database = await Database.open({ url: process.env.DATABASE_URL, directory: values.data })
+await importJsonRooms(values.data, database)
 
 // Without seeds, a restarted process would serve old rooms before the others have found it. With a seed, even its own
 // address, it waits for them.
@@ -39,40 +50,30 @@ const node = await createNode({
   requireJoin: values.join.length > 0,
 })
 
-const database = new Database(values.data)
-const rooms = await shardedState(node, 'rooms', {
-  load: (id) => database.load(id),
-  save: (id, room) => database.save(id, room),
-  saveIntervalMs: Number(values['save-ms']),
-  // Methods run on the process that holds the room, one at a time.
-  methods: {
-    append: (room, op) => ({ position: room.ops.push(op) - 1, heldBy: node.name }),
-    read: (room) => ({ ops: [...room.ops], heldBy: node.name }),
-  },
+const rooms = await openRooms(node, database, rateLimit)
+// Fetches the presence entries of the other replicas.
+await node.announce()
+
+const app = await createApp(rooms, node.name)
+const url = await app.listen({ host: '127.0.0.1', port: Number(values.http) })
+
+// The live page has its own port, so that exposing the chat does not expose the cluster.
+const admin = createAdmin(node)
+const adminServer = createServer(requestListener(admin)).listen(0, '127.0.0.1')
+await once(adminServer, 'listening')
+const { port } = /** @type {import('node:net').AddressInfo} */ (adminServer.address())
+
+await new Promise((resolve) => {
+  // `disconnect` means that start.js has died.
+  for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, resolve)
+  process.channel?.unref()
+  console.log(JSON.stringify({ name: node.name, url, gossip: node.address, livePage: `http://127.0.0.1:${port}` }))
 })
 
-/** Returns the status and the body of the response. */
-async function route(request) {
-  const id = /^\/rooms\/([a-z0-9-]{1,64})$/.exec(request.url)?.[1]
-  if (id === undefined) return [404, { message: 'use /rooms/ID, with lowercase letters, digits and dashes' }]
-  if (request.method === 'GET') return [200, await rooms.for(id).read()]
-  if (request.method !== 'POST') return [405, { message: 'use GET or POST' }]
-  if (!(Number(request.headers['content-length']) <= MAX_OP_BYTES))
-    return [413, { message: `send a Content-Length of at most ${MAX_OP_BYTES}` }]
-  return [200, await rooms.for(id).append(await text(request))]
-}
-
-const server = createServer(async (request, response) => {
-  const [status, body] = await route(request).catch(({ code, message }) => [503, { code, message }])
-  response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`)
-})
-await once(server.listen(Number(values.http), '127.0.0.1'), 'listening')
-
-for (const signal of ['SIGINT', 'SIGTERM'])
-  process.once(signal, async () => {
-    // Requests in flight still need the node.
-    await once(server.close(), 'close')
-    // Hands the rooms over to the other processes. The last one saves them.
-    await node.leave()
-  })
-console.log(JSON.stringify({ name: node.name, url: `http://127.0.0.1:${server.address().port}`, gossip: node.address }))
+// Requests need the node, and the node needs the database, so they close in that order.
+admin.close()
+adminServer.close().closeAllConnections()
+setTimeout(() => app.server.closeAllConnections(), DRAIN_TIMEOUT_MS).unref()
+await app.close() // closes the WebSockets, whose pages reconnect to another replica
+await node.leave() // hands the rooms over
+await database.close()

@@ -1,0 +1,74 @@
+/** Renders a room. Names and posts are always inserted as text. */
+import { joinRoom } from './client.js'
+
+const MAX_SHOWN_POSTS = 2000
+
+/** @param {string} id */
+const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id))
+/** @param {string} id */
+const input = (id) => /** @type {HTMLInputElement} */ (byId(id))
+
+const query = new URLSearchParams(location.search)
+const room = query.get('room') ?? 'lobby'
+const author = query.get('author') ?? sessionStorage.author ?? `guest-${Math.floor(Math.random() * 10_000)}`
+input('room').value = room
+input('author').value = author
+if (input('room').reportValidity() && input('author').reportValidity()) showRoom()
+else byId('status').textContent = 'Choose another room or name.'
+
+function showRoom() {
+  sessionStorage.author = author
+  document.title = byId('title').textContent = `#${room}`
+
+  const client = joinRoom(room, author, (event) => {
+    if (event.type === 'posts') {
+      const list = byId('posts')
+      list.append(...event.posts.map((post) => item(post.author, `#${post.position}`, post.text)))
+      while (list.childElementCount > MAX_SHOWN_POSTS) list.firstElementChild?.remove()
+    } else if (event.type === 'people') {
+      const people = event.people.toSorted((a, b) => a.name.localeCompare(b.name))
+      byId('count').textContent = `${event.count} here`
+      byId('people').replaceChildren(...people.map(({ name, replica }) => item(name, replica)))
+    } else if (event.type === 'caught-up') {
+      showStatus('online', `Connected to ${event.replica} · room on ${event.heldBy}`)
+      byId('notice').textContent = ''
+    } else if (event.type === 'error') {
+      byId('notice').textContent = event.message
+    } else {
+      showStatus('offline', 'Reconnecting…')
+    }
+    showOutbox()
+  })
+
+  function showOutbox() {
+    byId('outbox').replaceChildren(...client.outbox.map(({ text }) => item(author, 'sending…', text)))
+  }
+
+  byId('composer').addEventListener('submit', (event) => {
+    event.preventDefault()
+    const text = input('text').value.trim()
+    if (text === '' || client.post(text)) input('text').value = ''
+    else byId('notice').textContent = 'Too many unsent posts. Wait until they have been sent.'
+    showOutbox()
+    byId('log').scrollTop = 0 // the bottom, in a reversed column
+  })
+  addEventListener('beforeunload', (event) => {
+    if (client.outbox.length > 0) event.preventDefault()
+  })
+}
+
+/** @type {(state: string, text: string) => void} */
+function showStatus(state, text) {
+  byId('status').className = state
+  // A screen reader would announce an unchanged status again.
+  if (byId('status').textContent !== text) byId('status').textContent = text
+}
+
+/** @type {(name: string, detail: string, text?: string) => HTMLElement} */
+function item(name, detail, text) {
+  const row = document.createElement('li')
+  row.classList.toggle('own', name === author)
+  for (const [tag, textContent] of Object.entries({ bdi: name, small: detail, p: text }))
+    if (textContent !== undefined) row.append(Object.assign(document.createElement(tag), { textContent }))
+  return row
+}

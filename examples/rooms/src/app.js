@@ -1,0 +1,86 @@
+/** The routes: the page, its WebSocket, and the same rooms over plain HTTP. */
+import { randomUUID } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
+import websocket from '@fastify/websocket'
+import Fastify from 'fastify'
+import { serveConnection } from './connection.js'
+import { MAX_TEXT_BYTES } from './rooms.js'
+
+/** @typedef {{ Params: { room: string }, Querystring: { author: string, from?: number } }} RoomRoute */
+/** @typedef {import('fastify').FastifyRequest<RoomRoute>} Request */
+
+const ROOM_PATH = '/rooms/:room(^[a-z0-9-]{1,64}$)'
+const SOCKET_LIMITS = { maxPayload: 64 * 1024, closeTimeout: 1000 }
+const MAX_AUTHOR_LENGTH = 32
+const PAGE_FILES = {
+  'index.html': 'text/html',
+  'style.css': 'text/css',
+  'view.js': 'text/javascript',
+  'client.js': 'text/javascript',
+}
+const querystring = {
+  type: 'object',
+  properties: {
+    author: { type: 'string', pattern: '^\\P{Cc}+$', maxLength: MAX_AUTHOR_LENGTH, default: 'anonymous' },
+    from: { type: 'integer', minimum: 0 },
+  },
+}
+
+/**
+ * @param {import('./rooms.js').Rooms} rooms
+ * @param {string} replica
+ */
+export async function createApp(rooms, replica) {
+  const app = Fastify({ bodyLimit: MAX_TEXT_BYTES, logger: { level: 'warn', stream: process.stderr } })
+  await app.register(websocket, { options: SOCKET_LIMITS })
+  app.removeAllContentTypeParsers()
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
+  app.setErrorHandler((/** @type {import('fastify').FastifyError} */ { statusCode, code, message }, _request, reply) =>
+    reply.code(statusCode ?? 503).send({ code, message }),
+  )
+  app.setNotFoundHandler((_request, reply) =>
+    reply.code(404).send({ code: 'NOT_FOUND', message: 'Use /rooms/ID, with lowercase letters, digits and dashes.' }),
+  )
+  // Browsers let any site open a WebSocket or submit a form.
+  app.addHook('onRequest', async ({ headers: { origin, host } }, reply) => {
+    if (origin && URL.parse(origin)?.host !== host)
+      return reply.code(403).send({ code: 'FOREIGN_ORIGIN', message: 'Use the page that this server provides.' })
+  })
+
+  for (const [file, type] of Object.entries(PAGE_FILES)) {
+    const content = readFileSync(new URL(`../page/${file}`, import.meta.url))
+    app.get(file === 'index.html' ? '/' : `/${file}`, (_request, reply) => reply.type(type).send(content))
+  }
+
+  const schema = { querystring }
+  app.get(`${ROOM_PATH}/socket`, { schema, websocket: true }, (socket, request) => {
+    const { query, params } = /** @type {Request} */ (request)
+    return serveConnection(socket, rooms, { ...query, room: params.room, replica })
+  })
+
+  app.all(ROOM_PATH, { schema }, async (request, reply) => {
+    const { method, query, params, body } = /** @type {Request} */ (request)
+    if (method === 'GET') return reply.type('application/json').send(Readable.from(history(params.room)))
+    if (method !== 'POST') return reply.code(405).send({ code: 'METHOD_NOT_ALLOWED', message: 'Use GET or POST.' })
+    return rooms.post(params.room, { id: randomUUID(), author: query.author, text: String(body ?? '') })
+  })
+
+  /**
+   * Yields JSON page by page, because a history may not fit in memory.
+   * @param {string} room
+   */
+  async function* history(room) {
+    for (let from = 0; ; ) {
+      const { posts, end, heldBy } = await rooms.read(room, from)
+      yield (from === 0 ? '{"ops":[' : ',') + posts.map(({ text }) => JSON.stringify(text)).join()
+      from += posts.length
+      if (from >= end) {
+        yield `],"heldBy":${JSON.stringify(heldBy)}}\n`
+        return
+      }
+    }
+  }
+
+  return app
+}

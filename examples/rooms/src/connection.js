@@ -1,0 +1,105 @@
+/** One WebSocket: it receives drafts, and sends the posts and the people of a room. */
+import { z } from 'zod'
+import { follow } from './feed.js'
+import { MAX_TEXT_BYTES } from './rooms.js'
+
+/**
+ * @typedef {{ type: 'posts', posts: import('./rooms.js').Post[] }
+ *   | { type: 'caught-up', replica: string, heldBy: string }
+ *   | { type: 'people', count: number, people: { name: string, replica: string }[] }
+ *   | { type: 'error', code: string, message: string }} ServerMessage
+ */
+
+const MAX_BUFFERED_BYTES = 4 * 1024 * 1024
+const MAX_LISTED_PEOPLE = 50
+const PING_INTERVAL_MS = 15_000
+
+const draftSchema = z.object({
+  id: z.uuid(),
+  text: z.string().refine((text) => text !== '' && Buffer.byteLength(text) <= MAX_TEXT_BYTES),
+})
+
+/** @param {string} json */
+function parseDraft(json) {
+  try {
+    return draftSchema.parse(JSON.parse(json))
+  } catch {
+    const message = `Send JSON with a UUID as "id", and a "text" of 1 to ${MAX_TEXT_BYTES} bytes.`
+    throw Object.assign(new Error(message), { code: 'INVALID_POST' })
+  }
+}
+
+/**
+ * @param {import('ws').WebSocket} socket
+ * @param {import('./rooms.js').Rooms} rooms
+ * @param {{ replica: string, room: string, author: string, from?: number }} client
+ */
+export async function serveConnection(socket, rooms, { replica, room, author, from }) {
+  const closed = new AbortController()
+  const { signal } = closed
+  socket.on('close', () => closed.abort())
+  terminateIfUnresponsive(socket)
+
+  /** @param {ServerMessage} message */
+  function send(message) {
+    // A slow client reconnects, and then catches up at its own pace.
+    if (socket.bufferedAmount > MAX_BUFFERED_BYTES) socket.terminate()
+    return new Promise((resolve) => socket.send(JSON.stringify(message), resolve))
+  }
+
+  /** @param {unknown} error */
+  function sendError(error) {
+    const { code = 'UNAVAILABLE', message } = /** @type {NodeJS.ErrnoException} */ (error)
+    send({ type: 'error', code, message })
+  }
+
+  async function sharePresence() {
+    const presence = rooms.presence(room)
+    const entry = presence.track(author)
+    socket.on('close', () => entry.untrack())
+    for await (const _diff of presence.watch({ signal })) {
+      const listed = [...presence.list()].slice(0, MAX_LISTED_PEOPLE)
+      const people = listed.map(([name, tabs]) => ({ name, replica: tabs[0]?.member ?? '' }))
+      await send({ type: 'people', count: presence.size, people })
+    }
+  }
+
+  // Success needs no reply: the sender finds its post in the feed.
+  socket.on('message', async (data) => {
+    try {
+      await rooms.post(room, { ...parseDraft(data.toString()), author })
+    } catch (error) {
+      sendError(error)
+    }
+  })
+
+  try {
+    const feed = follow(rooms, room, {
+      from,
+      onPosts: (posts) => send({ type: 'posts', posts }),
+      onCaughtUp: (heldBy) => send({ type: 'caught-up', replica, heldBy }),
+      signal,
+    })
+    await Promise.all([feed, sharePresence()])
+  } catch (error) {
+    sendError(error)
+    socket.close()
+  }
+}
+
+/**
+ * Without pings, a client that has lost its network would stay in the list of people.
+ * @param {import('ws').WebSocket} socket
+ */
+function terminateIfUnresponsive(socket) {
+  let hasAnswered = true
+  socket.on('pong', () => {
+    hasAnswered = true
+  })
+  const timer = setInterval(() => {
+    if (!hasAnswered) return socket.terminate()
+    hasAnswered = false
+    socket.ping()
+  }, PING_INTERVAL_MS)
+  socket.on('close', () => clearInterval(timer))
+}

@@ -1,0 +1,113 @@
+/** The rooms: each lives on one replica, which numbers its posts, saves them and publishes them. */
+import { counter, defineKey, defineTopic } from '@hearsay/node'
+import { shardedState } from '@hearsay/sharding'
+
+/**
+ * @typedef {{ id: string, author: string, text: string }} Draft The sender chooses `id`, and keeps it for retries.
+ * @typedef {Draft & { position: number }} Post Positions count from 0 in each room, without holes.
+ * @typedef {{ version: number, posts: Post[] }} Room The number of saved posts, and the most recent posts.
+ * @typedef {Awaited<ReturnType<typeof openRooms>>} Rooms
+ */
+
+export const MAX_TEXT_BYTES = 10_000
+/** Number of saved posts that a room keeps in memory, and that one read returns. */
+const PAGE_SIZE = 100
+/** Bounds the unsaved posts of a room, and so the size of a save. */
+const MAX_QUEUED_CALLS = 500
+const RATE_WINDOW_MS = 10_000
+
+/** @type {import('@hearsay/node').TopicDefinition<Post[]>} */
+const newPosts = defineTopic('posts')
+const postCounts = defineKey('post-counts', { type: counter })
+
+/** @param {Post[]} posts */
+const nextPosition = (posts) => (posts.at(-1)?.position ?? -1) + 1
+
+/**
+ * @param {import('@hearsay/node').HearsayNode} node
+ * @param {import('./database.js').Database} database
+ * @param {number} rateLimit Maximum posts per author and window.
+ */
+export async function openRooms(node, database, rateLimit) {
+  /** @param {string} name */
+  const topic = (name) => node.topic(newPosts.for(name))
+
+  const rooms = await shardedState(node, 'rooms', {
+    durable: true,
+    maxQueuedCalls: MAX_QUEUED_CALLS,
+
+    /** @returns {Promise<Room>} */
+    async load(name) {
+      const posts = await database.latest(name, PAGE_SIZE)
+      return { version: nextPosition(posts), posts }
+    },
+
+    async save(name, room) {
+      const unsaved = room.posts.filter(({ position }) => position >= room.version)
+      if (!(await database.insert(name, unsaved))) return false
+      room.version = nextPosition(room.posts)
+      room.posts = room.posts.slice(-PAGE_SIZE)
+      // Not awaited, because the room would wait for its slowest subscriber. Feeds recover from a lost publish.
+      topic(name).publish(unsaved).catch(console.error)
+      return true
+    },
+
+    // A room runs one method at a time, so these do no I/O.
+    methods: {
+      /**
+       * @param {Room} room
+       * @param {Draft} draft
+       */
+      append(room, draft) {
+        const earlier = room.posts.find(({ id }) => id === draft.id)
+        const position = earlier?.position ?? nextPosition(room.posts)
+        if (!earlier) room.posts.push({ ...draft, position })
+        return { position, heldBy: node.name }
+      },
+
+      /**
+       * @param {Room} room
+       * @param {number} from
+       */
+      read(room, from) {
+        const posts = room.posts.filter(({ position }) => position >= from).slice(0, PAGE_SIZE)
+        return { posts, end: nextPosition(room.posts), heldBy: node.name }
+      },
+    },
+  })
+
+  return {
+    topic,
+    /** @param {string} name */
+    presence: (name) => node.presence(`rooms/${name}`),
+
+    /**
+     * Resolves once the post is in the database.
+     * @param {string} name
+     * @param {Draft} draft
+     */
+    async post(name, draft) {
+      const key = node.kv.key(postCounts.for(draft.author))
+      const { value: count } = await key.update((count) => count.add(1, { windowMs: RATE_WINDOW_MS }))
+      if (count.value > rateLimit) {
+        const message = `The limit is ${rateLimit} posts in ${RATE_WINDOW_MS / 1000} seconds. Wait a moment.`
+        throw Object.assign(new Error(message), { code: 'RATE_LIMITED', statusCode: 429 })
+      }
+      return rooms.for(name).append(draft)
+    },
+
+    /**
+     * Returns a page of posts, and in `end` the position of the room's next post.
+     * @param {string} name
+     * @param {number} [from] The first position. Default: that of the oldest post in memory.
+     */
+    async read(name, from) {
+      const page = await rooms.for(name).read(from ?? 0)
+      const oldest = page.posts[0]?.position ?? page.end
+      if (from === undefined || from === oldest) return page
+      const posts = await database.read(name, from, PAGE_SIZE)
+      if (posts[0]?.position === from) return { ...page, posts }
+      throw Object.assign(new Error(`The room has no post ${from}. Reload the page.`), { code: 'NO_SUCH_POST' })
+    },
+  }
+}

@@ -1,0 +1,152 @@
+// Two replicas in one process, with real WebSockets and SQLite.
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createNode } from '@hearsay/node'
+import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { WebSocket } from 'ws'
+import { createApp } from '../src/app.js'
+import { Database } from '../src/database.js'
+import { follow } from '../src/feed.js'
+import { openRooms } from '../src/rooms.js'
+
+const RATE_LIMIT = 5
+const directory = mkdtempSync(join(tmpdir(), 'hearsay-rooms-'))
+const database = await Database.open({ directory })
+const one = await startReplica('one', [])
+const two = await startReplica('two', [one.node.address])
+
+async function startReplica(name, seeds) {
+  const node = await createNode({ name, bindAddress: '127.0.0.1', bindPort: 0, join: seeds })
+  const rooms = await openRooms(node, database, RATE_LIMIT)
+  await node.announce()
+  const app = await createApp(rooms, name)
+  return { node, rooms, app, url: await app.listen({ host: '127.0.0.1', port: 0 }) }
+}
+
+afterEach(() => vi.restoreAllMocks())
+afterAll(async () => {
+  await Promise.all([one, two].map(({ app }) => app.close()))
+  await Promise.all([one, two].map(({ node }) => node.leave()))
+  await database.close()
+  rmSync(directory, { recursive: true, force: true })
+})
+
+const draft = (text) => ({ id: randomUUID(), author: randomUUID(), text })
+const numbers = (count) => Array.from({ length: count }, (_, index) => `${index}`)
+const fill = (room, count) => Promise.all(numbers(count).map((text) => one.rooms.post(room, draft(text))))
+
+async function connect(room, query = '') {
+  const socket = new WebSocket(`${two.url}/rooms/${room}/socket?${query}`)
+  const messages = []
+  socket.on('message', (data) => messages.push(JSON.parse(data)))
+  const errors = () => messages.flatMap(({ code }) => code ?? [])
+  await expect.poll(() => messages.some(({ type }) => type === 'caught-up' || type === 'error')).toBe(true)
+  return { socket, errors, texts: () => messages.flatMap(({ posts = [] }) => posts.map(({ text }) => text)) }
+}
+
+it('shares saves among concurrent posts, and writes each post once', async () => {
+  const insert = vi.spyOn(database, 'insert')
+  await fill('burst', 250)
+  expect(insert.mock.calls.length).toBeLessThan(125)
+  expect(insert.mock.calls.flatMap(([, posts]) => posts)).toHaveLength(250)
+})
+
+it('keeps 100 posts in memory, and catches up on older ones from the database', async () => {
+  await fill('long', 250)
+  expect((await connect('long')).texts()).toEqual(numbers(250).slice(150))
+  expect((await connect('long', 'from=7')).texts()).toEqual(numbers(250).slice(7))
+  expect((await two.app.inject('/rooms/long')).json().ops).toEqual(numbers(250))
+  expect((await connect('long', 'from=251')).errors()).toEqual(['NO_SUCH_POST'])
+})
+
+it('delivers a last post that was saved but never published, and does not repeat it on a retry', async () => {
+  const client = await connect('unknown')
+  const insert = database.insert.bind(database)
+  vi.spyOn(database, 'insert').mockImplementationOnce(async (...args) => {
+    await insert(...args)
+    throw new Error('the reply of the database was lost')
+  })
+  const post = draft('last')
+  await expect(one.rooms.post('unknown', post)).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' })
+  await expect.poll(client.texts).toEqual(['last'])
+  expect(await two.rooms.post('unknown', post)).toMatchObject({ position: 0 })
+  expect(await database.latest('unknown', 9)).toHaveLength(1)
+})
+
+it('rejects the retry of a post that has left memory, and keeps serving the room', async () => {
+  const post = draft('first')
+  await one.rooms.post('late', post)
+  await fill('late', 100)
+  await expect(two.rooms.post('late', post)).rejects.toMatchObject({ code: 'NOT_SAVED' })
+  expect(await two.rooms.post('late', draft('next'))).toMatchObject({ position: 101 })
+})
+
+it('repairs a hole, a repeated publish and a gap without waiting for the poll', async ({ onTestFinished }) => {
+  const stopped = new AbortController()
+  onTestFinished(() => stopped.abort())
+  vi.spyOn(globalThis, 'setInterval').mockReturnValueOnce(undefined)
+  const subscribe = vi.fn()
+  const positions = []
+  const onPosts = async (posts) => positions.push(...posts.map(({ position }) => position))
+  await new Promise((onCaughtUp) =>
+    follow({ ...two.rooms, topic: () => ({ subscribe }) }, 'holes', { onPosts, onCaughtUp, signal: stopped.signal }),
+  )
+  const [receive, { onGap }] = subscribe.mock.lastCall
+  await fill('holes', 3)
+  const { posts } = await one.rooms.read('holes')
+  for (const position of [0, 0, 2]) receive([posts[position]])
+  await expect.poll(() => positions).toEqual([0, 1, 2])
+  await fill('holes', 1)
+  onGap()
+  await expect.poll(() => positions).toEqual([0, 1, 2, 3])
+})
+
+it('publishes a post to other replicas only after it is saved', async () => {
+  const published = []
+  await two.rooms.topic('live').subscribe((posts) => void published.push(...posts.map(({ text }) => text)))
+  vi.spyOn(database, 'insert').mockRejectedValueOnce(new Error('the database is down'))
+  expect((await one.app.inject().post('/rooms/live').body('lost')).statusCode).toBe(503)
+  await one.rooms.post('live', draft('saved'))
+  await expect.poll(() => published).toEqual(['saved'])
+})
+
+it('limits the rate of each author, over HTTP and WebSockets', async () => {
+  // A burst may span two windows.
+  const burst = numbers(2 * RATE_LIMIT + 1)
+  const post = async (author) => (await one.app.inject().post(`/rooms/rate?author=${author}`).body('hi')).statusCode
+  expect(await Promise.all(burst.map(() => post('guest-1')))).toContain(429)
+  expect(await post('guest-2')).toBe(200)
+  const { socket, errors } = await connect('rate', 'author=guest-3')
+  for (const text of burst) socket.send(JSON.stringify(draft(text)))
+  await expect.poll(errors).toContain('RATE_LIMITED')
+})
+
+it('reports invalid drafts, and closes a socket that sends an oversized message', async () => {
+  const { socket, errors, texts } = await connect('invalid', `author=${encodeURIComponent('a/🙂')}`)
+  const invalid = ['{', 'null', ...['', 'é'.repeat(5001), 7].map((text) => JSON.stringify(draft(text)))]
+  for (const message of [...invalid, JSON.stringify(draft('cut \ud83d'))]) socket.send(message)
+  await expect.poll(texts).toEqual([expect.stringMatching(/^cut /)])
+  expect(errors()).toEqual(invalid.map(() => 'INVALID_POST'))
+  socket.send('x'.repeat(70_000))
+  await once(socket, 'close')
+})
+
+it.each([
+  [200, '/rooms/http', { method: 'POST', body: '{', headers: { 'content-type': 'application/json' } }],
+  [400, `/rooms/http?author=${'x'.repeat(33)}`, {}],
+  [403, '/rooms/http/socket', { headers: { origin: 'null' } }],
+  [404, '/rooms/Upper', {}],
+  [405, '/rooms/http', { method: 'DELETE' }],
+  [413, '/rooms/http', { method: 'POST', body: 'x'.repeat(10_001) }],
+])('responds with %i to %s', async (status, url, options) => {
+  expect((await one.app.inject({ url, ...options })).statusCode).toBe(status)
+})
+
+it('responds with 503 and a code if a room cannot be loaded', async () => {
+  vi.spyOn(database, 'latest').mockRejectedValue(new Error('the database is down'))
+  const response = await fetch(`${one.url}/rooms/down`)
+  expect([response.status, (await response.json()).code]).toEqual([503, 'LOAD_FAILED'])
+})
