@@ -5,12 +5,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../lock.mjs'
 import { importSource } from './source.mjs'
-import { aligned } from './table.mjs'
 
 const page = join(root, 'docs', 'reference', 'configuration.md')
 const introduction = `# Settings of hearsayd
 
-[Configuration](../configuration.md) says how flags, variables and files work together. This page is made from the source by
+[Configuration](../configuration.md) explains how flags, environment variables and YAML keys combine. This page is generated from the source by
 \`npm run generate\`.`
 
 const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await importSource(
@@ -18,30 +17,31 @@ const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await imp
   'flag.ts',
   'flags.ts',
 )
-const text = `${introduction}\n\n${tables()}`
+const text = `${introduction}\n\n${sections()}`
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {
   console.error('docs/reference/configuration.md is not what the source says: run npm run generate')
   process.exit(1)
 } else console.log('docs/reference/configuration.md is what the source says')
 
-function tables() {
+function sections() {
   const entries = Object.entries(flags)
   const groups = [...new Set(entries.map(([, flag]) => flag.group))]
   return groups
-    .map((group) => `## ${group}\n\n${table(entries.filter(([, flag]) => flag.group === group)).join('\n')}\n`)
+    .map((group) => `## ${group}\n\n${list(entries.filter(([, flag]) => flag.group === group)).join('\n')}\n`)
     .join('\n')
 }
 
-function table(entries) {
-  const rows = entries.map(([name, flag]) => [
-    `\`-${name}\``,
-    code(yamlPath(name, flag)),
-    code(environmentName(name, flag)),
-    defaults(flag),
-    flag.help.replaceAll('|', '\\|'),
+/** A list, because the three names of a setting are too long to fit side by side in a table. */
+function list(entries) {
+  return entries.flatMap(([name, flag]) => [
+    `- **\`-${name}\`**: ${flag.help}`,
+    ...[
+      ['Default', defaults(flag)],
+      ['YAML', code(yamlPath(name, flag))],
+      ['Variable', code(environmentName(name, flag))],
+    ].flatMap(([label, text]) => (text === '' ? [] : `  - ${label}: ${text}`)),
   ])
-  return aligned([['flag', 'key in a file', 'variable', 'default', 'meaning'], ...rows])
 }
 
 function defaults(flag) {

@@ -1,23 +1,25 @@
-// Generates the options page and the errors page of docs/reference from the source. `npm run generate` writes them;
+// Generates the options pages and the errors page of docs/reference from the source. `npm run generate` writes them;
 // with `--check` it fails if they are out of date.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../lock.mjs'
 import { publicApi } from '../public-api.mjs'
 import { errorsPage } from './reference/errors.mjs'
-import { optionsPage } from './reference/options.mjs'
+import { optionPages } from './reference/option-pages.mjs'
+import { collectOptions } from './reference/options.mjs'
 
 const api = publicApi()
 const problems = []
-for (const [name, lines] of [
-  ['options.md', optionsPage(api, problems)],
-  ['errors.md', errorsPage(api, problems)],
-]) {
-  const page = join(root, 'docs', 'reference', name)
+const folder = join(root, 'docs', 'reference')
+const pages = new Map([...optionPages(collectOptions(api, problems)), ['errors.md', errorsPage(api, problems)]])
+for (const name of readdirSync(join(folder, 'options')))
+  if (!pages.has(`options/${name}`)) problems.push(`docs/reference/options/${name} belongs to no package: delete it`)
+for (const [name, lines] of pages) {
+  const page = join(folder, name)
   const text = `${lines.join('\n')}\n`
   if (!process.argv.includes('--check')) writeFileSync(page, text)
-  else if (readFileSync(page, 'utf8') !== text)
+  else if (!existsSync(page) || readFileSync(page, 'utf8') !== text)
     problems.push(`docs/reference/${name} is not what the source says: run npm run generate`)
 }
 for (const problem of new Set(problems)) console.error(problem)

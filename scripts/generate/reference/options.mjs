@@ -1,61 +1,54 @@
-// Generates the options page from the parameters of the exported functions and classes, and from the profiles.
+// Collects the options from the parameters of the exported functions and classes, and from the profiles.
 
-import { relative } from 'node:path'
+import { relative, sep } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import ts from 'typescript'
 import { root } from '../../lock.mjs'
 import { declared, isInternal, isOwn } from '../../public-api.mjs'
 import { importSource } from '../source.mjs'
-import { aligned } from '../table.mjs'
 
-/** Entry points that are listed first. Users of `@hearsay/node` do not need the remaining ones. */
-const firstEntries = [
-  '@hearsay/node',
-  '@hearsay/sharding',
-  '@hearsay/socket.io-adapter',
-  '@hearsay/lease',
-  '@hearsay/admin',
-]
+/** The packages that applications use directly, which are listed first. */
+const firstPackages = ['node', 'messaging', 'kv', 'ring', 'sharding', 'socket.io-adapter', 'lease', 'admin']
 /** Entry points that applications do not import: internal packages and test helpers. */
 const left = /^@hearsay\/(cli|config|daemon|runtime|simulator)$|\/(internal|laws|contract|test-kit|dump)$/
 /** The most commonly used exports, which are listed first. */
-const first = ['createNode', 'HearsayNode', 'KvStore', 'Ring']
+const first = ['createNode', 'HearsayNode', 'Rpc', 'RingRpc', 'Topic', 'KvStore', 'TypedKey', 'CrdtKey', 'Ring']
 /** Interfaces that applications implement rather than call. */
-const implemented = ['AdminNode', 'RingStore', 'SeedProvider', 'TransportSource']
+const implemented = ['AdminNode', 'AdminRing', 'Disk', 'RingStore', 'SeedProvider', 'TransportSource']
 /** The variable name that the manual uses for an instance of each type. */
-const objects = { HearsayNode: 'node', KvStore: 'node.kv', SerfNode: 'node.serf' }
+const objects = {
+  HearsayNode: 'node',
+  KvStore: 'node.kv',
+  SerfNode: 'node.serf',
+  Rpc: 'node.rpc(definition)',
+  RingRpc: 'ring.rpc(definition)',
+}
 
 const { profiles } = await importSource('apps/node/src', 'options.ts')
 
-/** Returns the lines of the page, and adds undocumented options to `problems`. */
-export function optionsPage({ checker, exports }, problems) {
-  const told = new Map()
-  const lines = [
-    '# Options',
-    '',
-    'The options of all public functions and classes. Durations are in milliseconds. This page is generated from the source by',
-    '`npm run generate`.',
-  ]
-  const others = [...exports.keys()].filter((entry) => !firstEntries.includes(entry) && !left.test(entry))
-  for (const entry of [...firstEntries, ...others]) {
-    const internal = new Set(exports.get(`${entry}/internal`)?.map((symbol) => declared(checker, symbol)))
-    const sections = exports
-      .get(entry)
-      .filter((exported) => !internal.has(declared(checker, exported)) && !implemented.includes(exported.name))
-      .sort((a, b) => rank(a) - rank(b))
-      .flatMap(callsOf)
-      .flatMap(({ call, about, parameter }) => {
-        const type = checker.getNonNullableType(checker.getTypeOfSymbol(parameter))
-        const rows = rowsOf(type, '', call.startsWith('createNode('))
-        const key = JSON.stringify(rows)
-        told.get(key)?.alike.add(call)
-        if (rows.length === 0 || told.has(key)) return []
-        const section = { call, about, rows, alike: new Set() }
-        told.set(key, section)
-        return [section]
-      })
-    if (sections.length > 0) lines.push('', `## ${entry}`, ...sections)
-  }
-  return lines.flatMap((line) => (typeof line === 'string' ? [line] : linesOf(line)))
+/** Returns the sections of each package, and adds undocumented options to `problems`. */
+export function collectOptions({ checker, exports }, problems) {
+  const packages = new Map(firstPackages.map((name) => [name, []]))
+  const symbols = [...exports]
+    .filter(([entry]) => !left.test(entry))
+    .flatMap(([entry, all]) => {
+      const internal = new Set(exports.get(`${entry}/internal`)?.map((symbol) => declared(checker, symbol)))
+      return all.filter(
+        (exported) => !internal.has(declared(checker, exported)) && !implemented.includes(exported.name),
+      )
+    })
+    .sort((a, b) => rank(a) - rank(b))
+  for (const exported of symbols)
+    for (const { call, about, type } of callsOf(exported)) {
+      const options = rowsOf(type, '', call.startsWith('createNode('))
+      if (options.length === 0) continue
+      const [, name] = placeOf(declared(checker, exported)).split(sep)
+      const sections = packages.get(name) ?? []
+      const same = sections.find((section) => isDeepStrictEqual(section.options, options))
+      if (same) same.alike.add(call)
+      else packages.set(name, [...sections, { call, about, options, alike: new Set() }])
+    }
+  return packages
 
   /** Functions, constructors and methods that take options. */
   function callsOf(exported) {
@@ -64,13 +57,12 @@ export function optionsPage({ checker, exports }, problems) {
     if (isDeprecated(exported) || isDeprecated(symbol) || !isOwn(symbol) || name.endsWith('Error')) return []
     const withOptions = (called, signatures) =>
       signatures.flatMap((signature) => {
-        const parameter = signature.parameters.at(-1)
-        if (!parameter || !takesOptions(parameter) || isDeprecated(signature) || isInternal(signature)) return []
+        const parameters = signature.parameters.flatMap(expand)
+        const last = parameters.at(-1)
+        if (!last || !takesOptions(last) || isDeprecated(signature) || isInternal(signature)) return []
         // A destructured parameter has no name.
-        const parameters = signature.parameters
-          .map((each) => (each.name.startsWith('__') ? 'options' : each.name))
-          .join(', ')
-        return [{ call: `${called}(${parameters})`, about: commentOf(signature), parameter }]
+        const names = parameters.map((each) => (each.name.startsWith('__') ? 'options' : each.name))
+        return [{ call: `${called}(${names.join(', ')})`, about: commentOf(signature), type: last.type }]
       })
     const type = symbol.flags & ts.SymbolFlags.Value ? checker.getTypeOfSymbol(symbol) : undefined
     const isObject = symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)
@@ -87,9 +79,16 @@ export function optionsPage({ checker, exports }, problems) {
     ]
   }
 
-  function takesOptions(parameter) {
-    const { symbol, aliasSymbol } = checker.getNonNullableType(checker.getTypeOfSymbol(parameter))
-    return [parameter, symbol, aliasSymbol].some((each) => /options$/i.test(each?.name))
+  /** Returns the name and type of a parameter. The rest parameter of an `rpc()` method stands for two. */
+  function expand(parameter) {
+    const type = checker.getTypeOfSymbol(parameter)
+    return type.aliasSymbol?.name === 'RequestArguments'
+      ? [{ name: 'body' }, { name: 'options', type: type.aliasTypeArguments[1] }]
+      : [{ name: parameter.name, type: checker.getNonNullableType(type) }]
+  }
+
+  function takesOptions({ name, type }) {
+    return [name, type.symbol?.name, type.aliasSymbol?.name].some((each) => /options$/i.test(each))
   }
 
   /** Returns a table row for each option, including the options in nested groups. */
@@ -110,7 +109,7 @@ export function optionsPage({ checker, exports }, problems) {
         if (!takesUndefined(option))
           problems.push(`${placeOf(option)}: the type of ${path} needs "| undefined", for process.env.NAME`)
         if (meaning === '' && !isInline) problems.push(`${placeOf(option)}: the option ${path} has no comment`)
-        return [[`\`${path}\``, shown, usual, meaning].map(cell), ...group]
+        return [{ path, type: shown, standard: usual, meaning }, ...group]
       })
   }
 
@@ -145,24 +144,18 @@ export function optionsPage({ checker, exports }, problems) {
 
   /** Returns the type as written in the source. An indexed access type is resolved instead. */
   function textOf(option, type) {
-    const written = option.declarations?.[0]?.type?.getText().replace(/\s+/g, ' ')
+    const [declaration] = option.declarations
+    // The `type` of a method's declaration is only its return type.
+    const parameters =
+      ts.isFunctionLike(declaration) && !ts.isAccessor(declaration)
+        ? `(${declaration.parameters.map((each) => each.getText()).join(', ')}) => `
+        : ''
+    const written = declaration.type && (parameters + declaration.type.getText()).replace(/\s+/g, ' ')
+    if (parameters && written) return written
     return written && !written.includes("['")
       ? written.replace(/^\| /, '').replace(/^\((.*)\) \| undefined$|^(.*) \| undefined$/, '$1$2')
       : checker.typeToString(type)
   }
-}
-
-function linesOf({ call, about, rows, alike }) {
-  alike.delete(call)
-  const others = Array.from(alike, (each) => `\`${each}\``).join(', ')
-  return [
-    '',
-    `### ${call}`,
-    ...(about ? ['', about] : []),
-    ...(others ? ['', `${others} ${alike.size === 1 ? 'has' : 'have'} the same options.`] : []),
-    '',
-    ...aligned([['option', 'type', 'default', 'meaning'], ...rows]),
-  ]
 }
 
 /** Functions come before classes. */
@@ -175,8 +168,6 @@ const placeOf = ({ declarations: [declaration] }) => {
 }
 
 const isDeprecated = (declaration) => (declaration.getJsDocTags?.() ?? []).some(({ name }) => name === 'deprecated')
-
-const cell = (text) => text.replaceAll('|', '\\|').replace(/\s+/g, ' ')
 
 /** Splits a comment into its meaning and its default, which is a separate sentence that begins with "Default". */
 function split(comment) {
