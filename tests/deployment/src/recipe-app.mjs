@@ -5,7 +5,7 @@ import { counter, createNode } from '@hearsay/node'
 import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import { clusterCache } from './cache.ts'
-import { clusterStore } from './limiter.ts'
+import { clusterLimiter } from './limiter.ts'
 import { clusterRooms } from './rooms.ts'
 
 process.stdin.on('end', () => process.exit(1)).resume()
@@ -26,7 +26,7 @@ app.get('/cache/:key', async ({ params }, response) => {
 })
 app.delete('/cache/:key', async ({ params }, response) => response.send(await cache.invalidate(params.key)))
 
-const store = await clusterStore(node, 'main', windowMs)
+const store = await clusterLimiter(node, 'main', windowMs)
 const keyGenerator = ({ params }) => params.user
 const limiter = rateLimit({ windowMs, limit, store, keyGenerator })
 app.get('/limited/:user', limiter, (_, response) => response.end())
@@ -56,7 +56,7 @@ if (usesTwice) {
 
   const misuses = []
   const logger = { warn: ({ code }) => misuses.push(code), error: ({ code }) => misuses.push(code) }
-  const store = await clusterStore(node, 'main/second', windowMs)
+  const store = await clusterLimiter(node, 'main/second', windowMs)
   const secondLimiter = rateLimit({ windowMs, limit: 1, store, keyGenerator, logger })
   app.get('/second/limited/:user', limiter, secondLimiter, (_, response) => response.json(misuses))
 

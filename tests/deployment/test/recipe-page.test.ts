@@ -25,10 +25,16 @@ it('the recipes pass the type checker', () => {
   onTestFinished(() => rmSync(folder, { recursive: true }))
   symlinkSync(join(import.meta.dirname, '../node_modules'), join(folder, 'node_modules'), 'junction')
   const compilerOptions = { typeRoots: [join(root, 'node_modules/@types')] }
-  const config = { extends: join(root, 'tsconfig.base.json'), compilerOptions, files: [...recipes.keys()] }
+  const config = { extends: join(root, 'tsconfig.base.json'), compilerOptions, files: [...recipes.keys(), 'store.ts'] }
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   for (const [name, code] of recipes) writeFileSync(join(folder, name), code)
+  writeFileSync(
+    join(folder, 'store.ts'),
+    `import type { Store } from 'express-rate-limit'
+    import { clusterLimiter } from './limiter.ts'
+    clusterLimiter satisfies (...args: never[]) => Promise<Store>`,
+  )
   const tsc = join(root, 'node_modules/typescript7/bin/tsc')
   const { status, stdout } = spawnSync(process.execPath, [tsc, '--project', folder], { encoding: 'utf8' })
   expect({ status, stdout }).toEqual({ status: 0, stdout: '' })

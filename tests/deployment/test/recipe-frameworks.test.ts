@@ -1,0 +1,58 @@
+// Goal: the rate limiter of docs/recipes.md works with node:http, Fastify and Express. Method: each sample of the page
+// serves HTTP for its own member of one cluster, and the three must share one limit.
+import { once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import * as hearsay from '@hearsay/node'
+import { transformSync } from 'esbuild'
+import express from 'express'
+import { rateLimit } from 'express-rate-limit'
+import fastify from 'fastify'
+import { expect, it, onTestFinished } from 'vitest'
+import { soon, WINDOW_MS } from '../src/recipe-cluster.ts'
+import { page, recipes } from '../src/recipe-page.ts'
+
+const limit = 6
+
+/** Runs code with the given variables in scope. */
+const evaluate = (code: string, scope: object) => new Function(...Object.keys(scope), code)(...Object.values(scope))
+
+const sample = (title: string): string => new RegExp(`^// ${title}.*\n([^\`]+)`, 'm').exec(page)![1]!
+
+const frameworks: ((limiter: unknown) => Promise<Server>)[] = [
+  async (limiter) => evaluate(`${sample('node:http')}return server`, { createServer, limiter, limit }),
+  async (limiter) => {
+    const app = fastify()
+    evaluate(sample('Fastify'), { app, limiter, limit })
+    await app.get('/', async () => 'ok').ready()
+    return app.server
+  },
+  async (limiter) => {
+    const app = express()
+    evaluate(sample('Express'), { app, rateLimit, limiter, limit })
+    return createServer(app.get('/', (_, response) => response.end()))
+  },
+]
+
+it('node:http, Fastify and Express on three members enforce one shared limit', async () => {
+  const { code } = transformSync(recipes.get('limiter.ts')!, { loader: 'ts', format: 'cjs' })
+  const { clusterLimiter } = evaluate(`${code}return module.exports`, { module: {}, require: () => hearsay })
+  const transport = hearsay.memoryNetwork()
+  const nodes: hearsay.HearsayNode[] = []
+  const urls: string[] = []
+  for (const serve of frameworks) {
+    const node = await hearsay.createNode({ transport, join: nodes.map(({ address }) => address) })
+    onTestFinished(() => node.close())
+    nodes.push(node)
+    const server = await serve(await clusterLimiter(node, 'api', WINDOW_MS))
+    onTestFinished(() => server.close().closeAllConnections())
+    await node.announce()
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  }
+  await soon(() => expect(nodes.map((node) => node.ring('limits-api').working().length)).toEqual([3, 3, 3]))
+
+  const statuses: number[] = []
+  for (const url of [...urls, ...urls, ...urls]) statuses.push((await fetch(url)).status)
+  expect(statuses).toEqual([200, 200, 200, 200, 200, 200, 429, 429, 429])
+})
