@@ -1,6 +1,6 @@
 // Builds the website into docs/website/dist from docs/, the package READMEs and an API reference generated from doc
 // comments. A broken link fails the build. Also validates the manifests of the examples, offline. `--serve` starts a
-// live preview.
+// live preview. `--layout` builds only the HTML and styles of the pages, for tests/browser/manual.mjs.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -15,6 +15,8 @@ const bin = (name) => join(website, 'node_modules', '.bin', name)
 // The website is outside the workspace, so that building and testing do not install its dependencies.
 run('npx', ['--yes', packageManager, 'install', '--ignore-workspace', '--frozen-lockfile', '--reporter=silent'])
 if (process.argv.includes('--serve')) run(bin('vitepress'), ['dev', '.'])
+else if (process.argv.includes('--layout'))
+  run(bin('vitepress'), ['build', '.', '--mpa', '--outDir', '.vitepress/dist'])
 else {
   checkManifests()
   rmSync(join(website, 'dist'), { recursive: true, force: true })

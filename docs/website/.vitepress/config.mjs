@@ -10,6 +10,9 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..')
  */
 const repository = process.env.HEARSAY_REPOSITORY?.replace(/\/$/, '')
 
+/** The build for the layout test skips the search index and syntax colours, which are slow and move no text. */
+const isLayoutOnly = process.argv.includes('--mpa')
+
 const page = (text, link) => ({ text, link: `/${link}` })
 const manual = [
   page('Getting started', 'getting-started'),
@@ -43,6 +46,8 @@ const reference = [
   page('Errors and warnings', 'reference/errors'),
   page('Message delivery', 'reference/delivery'),
   page('Store semantics', 'reference/store'),
+  page('Membership semantics', 'reference/membership'),
+  page('Ring semantics', 'reference/rings'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
@@ -118,16 +123,30 @@ const vueFromHere = {
   },
 }
 
-/**
- * Long names and types wrap, so that a table's last column, which has the explanation, stays in view. Phones scroll
- * instead.
- */
-const tableStyle = `
+/** Inline code with a longer run of non-space characters may also wrap at its punctuation. */
+const MAX_UNBROKEN_CHARACTERS = 24
+
+/** Controls where inline code wraps. A browser would split a flag at any hyphen, and never split a long call. */
+function codeWrapping(md) {
+  const whole = (part) => md.utils.escapeHtml(part).replace(/^.*-.*$/, '<span>$&</span>')
+  const wrap = (word) =>
+    (word.length > MAX_UNBROKEN_CHARACTERS ? word.split(/(?<=\w[/,=<{])|(?<=[\w)]\.)(?=[a-z]{3})/i) : [word])
+      .map(whole)
+      .join('<wbr>')
+  md.renderer.rules.code_inline = (tokens, index) => `<code v-pre>${tokens[index].content.replace(/\S+/g, wrap)}</code>`
+}
+
+const plainCode = (code) => `<pre v-pre><code>${code.replaceAll('&', '&amp;').replaceAll('<', '&lt;')}</code></pre>`
+
+/** Tables get the width of the outline column, so the outline is a menu at every width. On phones, tables scroll. */
+const style = `
 @media (min-width: 768px) {
-  .vp-doc table:has(th:nth-child(4)) :is(th, td) { padding: 6px 8px; font-size: 13px; }
-  .vp-doc td code { overflow-wrap: anywhere; }
-  .vp-doc td:has(code) { min-width: 13em; }
-  .vp-doc table:has(th:nth-child(4)) td:has(code) { min-width: 10.5em; }
+  .vp-doc :not(pre) > code > span { white-space: nowrap; }
+  .vp-doc table:has(th:nth-child(3)) :is(th, td) { padding: 8px 10px; }
+  .vp-doc table:has(th:nth-child(5)) :is(th, td) { padding: 6px; font-size: 13px; }
+}
+@media (min-width: 1280px) {
+  #app .VPLocalNav:not(.empty) { display: block; }
 }`
 
 export default {
@@ -137,14 +156,18 @@ export default {
   srcExclude: ['*.md', 'docs/website/**', '{.changeset,tests,scripts}/**', '**/CHANGELOG.md'],
   rewrites: (file) => `${(route(file) ?? file).replace(/^\//, '').replace(/\.md$/, '')}.md`,
   outDir: './dist',
-  head: [['style', {}, tableStyle]],
+  head: [['style', {}, style]],
   cleanUrls: true,
   lastUpdated: false,
-  markdown: { config: repositoryLinks },
+  markdown: {
+    config: (md) => md.use(repositoryLinks).use(codeWrapping),
+    ...(isLayoutOnly && { highlight: plainCode }),
+  },
   ignoreDeadLinks: [/^\/api\//],
   vite: { publicDir: join(root, 'docs', 'pictures'), plugins: [vueFromHere] },
   themeConfig: {
-    search: { provider: 'local' },
+    aside: false,
+    search: isLayoutOnly ? undefined : { provider: 'local' },
     nav: [
       { text: 'Start', link: '/getting-started' },
       { text: 'Configuration', link: '/configuration' },
