@@ -1,10 +1,11 @@
 // Runs the README's server as two processes, with the commands of the README, on loopback.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
 import { createNode } from '@hearsay/node'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -48,8 +49,14 @@ it('the README’s replicas share members, a counter and a ring when the second 
     await vi.waitFor(() => call(port), patiently)
     return child
   }
+  // Begins before either replica listens, as on a busy machine.
+  const waiting = promisify(execFile)('sh', ['-ec', /^for port .*$/m.exec(page)![0]], {
+    env: { PATH: process.env.PATH },
+  })
   const second = await start(commands[1]!, '3001')
+  expect(waiting.child.exitCode).toBeNull()
   await start(commands[0]!, '3000')
+  await waiting
 
   // No polling: the replica that starts last has joined the other before it serves.
   const members = ['a is alive', 'b is alive']
