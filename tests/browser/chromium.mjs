@@ -4,22 +4,16 @@
 import { createRequire } from 'node:module'
 import { findProgram, requirePrograms } from '../../scripts/debian-packages.mjs'
 
-/**
- * Returns the path of the executable, and installs it first if necessary.
- * @returns {string}
- */
+/** Returns the path of the executable, and installs it first if necessary. */
 export function chromiumPath() {
   const found =
     process.env.HEARSAY_CHROMIUM ?? ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean)
   if (found) return found
   requirePrograms({ chromium: 'chromium' })
-  return /** @type {string} */ (findProgram('chromium'))
+  return findProgram('chromium')
 }
 
-/**
- * Launches a headless browser, which the caller must close.
- * @returns {Promise<import('../../packages/admin/node_modules/playwright-core/index.js').Browser>}
- */
+/** Launches a headless browser, which the caller must close. */
 export function openBrowser() {
   // Playwright is a development dependency of the admin package.
   const { chromium } = createRequire(new URL('../../packages/admin/', import.meta.url))('playwright-core')

@@ -36,6 +36,7 @@ import {
   detached,
   isAccessDenied,
   messageOf,
+  type NodeActivity,
   permissionRemedy,
   pick,
   type RequestDefinition,
@@ -429,6 +430,11 @@ class ClusterNode implements HearsayNode {
   /** @internal Lets a package that builds on the node add to {@link problems}. */
   addProblemSource(source: () => readonly MemberProblem[]): void {
     this.#problemSources.push(source)
+  }
+
+  /** @internal The application's figures for the live page. */
+  get activity(): NodeActivity {
+    return this.#messages.activity
   }
 
   /** @internal Whether `leave()` has begun. It does not run the hooks of a ring that is joined afterwards. */

@@ -2,12 +2,12 @@
 // 500 fake members.
 import { nodeSystem } from '@hearsay/membership'
 import { createNode, ringDesc } from '@hearsay/node'
-import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { expectAccessible } from './accessible.ts'
 import { type Cluster, cluster } from './cluster.ts'
 import { CROWD, CrowdedNode } from './crowd.ts'
-import { type Looking, look, openBrowser, views } from './looking.ts'
+import { type Looking, look, openBrowser } from './looking.ts'
 
 let browser: Browser
 beforeAll(async () => {
@@ -16,25 +16,6 @@ beforeAll(async () => {
 afterAll(() => browser?.close())
 
 const headline = (page: Page, name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor()
-
-/** Runs axe's accessibility checks in light and dark mode. */
-async function expectAccessible(page: Page): Promise<void> {
-  for (const { colorScheme, viewport } of Object.values(views)) {
-    await page.emulateMedia({ colorScheme })
-    await page.setViewportSize(viewport)
-    expect(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 'scrolls sideways').toBe(0)
-    // The page's content security policy blocks injected script tags, but not `evaluate`.
-    await page.evaluate(axe.source)
-    const { violations } = await page.evaluate(() =>
-      (globalThis as unknown as { axe: typeof axe }).axe.run({
-        runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'best-practice'],
-      }),
-    )
-    expect(
-      violations.map(({ id, nodes }) => [id, nodes.map(({ html, failureSummary }) => [html, failureSummary])]),
-    ).toEqual([])
-  }
-}
 
 /** Returns the percentage of the ring diagram that each instance's arc covers. */
 async function drawnPercents(page: Page): Promise<number[]> {

@@ -26,3 +26,9 @@ export const percent = (share: number): string => {
   const value = share * 100
   return `${value === 0 || value >= 10 ? Math.round(value) : value.toFixed(1)}\u202f%`
 }
+
+/** Formats a rate, with decimals if it is low. `null` means that it is not known yet. */
+export function rate(perSecond: number | null): string {
+  if (perSecond === null) return '–'
+  return perSecond === 0 || perSecond >= 10 ? count(perSecond) : perSecond.toFixed(perSecond < 0.1 ? 2 : 1)
+}

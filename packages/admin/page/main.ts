@@ -1,5 +1,6 @@
 /** Entry point of the live page: subscribes to the overview stream and renders each update. */
 import type { OverviewJson, UpdateJson } from '../src/overview/overview.ts'
+import { applicationView } from './application.ts'
 import { byId, mark, say } from './dom.ts'
 import { glanceView } from './glance.ts'
 import { membersView } from './members.ts'
@@ -12,6 +13,7 @@ const state = emptyState()
 const views: readonly (readonly [render: () => void, parts: readonly Part[]])[] = [
   [glanceView(state), ['node', 'members', 'events', 'traffic']],
   [membersView(state), ['node', 'members']],
+  [applicationView(state), ['application']],
   [ringView(state), ['node', 'rings', 'members']],
   [keysView(state), ['node', 'keys']],
   [changesView(state), ['changes']],

@@ -17,6 +17,7 @@ export { HEARTBEAT_MS, MAX_KEPT_EVENTS, MAX_MISSED_HEARTBEATS, MAX_STREAMS } fro
 export { DEFAULT_MAX_BODY_BYTES, type ProblemKind } from './http/requests.ts'
 export { type MetricRegistry, registerMetrics } from './metrics/metrics.ts'
 export type { MetricsProgram } from './metrics/programs.ts'
+export type { ApplicationJson, ListJson, TopicJson } from './overview/application.ts'
 export type { ChangeJson, FieldJson, SpreadJson } from './overview/changes.ts'
 export {
   keyOfRow,
@@ -28,7 +29,9 @@ export {
   type TrafficJson,
   type UpdateJson,
 } from './overview/overview.ts'
+export type { RequestJson } from './overview/requests.ts'
 export type { FindingJson } from './overview/ring-findings.ts'
 export type { RingPictureJson, RingShareJson } from './overview/ring-picture.ts'
+export type { HostJson, ShardedStateJson } from './overview/sharded-states.ts'
 export type { AdminSystem } from './system.ts'
 export { reasons } from './text.ts'

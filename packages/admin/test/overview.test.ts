@@ -143,7 +143,12 @@ describe('/api/v1/overview', () => {
     node.memberList = [member('node-1', { isSelf: true }), member('node-2')]
     system.pass(1000)
     const updates = [data(await events.next()), data(await events.next())] as UpdateJson[]
-    expect(updates[0]).toEqual({ traffic: [expect.objectContaining({ messagesIn: 0 })] })
+    // The second reading makes the application's rates known, and they do not change afterwards.
+    expect(updates[1]).not.toHaveProperty('application')
+    expect(updates[0]).toEqual({
+      application: expect.any(Object),
+      traffic: [expect.objectContaining({ messagesIn: 0 })],
+    })
     expect(updates[1]!.members?.map(({ name }) => name)).toEqual(['node-2'])
     await events.cancel()
   })

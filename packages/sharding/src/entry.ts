@@ -12,6 +12,7 @@ import { isOutline } from './snapshots.ts'
 import { inTime, TimeoutError } from './time-limit.ts'
 
 export interface EntryHost extends StoreHost {
+  readonly counters: { calls: number }
   readonly checkpoints: Checkpoints
   /** The duration of each method whose latest call was long enough to delay a save beyond its deadline. */
   readonly slowMethods: Map<unknown, number>
@@ -361,6 +362,7 @@ export class Entry implements CallSource {
 
   /** Returns whether earlier methods may have left unsaved changes. */
   #begin(frame: Frame): boolean {
+    this.#host.counters.calls++
     const copy = this.store.copy!
     const hadChanges = copy.changedAtMs !== undefined
     this.#frame = frame

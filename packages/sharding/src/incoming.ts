@@ -69,6 +69,7 @@ export class Incoming {
       const shard = all[index]!
       if (shard.isFrozen || !placement.isOwner(index) || !placement.isLive(from)) continue
       accepted.push(index)
+      this.#shards.counters.shardsIn++
       // Either holder may have saved keys that it no longer has.
       if (shard.isHeld && isHeld) partitions.epoch++
       for (const key of keys) {

@@ -214,6 +214,7 @@ export class Outgoing {
     shard.setHeld(false) // mutant: release-shard
     shard.givenTo = to
     shard.outgoingCount++
+    this.#shards.counters.shardsOut++
     shard.refuseWaiting({ refused: 'moved', to })
     transfer.shards.push(shard)
     for (const entry of entries) {

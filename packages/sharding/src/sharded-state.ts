@@ -1,7 +1,7 @@
 /** Composes a sharded state from a node's ring, membership and requests. */
 import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
 import { shown } from '@hearsay/runtime'
-import { detached } from '@hearsay/runtime/internal'
+import { detached, type NodeActivity } from '@hearsay/runtime/internal'
 import { Caller } from './caller.ts'
 import { ShardingError } from './errors.ts'
 import { Host } from './host.ts'
@@ -60,6 +60,7 @@ export interface ShardedState<M> {
 /** The internal members of a node. Those of earlier releases and test doubles lack them. */
 interface NodeInternals {
   readonly isLeaving?: boolean
+  readonly activity?: NodeActivity
   addProblemSource?(source: () => readonly Problem[]): void
 }
 
@@ -160,6 +161,11 @@ async function start(node: HearsayNode & NodeInternals, settings: Settings): Pro
   }
   try {
     cleanups.push(...host.listen(caller))
+    node.activity?.shardedStates.set(settings.name, {
+      hosts: () => placement.hosts,
+      local: () => ({ keys: shards.keyCount, unsavedKeys: shards.checkpoints.unsaved().count, ...shards.counters }),
+    })
+    cleanups.push(() => void node.activity?.shardedStates.delete(settings.name))
     node.on('member', memberChanged)
     node.on('rejoin', rejoined)
     follow().then(close, close)

@@ -107,6 +107,8 @@ export class Shards implements EntryHost {
   readonly unsavedStates: WeakSet<object> = new WeakSet()
   /** Every key with its shard, least recently used first. */
   readonly byLastUse: OrderedMap<Entry, Shard> = new OrderedMap()
+  /** Methods started, and shards received and handed over. */
+  readonly counters = { calls: 0, shardsIn: 0, shardsOut: 0 }
   version = 0
   nestedCallCount = 0
   savedAtMs = Number.NEGATIVE_INFINITY

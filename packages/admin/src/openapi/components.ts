@@ -185,7 +185,41 @@ const rings: Readonly<Record<string, Schema>> = {
   }),
 }
 
+const rate = meaning({ type: ['number', 'null'] }, 'Over the last 30 s at most; null until there are two readings')
+
+/** Returns the fields of a bounded list. */
+const bounded = (row: Readonly<Record<string, Schema>>): Record<string, Schema> => ({
+  count: meaning(count, 'Number of rows, including those that are omitted'),
+  rows: listOf(object(row)),
+})
+
 const overview: Readonly<Record<string, Schema>> = {
+  Host: object({
+    name: text,
+    status: oneOf('ok', 'pending', 'unreachable', 'unsupported'),
+    'figures?': object({ keys: count, unsavedKeys: count, callsPerSecond: rate, shardsIn: count, shardsOut: count }),
+  }),
+  Application: object({
+    'shardedStates?': object(bounded({ name: text, hostCount: count, hosts: listOf(ref('Host')) })),
+    'topics?': object({
+      ...bounded({ name: text, subscribers: count, receivedPerSecond: rate, gaps: count }),
+      publishedPerSecond: rate,
+      gaps: count,
+    }),
+    'presence?': object({ ...bounded({ name: text, keys: count }), localEntries: count }),
+    'requests?': object(
+      bounded({
+        name: text,
+        side: oneOf('caller', 'handler'),
+        perSecond: rate,
+        errors: meaning(count, 'In the same period as the rate'),
+        'p99?': meaning(
+          object({ aboveMs: number, atMostMs: { type: ['number', 'null'] } }),
+          'The histogram bucket of the 99th percentile in that period',
+        ),
+      }),
+    ),
+  }),
   Overview: object({
     node: object({
       name: text,
@@ -243,6 +277,10 @@ const overview: Readonly<Record<string, Schema>> = {
         fields: listOf(object({ path: text, 'before?': text, after: text })),
         more: meaning(count, 'Number of changed fields that are not shown'),
       }),
+    ),
+    'application?': meaning(
+      ref('Application'),
+      'The features in use. Topics and requests describe this member; the others describe the cluster',
     ),
     traffic: meaning(
       listOf(object({ at: number, messagesIn: count, messagesOut: count, bytesIn: count, bytesOut: count })),

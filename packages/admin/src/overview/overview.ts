@@ -8,6 +8,7 @@ import type { DistributorSettings } from '../api/lookup-settings.ts'
 import { type MemberJson, type MembershipEventJson, membersJson, problemsOf, type ReadyJson } from '../api/members.ts'
 import { EventLog, type ServerEvent } from '../http/event-stream.ts'
 import type { AdminSystem } from '../system.ts'
+import { Application, type ApplicationJson } from './application.ts'
 import { type ChangeJson, Changes, Delays, type SpreadJson } from './changes.ts'
 import { type FindingJson, ringFacts, ringFindings } from './ring-findings.ts'
 import { type RingPictureJson, ringPictures } from './ring-picture.ts'
@@ -57,6 +58,8 @@ export interface OverviewJson {
   readonly keys: readonly KeyJson[]
   readonly changes: readonly ChangeJson[]
   readonly traffic: readonly TrafficJson[]
+  /** An update replaces it as a whole. Absent in earlier releases. */
+  readonly application?: ApplicationJson
 }
 
 /** For each list in the overview, the field that identifies its rows. */
@@ -99,6 +102,7 @@ export class Overview {
   readonly #distributors: DistributorSettings | undefined
   readonly #system: AdminSystem
   readonly #events: EventLog
+  readonly #application: Application
   readonly #updates = new EventLog(MAX_KEPT_UPDATES)
   readonly #changes = new Changes()
   readonly #delays = new Delays()
@@ -129,6 +133,7 @@ export class Overview {
     this.#system = system
     this.#events = events
     this.#onEnd = onEnd
+    this.#application = new Application(node, system)
     // The watch rejects when the store is closed. That is harmless, because no more changes follow.
     this.#watch().catch(() => {})
     this.#now = this.#take()
@@ -208,6 +213,7 @@ export class Overview {
       keys,
       changes: this.#changes.latest,
       traffic: this.#traffic,
+      application: this.#application.take(metrics.messaging),
     }
   }
 
@@ -265,6 +271,7 @@ export function difference(before: OverviewJson, after: OverviewJson): UpdateJso
   const update: Record<string, unknown> = {}
   const gone: Partial<Record<ListName, readonly string[]>> = {}
   if (!isSame(before.node, after.node)) update.node = after.node
+  if (!isSame(before.application ?? {}, after.application ?? {})) update.application = after.application
   for (const list of Object.keys(rowKeys) as ListName[]) {
     const old = new Map(before[list].map((row): [string, object] => [keyOfRow(list, row), row]))
     const changed = after[list].filter((row) => {

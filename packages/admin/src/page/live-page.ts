@@ -5,6 +5,7 @@
 
 import type { AdminNode } from '../admin-node.ts'
 import { membersJson } from '../api/members.ts'
+import { presenceCard, requestsCard, shardingCard, topicsCard } from './application-cards.ts'
 import { html, page, table } from './html.ts'
 
 export function livePage(node: AdminNode, hasConfig: boolean): Response {
@@ -44,6 +45,8 @@ ${withoutScript(node)}
 <p id="member-none" class="none" hidden>No member matches.</p>
 </div>
 </section>
+${shardingCard}
+${requestsCard}
 <section id="rings" class="card" aria-labelledby="rings-title" hidden>
 <header><h2 id="rings-title"><a id="ring-link" href="./">Ring</a></h2><span class="quiet" id="ring-summary"></span><select id="ring-choice" aria-label="Select a ring"></select></header>
 <div class="ring">
@@ -75,6 +78,8 @@ ${withoutScript(node)}
 <p id="event-none" class="none">No membership events since this node started.</p>
 <div class="scroll" tabindex="0" role="group" aria-labelledby="timeline-title"><ol id="event-rows"></ol></div>
 </section>
+${topicsCard}
+${presenceCard}
 <section id="changes" class="card" aria-labelledby="changes-title">
 <header><h2 id="changes-title">Recent changes</h2></header>
 <p id="change-none" class="none">No key has changed since this page was opened.</p>

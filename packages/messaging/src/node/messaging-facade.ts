@@ -15,6 +15,7 @@ import {
   flag,
   isThenable,
   must,
+  type NodeActivity,
   type RequestDefinition,
   type StandardSchema,
 } from '@hearsay/runtime/internal'
@@ -41,6 +42,7 @@ import { Topics } from '../topics/topics.ts'
 import { type Body, decodeBody, encodePooledBody } from '../wire/bodies.ts'
 import { Format, MAX_EXCLUDED_ZONES, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
+import { serveActivity } from './activity.ts'
 import { Announcements } from './announcements.ts'
 import { BodyValidation } from './body-validation.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
@@ -93,6 +95,7 @@ export class MessagingFacade {
   readonly readers: MessageReaders
   readonly presences: Presences
   readonly topics: Topics
+  readonly activity: NodeActivity
   readonly clocks: ClockMonitor
   readonly continuity: Continuity
   readonly unreachedSeeds: UnreachedSeeds
@@ -164,6 +167,7 @@ export class MessagingFacade {
     this.topics = new Topics(memberlist, messaging, system, reports)
     this.clocks = new ClockMonitor({ memberlist, messaging, system, logger })
     this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
+    this.activity = serveActivity(messaging, this.topics, this.presences)
     this.#announcements = new Announcements({
       ...{ memberlist, messaging, system, presences: this.presences },
       senderGone: (member, run) => this.continuity.senderGone(member, run),

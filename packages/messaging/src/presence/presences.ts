@@ -5,10 +5,11 @@
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
-import { abortSignal, assertOptions } from '@hearsay/runtime/internal'
+import { abortSignal, assertOptions, type PresenceActivity } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import { invalidArgument, MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
+import { largest } from '../telemetry/largest.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
 import { Format } from '../wire/frames.ts'
@@ -93,6 +94,14 @@ export class Presences {
       },
     }
     return presence as Presence<Meta>
+  }
+
+  activity(maxRows: number): PresenceActivity | undefined {
+    const { rooms } = this.#view
+    if (rooms.size === 0 && this.#own.lastId === 0) return undefined
+    const found = largest(rooms, maxRows, (left, right) => left.size - right.size)
+    const rows = found.map(([name, { size }]) => ({ name, keys: size }))
+    return { count: rooms.size, rows, localEntries: this.#own.size }
   }
 
   /**

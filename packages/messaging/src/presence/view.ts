@@ -17,6 +17,10 @@ export class View {
   readonly #changed = new Set<Watcher>()
   readonly #closed = new AbortController()
 
+  get rooms(): ReadonlyMap<string, Room> {
+    return this.#rooms
+  }
+
   room(name: string): Room | undefined {
     return this.#rooms.get(name)
   }

@@ -69,6 +69,7 @@ export interface SubscriberHost {
   /** Whether a backlog was discarded because of {@link drainByMs}. */
   hasDiscarded: boolean
   blockersOf(topic: string): Blockers | undefined
+  countGap(topic: string): void
   pauseChanged(topic: string, publishers: Publishers, isPausing: boolean): void
 }
 
@@ -138,7 +139,7 @@ export class Subscriber implements Watched, PausingQueue {
   gap(member: string): void {
     const backlog = this.#backlog
     if (this.#isEnded || backlog?.endsWithGap) return
-    this.#host.counters.topicGaps++
+    this.#host.countGap(this.topic)
     if (this.#onGap === undefined) return this.#host.reports.topicMessagesLost(this.topic, member)
     if (backlog === undefined) return this.#callOnGap(member)
     backlog.entries.push({ gapOf: member })

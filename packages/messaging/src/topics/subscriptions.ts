@@ -1,6 +1,7 @@
 /** The subscriptions of the local member by topic, and the dispatch of received messages to them. */
-import type { StandardSchema } from '@hearsay/runtime/internal'
+import type { Largest, StandardSchema, TopicActivity } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
+import { largest } from '../telemetry/largest.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
 import type { TopicsHost } from './host.ts'
 import { InterestFeeds } from './interest-feeds.ts'
@@ -23,6 +24,8 @@ interface LocalTopic {
   pausingLocal: number
   /** The number of subscribers that are pausing remote publishers. */
   pausingRemote: number
+  received: number
+  gaps: number
 }
 
 export class Subscriptions {
@@ -59,6 +62,11 @@ export class Subscriptions {
       stalls: new StallWatch(system, busy),
       pauses: new PauseWatch(system),
       blockersOf,
+      countGap: (name) => {
+        counters.topicGaps++
+        const topic = this.#topics.get(name)
+        if (topic) topic.gaps++
+      },
       pauseChanged: (topic, publishers, isPausing) => this.#pauseChanged(topic, publishers, isPausing),
     }
     this.feeds = new InterestFeeds(host, {
@@ -87,6 +95,15 @@ export class Subscriptions {
   /** Whether {@link drain} has discarded a backlog. */
   get hasDiscarded(): boolean {
     return this.#shared.hasDiscarded
+  }
+
+  activity(maxRows: number): Largest<TopicActivity> {
+    const rows = largest(
+      this.#topics,
+      maxRows,
+      (left, right) => left.subscribers.size - right.subscribers.size || left.received - right.received,
+    ).map(([name, { subscribers, received, gaps }]) => ({ name, subscribers: subscribers.size, received, gaps }))
+    return { count: this.#topics.size, rows }
   }
 
   has(topic: string): boolean {
@@ -118,7 +135,7 @@ export class Subscriptions {
     let topic = this.#topics.get(name)
     if (topic === undefined) {
       const { version, established } = this.feeds.added(name)
-      topic = { subscribers: new Set(), version, established, pausingLocal: 0, pausingRemote: 0 }
+      topic = { subscribers: new Set(), version, established, pausingLocal: 0, pausingRemote: 0, received: 0, gaps: 0 }
       this.#topics.set(name, topic)
       this.#onChange(name)
     }
@@ -146,15 +163,18 @@ export class Subscriptions {
     const reader = new TopicReader(content)
     const message = new BorrowedMessage(reader)
     let previousTopic: string | undefined
+    let local: LocalTopic | undefined
     let subscribers: readonly Subscriber[] = []
     while (reader.next()) {
       const { topic, headers } = reader
       if (topic !== previousTopic) {
         previousTopic = topic
+        local = this.#topics.get(topic)
         // Iterates over a copy, so that a listener that resubscribes does not receive the same message forever.
-        subscribers = Array.from(this.#topics.get(topic)?.subscribers ?? [])
+        subscribers = Array.from(local?.subscribers ?? [])
         if (subscribers.length === 0 && from !== this.#host.name) this.feeds.unwanted(from)
       }
+      if (local) local.received++
       const last = this.#lastContext
       const isSame = last?.topic === topic && last.from === from && last.headers === headers
       this.#lastContext = isSame ? last : Object.freeze({ from, topic, headers })

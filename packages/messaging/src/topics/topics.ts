@@ -10,8 +10,10 @@ import {
   type Checks,
   cancellable,
   isThenable,
+  type Largest,
   must,
   type StandardSchema,
+  type TopicActivity,
   type Validation,
   validate,
 } from '@hearsay/runtime/internal'
@@ -173,6 +175,10 @@ export class Topics implements TopicsPort {
   hasListenersBeyond(count: number): boolean {
     const { runningCalls, busy } = this.#subscriptions
     return runningCalls > count || Array.from(busy).some(({ runningSinceMs }) => runningSinceMs === undefined)
+  }
+
+  activity(maxRows: number): Largest<TopicActivity> {
+    return this.#subscriptions.activity(maxRows)
   }
 
   gauges(): ReturnType<TopicsPort['gauges']> {

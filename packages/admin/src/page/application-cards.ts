@@ -1,0 +1,52 @@
+/** The empty cards of the application. The page's script fills and reveals those that are in use. */
+import { RECENT_MS } from '../overview/recent.ts'
+import { html } from './html.ts'
+
+type Markup = ReturnType<typeof html>
+
+const card = (id: string, title: string, scope: string, content: Markup, legend: string): Markup =>
+  html`<section id="${id}" class="card application" aria-labelledby="${id}-title" hidden>
+<header><h2 id="${id}-title">${title}</h2><span class="quiet">${scope}</span></header>
+${content}
+<p><span id="${id}-summary"></span> ${legend}</p>
+</section>`
+
+const figures = (label: string, first: string, ...others: readonly string[]): Markup =>
+  html`<div class="scroll" tabindex="0" role="group" aria-label="${label}"><table>
+<thead><tr><th scope="col">${first}</th>${others.map((name) => html`<th scope="col" class="number">${name}</th>`)}</tr></thead>
+<tbody></tbody>
+</table></div>`
+
+const recently = `the last ${RECENT_MS / 1000}\u00a0s`
+
+export const shardingCard: Markup = card(
+  'sharding',
+  'Sharded states',
+  'whole cluster',
+  html`<div id="sharded-states"></div><template id="sharded-state"><div><h3></h3> <p></p>${figures('Hosts', 'Host', 'Keys', 'Calls/s', 'Unsaved keys', 'Handovers in\u00a0/\u00a0out')}</div></template>`,
+  `Calls cover ${recently}. Handovers count shards since the host started.`,
+)
+
+export const requestsCard: Markup = card(
+  'requests',
+  'Requests',
+  'this node',
+  figures('Requests by name', 'Name', 'Calls/s', 'Errors', 'p99'),
+  `Figures cover ${recently}, or the time since this page was opened.`,
+)
+
+export const topicsCard: Markup = card(
+  'topics',
+  'Topics',
+  'this node',
+  figures('Subscribed topics', 'Topic', 'Subscribers', 'Received/s', 'Gaps'),
+  `Rates cover ${recently}.`,
+)
+
+export const presenceCard: Markup = card(
+  'presence',
+  'Presence',
+  'whole cluster',
+  figures('Presence by name', 'Name', 'Keys present'),
+  '',
+)
