@@ -10,13 +10,15 @@ import type { HearsayNode } from '../src/node.ts'
 import { observe } from '../src/observe.ts'
 import { resolveOptions } from '../src/options.ts'
 
-const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/options.md'), 'utf8')
+const page = ['node', 'kv', 'ring', 'transport']
+  .map((name) => readFileSync(join(import.meta.dirname, `../../../docs/reference/options/${name}.md`), 'utf8'))
+  .join('')
 
 /** Returns every documented option of a call as `undefined`, with nested options inside their group. */
 function nothing(call: string): Record<string, undefined | object> {
-  const [, section = ''] = page.split(`\n### ${call}\n`)
+  const [, section = ''] = page.split(`\n## ${call}\n`)
   const options: Record<string, undefined | object> = {}
-  for (const [, path = ''] of section.split('\n### ')[0]!.matchAll(/^\| `([\w.]+)`/gm)) {
+  for (const [, path = ''] of section.split('\n## ')[0]!.matchAll(/^\| `([\w.]+)`/gm)) {
     const names = path.split('.')
     const group = names.slice(0, -1).reduce((at, name) => {
       at[name] ??= {}
