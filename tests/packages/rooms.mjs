@@ -1,5 +1,8 @@
 // examples/rooms on the packed packages: real processes under load, through a rolling deploy, a scale-down, a full
 // restart, crashes and a restart of the seed.
+//
+// Durable rooms would hide a failed handover or a missing save at shutdown, so all steps but the last run a copy of the
+// example that saves periodically.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -8,12 +11,17 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
+import { Database } from '../../examples/rooms/src/database.js'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
 import { check } from './check.mjs'
 
 const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16
+/** The example's own option. */
+const DURABLE = 'durable: true'
+/** Too rare to hide a failed handover. */
+const RARE_SAVES = 'saveIntervalMs: 86_400_000'
 /** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 90_000
 /**
@@ -26,7 +34,7 @@ import { Database } from './src/database.js'
 const { latest, insert } = Database.prototype
 const ownPositions = new Map()
 Database.prototype.insert = function (id, posts) {
-  ownPositions.set(id, posts.at(-1)?.position)
+  for (const { position } of posts) ownPositions.set(id, position)
   return insert.call(this, id, posts)
 }
 Database.prototype.latest = async function (id, count) {
@@ -48,7 +56,8 @@ export async function checkRooms(folder, installInto) {
     cpSync(join(example, file), join(folder, file), { recursive: true })
   writeFileSync(join(folder, 'record-reloads.js'), RECORD_RELOADS)
   writeFileSync(join(folder, 'reloads'), '')
-  const service = new Service(folder)
+  const service = new Service(folder, await Database.open({ directory: join(folder, 'data') }))
+  service.configure(RARE_SAVES)
   const clients = new Clients(service)
   let hasFailed = false
   try {
@@ -90,14 +99,14 @@ const steps = {
     await assertHandedOver(service, clients)
   },
 
-  async 'a full restart loses no append'(service, clients) {
+  async 'the last processes save every room'(service, clients) {
     await Promise.all([...service.servers].map((server) => service.stop(server)))
     for (let count = 0; count < 3; count++) await service.start()
     assertContains(await clients.readAll(), clients.acknowledged)
     assert.notEqual(service.reloads(), '', 'no reload was recorded')
   },
 
-  async 'kill -9 loses no acknowledged append'(service, clients) {
+  async 'kill -9 loses only the unsaved appends of the victim'(service, clients) {
     // The other servers joined later, so no room is being handed over to this one.
     const [victim] = service.servers
     const saved = clients.acknowledged.splice(0)
@@ -108,13 +117,17 @@ const steps = {
       await service.stop(victim, 'SIGKILL')
     })
     for (const { code, message } of clients.failed) assert.equal(code, 'OUTCOME_UNKNOWN', message)
-    assertContains(await clients.readAll(), [...saved, ...clients.acknowledged])
+    const rooms = await clients.readAll()
+    assertContains(rooms, [...saved, ...clients.acknowledged.filter((append) => !isVictims(append))])
+    const isLost = ({ room, op }) => !rooms.get(room).includes(op)
+    assert.ok(clients.acknowledged.some(isLost), 'no room came back from the database')
   },
 
   async 'a restart of the first process of the README loses no append'(service, clients) {
     await Promise.all([...service.servers].map((server) => service.stop(server)))
     clients.acknowledged = []
     clients.failed = []
+    service.configure('durable: false')
     const port = await freePort()
     const startFirst = () => service.startWith('a', ['--gossip', `${port}`])
     const first = await startFirst()
@@ -128,8 +141,27 @@ const steps = {
     assertContains(await clients.readAll(), clients.acknowledged)
   },
 
-  async 'kill -9 of every process loses no acknowledged append'(service, clients) {
+  async 'busy rooms are saved periodically, and survive kill -9 of every process'(service, clients) {
+    const earlier = [...clients.acknowledged]
+    const rooms = await clients.readAll()
+    await clients.during(async () => {
+      for (const [room, { length }] of rooms)
+        await until(async () => (await service.database.latest(room, length)).length >= length, `a save of ${room}`)
+    })
     await Promise.all([...service.servers].map((server) => service.stop(server, 'SIGKILL')))
+    service.configure(DURABLE)
+    await service.start()
+    assertContains(await clients.readAll(), earlier)
+  },
+
+  async 'durable rooms lose no append in a deploy, or in kill -9 of every process'(service, clients) {
+    clients.acknowledged = []
+    await clients.during(async () => {
+      await service.start()
+      await service.stop(service.servers[0])
+    })
+    assert.deepEqual(clients.failed, [])
+    await service.stop(service.servers[0], 'SIGKILL')
     await service.start()
     assertContains(await clients.readAll(), clients.acknowledged)
   },
@@ -166,15 +198,25 @@ class Service {
   servers = []
   /** The standard error of all processes. */
   log = ''
+  /** @type {Database} */
+  database
   #folder
   #children = []
   #requests = 0
 
-  constructor(folder) {
+  constructor(folder, database) {
     this.#folder = folder
+    this.database = database
   }
 
-  /** Starts a process with `--save-ms`, which must still be accepted, and must not delay a save. */
+  /** Replaces the example's `durable` option, for the processes that start from now on. */
+  configure(option) {
+    const source = readFileSync(join(root, 'examples/rooms/src/rooms.js'), 'utf8')
+    assert.ok(source.includes(DURABLE), 'the example is not durable')
+    writeFileSync(join(this.#folder, 'src/rooms.js'), source.replace(DURABLE, option))
+  }
+
+  /** Starts a process with `--save-ms`, which must still be accepted. */
   start() {
     const seeds = this.servers.flatMap(({ gossip }) => ['--join', gossip])
     return this.startWith(`server-${this.#children.length}`, [...seeds, '--save-ms', '86400000'])
@@ -234,6 +276,7 @@ class Service {
   async close() {
     const running = this.#children.filter((child) => !hasExited(child))
     await Promise.all(running.map((child) => child.kill('SIGKILL') && once(child, 'exit')))
+    await this.database.close()
   }
 }
 

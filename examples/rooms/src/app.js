@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import websocket from '@fastify/websocket'
 import Fastify from 'fastify'
+import { z } from 'zod'
 import { serveConnection } from './connection.js'
 import { MAX_TEXT_BYTES } from './rooms.js'
 
@@ -12,26 +13,20 @@ import { MAX_TEXT_BYTES } from './rooms.js'
 
 const ROOM_PATH = '/rooms/:room(^[a-z0-9-]{1,64}$)'
 const SOCKET_LIMITS = { maxPayload: 64 * 1024, closeTimeout: 1000 }
-const MAX_AUTHOR_LENGTH = 32
+const AUTHOR_PATTERN = /^\P{Cc}{1,32}$/u
 const PAGE_FILES = {
   'index.html': 'text/html',
   'style.css': 'text/css',
   'view.js': 'text/javascript',
   'client.js': 'text/javascript',
 }
-const querystring = {
-  type: 'object',
-  properties: {
-    author: { type: 'string', pattern: '^\\P{Cc}+$', maxLength: MAX_AUTHOR_LENGTH, default: 'anonymous' },
-    from: { type: 'integer', minimum: 0 },
-  },
-}
+const querySchema = z.object({
+  author: z.string().regex(AUTHOR_PATTERN).default('anonymous'),
+  from: z.coerce.number().int().min(0).optional(),
+})
 
-/**
- * @param {import('./rooms.js').Rooms} rooms
- * @param {string} replica
- */
-export async function createApp(rooms, replica) {
+/** Returns a server with the page, but no rooms yet. */
+export async function createApp() {
   const app = Fastify({ bodyLimit: MAX_TEXT_BYTES, logger: { level: 'warn', stream: process.stderr } })
   await app.register(websocket, { options: SOCKET_LIMITS })
   app.removeAllContentTypeParsers()
@@ -52,14 +47,28 @@ export async function createApp(rooms, replica) {
     const content = readFileSync(new URL(`../page/${file}`, import.meta.url))
     app.get(file === 'index.html' ? '/' : `/${file}`, (_request, reply) => reply.type(type).send(content))
   }
+  return app
+}
 
-  const schema = { querystring }
-  app.get(`${ROOM_PATH}/socket`, { schema, websocket: true }, (socket, request) => {
+/**
+ * @param {import('fastify').FastifyInstance} app
+ * @param {import('./rooms.js').Rooms} rooms
+ * @param {string} replica
+ */
+export function addRoomRoutes(app, rooms, replica) {
+  /** @type {import('fastify').preHandlerAsyncHookHandler} */
+  async function preHandler(request, reply) {
+    const { data, error } = querySchema.safeParse(request.query)
+    if (error) return reply.code(400).send({ code: 'INVALID_QUERY', message: z.prettifyError(error) })
+    request.query = data
+  }
+
+  app.get(`${ROOM_PATH}/socket`, { preHandler, websocket: true }, (socket, request) => {
     const { query, params } = /** @type {Request} */ (request)
     return serveConnection(socket, rooms, { ...query, room: params.room, replica })
   })
 
-  app.all(ROOM_PATH, { schema }, async (request, reply) => {
+  app.all(ROOM_PATH, { preHandler }, async (request, reply) => {
     const { method, query, params, body } = /** @type {Request} */ (request)
     if (method === 'GET') return reply.type('application/json').send(Readable.from(history(params.room)))
     if (method !== 'POST') return reply.code(405).send({ code: 'METHOD_NOT_ALLOWED', message: 'Use GET or POST.' })
@@ -81,6 +90,4 @@ export async function createApp(rooms, replica) {
       }
     }
   }
-
-  return app
 }

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util'
 import { createAdmin } from '@hearsay/admin'
 import { requestListener } from '@hearsay/admin/node'
 import { createNode } from '@hearsay/node'
-import { createApp } from './app.js'
+import { addRoomRoutes, createApp } from './app.js'
 import { Database } from './database.js'
 import { importJsonRooms } from './import-json.js'
 import { openRooms } from './rooms.js'
@@ -35,6 +35,8 @@ if (values.help) {
 const rateLimit = Number(values['rate-limit'])
 if (!(rateLimit >= 1)) throw Object.assign(new Error('Set --rate-limit to 1 or more.'), { code: 'CONFIG_INVALID' })
 
+// Work that blocks the event loop comes before the node joins, because a member must answer probes.
+const app = await createApp()
 const database = await Database.open({ url: process.env.DATABASE_URL, directory: values.data })
 await importJsonRooms(values.data, database)
 
@@ -54,7 +56,7 @@ const rooms = await openRooms(node, database, rateLimit)
 // Fetches the presence entries of the other replicas.
 await node.announce()
 
-const app = await createApp(rooms, node.name)
+addRoomRoutes(app, rooms, node.name)
 const url = await app.listen({ host: '127.0.0.1', port: Number(values.http) })
 
 // The live page has its own port, so that exposing the chat does not expose the cluster.

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createNode } from '@hearsay/node'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
-import { createApp } from '../src/app.js'
+import { addRoomRoutes, createApp } from '../src/app.js'
 import { Database } from '../src/database.js'
 import { follow } from '../src/feed.js'
 import { openRooms } from '../src/rooms.js'
@@ -22,7 +22,8 @@ async function startReplica(name, seeds) {
   const node = await createNode({ name, bindAddress: '127.0.0.1', bindPort: 0, join: seeds })
   const rooms = await openRooms(node, database, RATE_LIMIT)
   await node.announce()
-  const app = await createApp(rooms, name)
+  const app = await createApp()
+  addRoomRoutes(app, rooms, name)
   return { node, rooms, app, url: await app.listen({ host: '127.0.0.1', port: 0 }) }
 }
 

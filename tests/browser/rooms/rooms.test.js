@@ -7,7 +7,7 @@ import { openBrowser } from '../chromium.mjs'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const AUTHORS = ['guest-1', '<i>guest-2</i>', 'guest-3']
-/** The gate runs the same faults on SQLite without a browser, in tests/packages/rooms.mjs. */
+/** The gate tests SQLite without a browser, in tests/packages/rooms.mjs. */
 const DATABASES = process.env.HEARSAY_TEST_RUNS === 'full' ? ['PostgreSQL', 'SQLite'] : ['PostgreSQL']
 
 const confirmed = (page) => page.locator('#posts p').allTextContents()
