@@ -1,7 +1,6 @@
 /** Checks the layout and accessibility of a page. */
 import axe from 'axe-core'
 import type { Page, ViewportSize } from 'playwright-core'
-import { expect } from 'vitest'
 import { views } from './looking.ts'
 
 interface View {
@@ -9,16 +8,21 @@ interface View {
   readonly viewport: ViewportSize
 }
 
-/** Runs axe's accessibility checks in light and dark mode. */
-export async function expectAccessible(page: Page, shown: readonly View[] = Object.values(views)): Promise<void> {
+/** Returns the overflows and the violations that axe finds in each view. */
+export async function accessibilityProblems(
+  page: Page,
+  shown: readonly View[] = Object.values(views),
+): Promise<string[]> {
+  const problems: string[] = []
   for (const { colorScheme, viewport } of shown) {
+    const report = (problem: string) => problems.push(`${colorScheme}, ${viewport.width} px: ${problem}`)
     await page.emulateMedia({ colorScheme })
     await page.setViewportSize(viewport)
-    expect(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 'scrolls sideways').toBe(0)
+    if (await page.evaluate(() => document.documentElement.scrollWidth !== innerWidth)) report('scrolls sideways')
     const clipped = await page
       .locator('.application .scroll')
       .evaluateAll((all) => all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel))
-    expect(clipped, `clipped at ${viewport.width} px`).toEqual([])
+    for (const label of clipped) report(`${label} is clipped`)
     // The page's content security policy blocks injected script tags, but not `evaluate`.
     await page.evaluate(axe.source)
     const { violations } = await page.evaluate(() =>
@@ -26,8 +30,8 @@ export async function expectAccessible(page: Page, shown: readonly View[] = Obje
         runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'best-practice'],
       }),
     )
-    expect(
-      violations.map(({ id, nodes }) => [id, nodes.map(({ html, failureSummary }) => [html, failureSummary])]),
-    ).toEqual([])
+    for (const { id, nodes } of violations)
+      for (const { html, failureSummary } of nodes) report(`${id} in ${html}: ${failureSummary}`)
   }
+  return problems
 }

@@ -6,7 +6,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { shardedState } from '../../sharding/src/index.ts'
 import { ManualSystem } from '../test/manual-system.ts'
-import { expectAccessible } from './accessible.ts'
+import { accessibilityProblems } from './accessible.ts'
 import { cluster } from './cluster.ts'
 import { look, openBrowser, views } from './looking.ts'
 
@@ -166,6 +166,8 @@ it('the live page bounds its lists, and shows markup and long names as text with
   }
   expect(await page.locator('.application img').count()).toBe(0)
   await picture('hostile', 'phone')
-  await expectAccessible(page, [...Object.values(views), { ...views.phone, colorScheme: 'dark' }])
+  expect(await accessibilityProblems(page, [...Object.values(views), { ...views.phone, colorScheme: 'dark' }])).toEqual(
+    [],
+  )
   expect(faults).toEqual([])
 })

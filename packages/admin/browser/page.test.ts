@@ -4,7 +4,7 @@ import { nodeSystem } from '@hearsay/membership'
 import { createNode, ringDesc } from '@hearsay/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { expectAccessible } from './accessible.ts'
+import { accessibilityProblems } from './accessible.ts'
 import { type Cluster, cluster } from './cluster.ts'
 import { CROWD, CrowdedNode } from './crowd.ts'
 import { type Looking, look, openBrowser } from './looking.ts'
@@ -120,7 +120,7 @@ describe('the live page of a real cluster', () => {
     ] as const) {
       await page.goto(origin + path)
       await looking.picture(name)
-      await expectAccessible(page)
+      expect(await accessibilityProblems(page)).toEqual([])
     }
     await page.goto(origin)
   })
@@ -173,7 +173,7 @@ describe('the live page of a real cluster', () => {
     await page.getByText('suggest a network partition').waitFor()
     await looking.picture('partition', 'dark')
     // The page now shows every kind of content: all states, changes with differences, and a timeline.
-    await expectAccessible(page)
+    expect(await accessibilityProblems(page)).toEqual([])
     all.network.heal()
     await page
       .locator('#timeline')
