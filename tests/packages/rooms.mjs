@@ -229,7 +229,7 @@ class Service {
   async startWith(name, flags) {
     const child = spawn(
       process.execPath,
-      ['--import', './record-reloads.js', 'src/server.js', '--name', name, '--rate-limit', '1000000', ...flags],
+      ['--import', './record-reloads.js', 'src/server.js', '--name', name, ...flags],
       { cwd: this.#folder, env: { ...process.env, DATABASE_URL: '' } },
     )
     this.#children.push(child)

@@ -20,7 +20,7 @@ const { values } = parseArgs({
     gossip: { type: 'string', default: '0' },
     join: { type: 'string', multiple: true, default: [] },
     data: { type: 'string', default: 'data' },
-    'rate-limit': { type: 'string', default: '20' },
+    'rate-limit': { type: 'string', default: 'Infinity' },
     // Accepted for compatibility. Every post is saved before it is confirmed, which satisfies any interval.
     'save-ms': { type: 'string' },
     help: { type: 'boolean', default: false },
