@@ -62,6 +62,7 @@ const interop = [
     { name: 'leases on real servers', run: 'npm run leases', shown: 40, hasFullRun: true },
     { name: 'programs of released commits', run: 'npm run test:released', hasFullRun: true },
     { name: 'browser', run: 'node tests/browser/main.mjs' },
+    { name: 'layout of the manual', run: 'node tests/browser/manual.mjs' },
     { name: 'rooms in a browser', run: 'npx vitest run --root tests/browser/rooms', hasFullRun: true },
     { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', hasFullRun: true },
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
