@@ -16,6 +16,7 @@ export function joinRoom(room, author, onEvent) {
   const outbox = []
   /** @type {number | undefined} The position of the next post. */
   let next
+  let lastId = ''
   /** @type {string | undefined} The id of the draft in flight. */
   let sentId
   /** @type {WebSocket} */
@@ -27,6 +28,7 @@ export function joinRoom(room, author, onEvent) {
   function connect() {
     const query = new URLSearchParams({ author })
     if (next !== undefined) query.set('from', String(next))
+    if (next) query.set('previousId', lastId)
     socket = new WebSocket(`${location.origin.replace('http', 'ws')}/rooms/${room}/socket?${query}`)
     socket.onmessage = ({ data }) => receive(JSON.parse(data))
     socket.onclose = reconnect
@@ -60,13 +62,18 @@ export function joinRoom(room, author, onEvent) {
     if (message.type === 'posts') {
       for (const { id, position } of message.posts) {
         next = position + 1
+        lastId = id
         if (id === outbox[0]?.id) outbox.shift()
       }
     } else if (message.type === 'caught-up') {
       next ??= 0
       canSend = true
       failureCount = 0
+    } else if (message.type === 'already-saved') {
+      if (message.id === outbox[0]?.id) outbox.shift()
     } else if (message.type === 'error') {
+      // The replica closes the socket, and the next one starts with the current history.
+      if (message.code === 'NO_SUCH_POST') next = undefined
       if (message.code === 'INVALID_POST') outbox.shift()
       pauseSending()
     }

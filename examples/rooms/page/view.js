@@ -20,6 +20,7 @@ function showRoom() {
   sessionStorage.author = author
   document.title = byId('title').textContent = `#${room}`
 
+  let lastingNotice = ''
   const client = joinRoom(room, author, (event) => {
     if (event.type === 'posts') {
       const list = byId('posts')
@@ -31,10 +32,14 @@ function showRoom() {
       byId('people').replaceChildren(...people.map(({ name, replica }) => item(name, replica)))
     } else if (event.type === 'caught-up') {
       showStatus('online', `Connected to ${event.replica} · room on ${event.heldBy}`)
-      byId('notice').textContent = ''
+      if (byId('notice').textContent !== lastingNotice) byId('notice').textContent = lastingNotice
     } else if (event.type === 'error') {
       byId('notice').textContent = event.message
-    } else {
+      if (event.code === 'NO_SUCH_POST') {
+        lastingNotice = event.message
+        byId('posts').replaceChildren()
+      }
+    } else if (event.type === 'disconnected') {
       showStatus('offline', 'Reconnecting…')
     }
     showOutbox()

@@ -1,19 +1,21 @@
 /** The routes: the page, its WebSocket, and the same rooms over plain HTTP. */
-import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import websocket from '@fastify/websocket'
 import Fastify from 'fastify'
 import { z } from 'zod'
 import { serveConnection } from './connection.js'
+import { reportError } from './errors.js'
 import { MAX_TEXT_BYTES } from './rooms.js'
 
-/** @typedef {{ Params: { room: string }, Querystring: { author: string, from?: number } }} RoomRoute */
+/** @typedef {{ author: string, from?: number, previousId?: string }} Query */
+/** @typedef {{ Params: { room: string }, Querystring: Query }} RoomRoute */
 /** @typedef {import('fastify').FastifyRequest<RoomRoute>} Request */
 
 const ROOM_PATH = '/rooms/:room(^[a-z0-9-]{1,64}$)'
 const SOCKET_LIMITS = { maxPayload: 64 * 1024, closeTimeout: 1000 }
 const AUTHOR_PATTERN = /^\P{Cc}{1,32}$/u
+const MAX_ID_LENGTH = 36
 const PAGE_FILES = {
   'index.html': 'text/html',
   'style.css': 'text/css',
@@ -23,6 +25,7 @@ const PAGE_FILES = {
 const querySchema = z.object({
   author: z.string().regex(AUTHOR_PATTERN).default('anonymous'),
   from: z.coerce.number().int().min(0).optional(),
+  previousId: z.string().max(MAX_ID_LENGTH).optional(),
 })
 
 /** Returns a server with the page, but no rooms yet. */
@@ -31,8 +34,8 @@ export async function createApp() {
   await app.register(websocket, { options: SOCKET_LIMITS })
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
-  app.setErrorHandler((/** @type {import('fastify').FastifyError} */ { statusCode, code, message }, _request, reply) =>
-    reply.code(statusCode ?? 503).send({ code, message }),
+  app.setErrorHandler((/** @type {import('fastify').FastifyError} */ error, _request, reply) =>
+    reply.code(error.statusCode ?? 503).send(reportError(error)),
   )
   app.setNotFoundHandler((_request, reply) =>
     reply.code(404).send({ code: 'NOT_FOUND', message: 'Use /rooms/ID, with lowercase letters, digits and dashes.' }),
@@ -72,7 +75,7 @@ export function addRoomRoutes(app, rooms, replica) {
     const { method, query, params, body } = /** @type {Request} */ (request)
     if (method === 'GET') return reply.type('application/json').send(Readable.from(history(params.room)))
     if (method !== 'POST') return reply.code(405).send({ code: 'METHOD_NOT_ALLOWED', message: 'Use GET or POST.' })
-    return rooms.post(params.room, { id: randomUUID(), author: query.author, text: String(body ?? '') })
+    return rooms.post(params.room, { author: query.author, text: String(body ?? '') })
   })
 
   /**
@@ -80,10 +83,11 @@ export function addRoomRoutes(app, rooms, replica) {
    * @param {string} room
    */
   async function* history(room) {
-    for (let from = 0; ; ) {
-      const { posts, end, heldBy } = await rooms.read(room, from)
+    for (let from = 0, lastId = ''; ; ) {
+      const { posts, end, heldBy } = await rooms.read(room, from, lastId)
       yield (from === 0 ? '{"ops":[' : ',') + posts.map(({ text }) => JSON.stringify(text)).join()
       from += posts.length
+      lastId = posts.at(-1)?.id ?? ''
       if (from >= end) {
         yield `],"heldBy":${JSON.stringify(heldBy)}}\n`
         return

@@ -1,11 +1,13 @@
 /** One WebSocket: it receives drafts, and sends the posts and the people of a room. */
 import { z } from 'zod'
+import { reportError } from './errors.js'
 import { follow } from './feed.js'
 import { MAX_TEXT_BYTES } from './rooms.js'
 
 /**
  * @typedef {{ type: 'posts', posts: import('./rooms.js').Post[] }
  *   | { type: 'caught-up', replica: string, heldBy: string }
+ *   | { type: 'already-saved', id: string }
  *   | { type: 'people', count: number, people: { name: string, replica: string }[] }
  *   | { type: 'error', code: string, message: string }} ServerMessage
  */
@@ -32,25 +34,24 @@ function parseDraft(json) {
 /**
  * @param {import('ws').WebSocket} socket
  * @param {import('./rooms.js').Rooms} rooms
- * @param {{ replica: string, room: string, author: string, from?: number }} client
+ * @param {{ replica: string, room: string, author: string, from?: number, previousId?: string }} client
  */
-export async function serveConnection(socket, rooms, { replica, room, author, from }) {
+export async function serveConnection(socket, rooms, { replica, room, author, from, previousId }) {
   const closed = new AbortController()
   const { signal } = closed
   socket.on('close', () => closed.abort())
   terminateIfUnresponsive(socket)
 
-  /** @param {ServerMessage} message */
-  function send(message) {
+  /** @param {ServerMessage[]} messages */
+  function send(...messages) {
     // A slow client reconnects, and then catches up at its own pace.
     if (socket.bufferedAmount > MAX_BUFFERED_BYTES) socket.terminate()
-    return new Promise((resolve) => socket.send(JSON.stringify(message), resolve))
+    return Promise.all(messages.map((each) => new Promise((resolve) => socket.send(JSON.stringify(each), resolve))))
   }
 
   /** @param {unknown} error */
   function sendError(error) {
-    const { code = 'UNAVAILABLE', message } = /** @type {NodeJS.ErrnoException} */ (error)
-    send({ type: 'error', code, message })
+    send({ type: 'error', ...reportError(error) })
   }
 
   async function sharePresence() {
@@ -64,10 +65,12 @@ export async function serveConnection(socket, rooms, { replica, room, author, fr
     }
   }
 
-  // Success needs no reply: the sender finds its post in the feed.
+  // A new post needs no reply: the sender finds it in the feed.
   socket.on('message', async (data) => {
     try {
-      await rooms.post(room, { ...parseDraft(data.toString()), author })
+      const { id, text } = parseDraft(data.toString())
+      const { isRepeat } = await rooms.post(room, { id, text, author })
+      if (isRepeat) send({ type: 'already-saved', id })
     } catch (error) {
       sendError(error)
     }
@@ -76,7 +79,9 @@ export async function serveConnection(socket, rooms, { replica, room, author, fr
   try {
     const feed = follow(rooms, room, {
       from,
-      onPosts: (posts) => send({ type: 'posts', posts }),
+      previousId,
+      // One post per frame: on a slow link, a whole page would outlast the client's silence timeout.
+      onPosts: (posts) => send(...posts.map((post) => /** @type {ServerMessage} */ ({ type: 'posts', posts: [post] }))),
       onCaughtUp: (heldBy) => send({ type: 'caught-up', replica, heldBy }),
       signal,
     })

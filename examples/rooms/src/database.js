@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 /**
  * @typedef {object} Driver
- * @property {(sql: string, values: unknown[]) => Promise<{ rows: unknown[] }>} query
+ * @property {(sql: string, values: unknown[]) => Promise<{ rows: unknown[], rowCount?: number | null }>} query
  * @property {() => unknown} end
  */
 
@@ -20,9 +20,12 @@ const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_PRIMARYKEY', 'SQLITE_CONS
 export class Database {
   #driver
 
-  /** @param {{ url?: string | undefined, directory: string }} location PostgreSQL at `url`, or else SQLite. */
-  static async open({ url, directory }) {
-    return new Database(url ? await openPostgres(url) : await openSqlite(directory))
+  /**
+   * Opens PostgreSQL at `url`, or else SQLite.
+   * @param {{ url?: string | undefined, directory: string, timeoutMs?: number }} options
+   */
+  static async open({ url, directory, timeoutMs = TIMEOUT_MS }) {
+    return new Database(url ? await openPostgres(url, timeoutMs) : await openSqlite(directory, timeoutMs))
   }
 
   /** @param {Driver} driver */
@@ -31,19 +34,24 @@ export class Database {
   }
 
   /**
-   * Stores all posts, or none. Returns `false` if one of their positions or ids exists.
+   * Stores all posts, or none. Returns `false` if one of their positions or ids exists, or if the post before
+   * them is missing, as after a failover to a database that is behind.
    * @param {string} room
    * @param {Post[]} posts
    */
   async insert(room, posts) {
-    if (posts.length === 0) return true
+    const [first] = posts
+    if (!first) return true
     /** @type {unknown[]} */
     const values = []
     const bind = (/** @type {unknown} */ value) => `$${values.push(value)}`
     const rows = posts.map((post) => `(${[room, post.position, post.id, JSON.stringify(post)].map(bind).join()})`)
+    let sql = `INSERT INTO posts SELECT column1, CAST(column2 AS BIGINT), column3, column4 FROM (VALUES ${rows.join()}) v`
+    if (first.position > 0)
+      sql += ` WHERE EXISTS (SELECT 1 FROM posts WHERE room = ${bind(room)}
+        AND position = ${bind(first.position - 1)} AND id = COALESCE(${bind(first.previousId ?? null)}, id))`
     try {
-      await this.#driver.query(`INSERT INTO posts VALUES ${rows.join()}`, values)
-      return true
+      return (await this.#driver.query(sql, values)).rowCount === posts.length
     } catch (error) {
       if (UNIQUE_VIOLATIONS.includes(/** @type {{ code: string }} */ (error).code)) return false
       throw error
@@ -67,6 +75,14 @@ export class Database {
     return this.#select('room = $1 AND position >= $2 ORDER BY position LIMIT $3', [room, from, count])
   }
 
+  /**
+   * @param {string} room
+   * @param {string} id
+   */
+  async find(room, id) {
+    return (await this.#select('room = $1 AND id = $2', [room, id]))[0]
+  }
+
   async close() {
     await this.#driver.end()
   }
@@ -82,28 +98,36 @@ export class Database {
   }
 }
 
-/** @type {(url: string) => Promise<Driver>} */
-async function openPostgres(url) {
+/** @type {(url: string, timeoutMs: number) => Promise<Driver>} */
+async function openPostgres(url, timeoutMs) {
   const { Pool } = await import('pg')
-  const pool = new Pool({ connectionString: url, connectionTimeoutMillis: TIMEOUT_MS, query_timeout: TIMEOUT_MS })
+  const pool = new Pool({ connectionString: url, connectionTimeoutMillis: timeoutMs, query_timeout: timeoutMs })
   pool.on('error', (error) => console.error(`An idle connection to PostgreSQL failed: ${error.message}`))
   // Without the lock, replicas that start together can fail to create the table.
   await pool.query(`SELECT pg_advisory_xact_lock(hashtext('posts')); ${SCHEMA}`)
   return pool
 }
 
-/** @type {(directory: string) => Promise<Driver>} */
-async function openSqlite(directory) {
+/** @type {(directory: string, timeoutMs: number) => Promise<Driver>} */
+async function openSqlite(directory, timeoutMs) {
   const { default: Sqlite } = await import('libsql')
   mkdirSync(directory, { recursive: true })
   const sqlite = new Sqlite(join(directory, 'rooms.db'))
-  sqlite.exec(`PRAGMA busy_timeout = ${TIMEOUT_MS}; PRAGMA journal_mode = WAL; ${SCHEMA}`)
+  sqlite.exec(`PRAGMA busy_timeout = ${timeoutMs}; PRAGMA journal_mode = WAL; ${SCHEMA}`)
   return {
     async query(sql, values) {
       const statement = sqlite.prepare(sql.replaceAll(/\$\d+/g, '?'))
       if (sql.startsWith('SELECT')) return { rows: statement.all(values) }
-      statement.run(values)
-      return { rows: [] }
+      // libsql leaves a statement active after SQLITE_BUSY, and later ones then succeed without committing. So BEGIN
+      // waits for the lock instead, and only COMMIT confirms a write.
+      sqlite.exec('BEGIN IMMEDIATE')
+      try {
+        const { changes } = statement.run(values)
+        sqlite.exec('COMMIT')
+        return { rows: [], rowCount: changes }
+      } finally {
+        if (sqlite.inTransaction) sqlite.exec('ROLLBACK')
+      }
     },
     end: () => sqlite.close(),
   }

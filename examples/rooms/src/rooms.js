@@ -1,10 +1,12 @@
 /** The rooms: each lives on one replica, which numbers its posts, saves them and publishes them. */
+import { randomUUID } from 'node:crypto'
 import { counter, defineKey, defineTopic } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 
 /**
  * @typedef {{ id: string, author: string, text: string }} Draft The sender chooses `id`, and keeps it for retries.
- * @typedef {Draft & { position: number }} Post Positions count from 0 in each room, without holes.
+ * @typedef {Draft & { position: number, previousId?: string }} Post Positions count from 0 in each room, without
+ *   holes. `previousId` is the id of the post before. Imported posts lack it.
  * @typedef {{ version: number, posts: Post[] }} Room The number of saved posts, and the most recent posts.
  * @typedef {Awaited<ReturnType<typeof openRooms>>} Rooms
  */
@@ -61,7 +63,7 @@ export async function openRooms(node, database, rateLimit) {
       append(room, draft) {
         const earlier = room.posts.find(({ id }) => id === draft.id)
         const position = earlier?.position ?? nextPosition(room.posts)
-        if (!earlier) room.posts.push({ ...draft, position })
+        if (!earlier) room.posts.push({ ...draft, position, previousId: room.posts.at(-1)?.id ?? '' })
         return { position, heldBy: node.name }
       },
 
@@ -84,7 +86,8 @@ export async function openRooms(node, database, rateLimit) {
     /**
      * Resolves once the post is in the database.
      * @param {string} name
-     * @param {Draft} draft
+     * @param {Omit<Draft, 'id'> & { id?: string }} draft
+     * @returns {Promise<{ position: number, heldBy?: string, isRepeat?: true }>}
      */
     async post(name, draft) {
       const key = node.kv.key(postCounts.for(draft.author))
@@ -93,21 +96,36 @@ export async function openRooms(node, database, rateLimit) {
         const message = `The limit is ${rateLimit} posts in ${RATE_WINDOW_MS / 1000} seconds. Wait a moment.`
         throw Object.assign(new Error(message), { code: 'RATE_LIMITED', statusCode: 429 })
       }
-      return rooms.for(name).append(draft)
+      async function append() {
+        // An id that the room has forgotten would fail the save, and with it the other posts of the batch.
+        const stored = draft.id && (await database.find(name, draft.id))
+        if (stored) return /** @type {const} */ ({ position: stored.position, isRepeat: true })
+        return rooms.for(name).append({ id: randomUUID(), ...draft })
+      }
+      // After NOT_SAVED, the room is loaded again.
+      return append().catch((error) => (error.code === 'NOT_SAVED' ? append() : Promise.reject(error)))
     },
 
     /**
-     * Returns a page of posts, and in `end` the position of the room's next post.
+     * Returns a page of consecutive posts, and in `end` the position of the room's next post.
      * @param {string} name
      * @param {number} [from] The first position. Default: that of the oldest post in memory.
+     * @param {string} [previousId] The id that the reader has at `from - 1`.
      */
-    async read(name, from) {
-      const page = await rooms.for(name).read(from ?? 0)
-      const oldest = page.posts[0]?.position ?? page.end
-      if (from === undefined || from === oldest) return page
-      const posts = await database.read(name, from, PAGE_SIZE)
-      if (posts[0]?.position === from) return { ...page, posts }
-      throw Object.assign(new Error(`The room has no post ${from}. Reload the page.`), { code: 'NO_SUCH_POST' })
+    async read(name, from, previousId) {
+      // Starts one post early, to verify that the reader has the same history.
+      const overlap = from ? 1 : 0
+      const page = await rooms.for(name).read((from ?? 0) - overlap)
+      const first = from ?? page.posts[0]?.position ?? 0
+      /** @param {Post[]} posts */
+      const continues = (posts) =>
+        posts.length >= overlap + (first < page.end ? 1 : 0) &&
+        posts.every(({ position }, index) => position === first - overlap + index) &&
+        (!from || !previousId || posts[0]?.id === previousId)
+      const posts = continues(page.posts) ? page.posts : await database.read(name, first - overlap, PAGE_SIZE)
+      if (continues(posts)) return { ...page, posts: posts.slice(overlap) }
+      const message = 'The database has lost posts of this room. Check whether you need to send yours again.'
+      throw Object.assign(new Error(message), { code: 'NO_SUCH_POST' })
     },
   }
 }

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNode } from '@hearsay/node'
+import Sqlite from 'libsql'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { addRoomRoutes, createApp } from '../src/app.js'
@@ -45,7 +46,7 @@ async function connect(room, query = '') {
   socket.on('message', (data) => messages.push(JSON.parse(data)))
   const errors = () => messages.flatMap(({ code }) => code ?? [])
   await expect.poll(() => messages.some(({ type }) => type === 'caught-up' || type === 'error')).toBe(true)
-  return { socket, errors, texts: () => messages.flatMap(({ posts = [] }) => posts.map(({ text }) => text)) }
+  return { socket, messages, errors, texts: () => messages.flatMap(({ posts = [] }) => posts.map(({ text }) => text)) }
 }
 
 it('shares saves among concurrent posts, and writes each post once', async () => {
@@ -77,12 +78,53 @@ it('delivers a last post that was saved but never published, and does not repeat
   expect(await database.latest('unknown', 9)).toHaveLength(1)
 })
 
-it('rejects the retry of a post that has left memory, and keeps serving the room', async () => {
+it('confirms the retry of a post that has left memory, without failing other posts', async () => {
   const post = draft('first')
   await one.rooms.post('late', post)
   await fill('late', 100)
-  await expect(two.rooms.post('late', post)).rejects.toMatchObject({ code: 'NOT_SAVED' })
-  expect(await two.rooms.post('late', draft('next'))).toMatchObject({ position: 101 })
+  const results = await Promise.all([post, draft('next')].map((each) => two.rooms.post('late', each)))
+  expect(results).toMatchObject([{ position: 0 }, { position: 101 }])
+  const { socket, messages } = await connect('late')
+  socket.send(JSON.stringify(post))
+  await expect.poll(() => messages).toContainEqual({ type: 'already-saved', id: post.id })
+})
+
+it('sends one post per frame', async () => {
+  await fill('frames', 3)
+  expect((await connect('frames')).messages.flatMap(({ posts }) => posts?.length ?? [])).toEqual([1, 1, 1])
+})
+
+function losePosts(condition) {
+  const sqlite = new Sqlite(join(directory, 'rooms.db'))
+  sqlite.exec(`DELETE FROM posts WHERE ${condition}`)
+  sqlite.close()
+}
+
+it('continues a database that has fallen behind, and notifies connected and returning clients', async () => {
+  await fill('behind', 5)
+  const client = await connect('behind')
+  const [last] = await database.latest('behind', 1)
+  losePosts("room = 'behind' AND position >= 2")
+  await fill('behind', 6)
+  expect((await database.latest('behind', 99)).map(({ position }) => `${position}`)).toEqual(numbers(8))
+  await expect.poll(client.errors).toEqual(['NO_SUCH_POST'])
+  expect(client.texts()).toEqual(numbers(5))
+  expect((await connect('behind', `from=5&previousId=${last.id}`)).errors()).toEqual(['NO_SUCH_POST'])
+})
+
+it('does not deliver across a hole in the database', async () => {
+  await fill('hole', 120)
+  losePosts("room = 'hole' AND position = 3")
+  expect((await connect('hole', 'from=1')).errors()).toEqual(['NO_SUCH_POST'])
+  expect((await two.app.inject('/rooms/hole')).json().code).toBe('NO_SUCH_POST')
+})
+
+it('logs an internal error instead of sending it', async () => {
+  const log = vi.spyOn(console, 'error').mockReturnValue()
+  vi.spyOn(database, 'latest').mockRejectedValue(new Error('ECONNREFUSED'))
+  const replies = [(await connect('internal')).messages, (await one.app.inject('/rooms/internal')).body]
+  expect(JSON.stringify(replies)).not.toContain('ECONNREFUSED')
+  expect(log).toHaveBeenCalledWith(expect.stringMatching(/^LOAD_FAILED.*ECONNREFUSED/))
 })
 
 it('repairs a hole, a repeated publish and a gap without waiting for the poll', async ({ onTestFinished }) => {

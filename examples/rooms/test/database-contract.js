@@ -19,6 +19,13 @@ export function testDatabase(database) {
     expect(await database().latest('split', 9)).toEqual(copies[results.indexOf(true)])
   })
 
+  it('saves posts only after their own predecessor', async () => {
+    const insert = (position, previousId) => database().insert('chain', [{ ...post(position), previousId }])
+    await insert(0, '')
+    expect([await insert(2, 'id-1'), await insert(1, 'other'), await insert(1, 'id-0')]).toEqual([false, false, true])
+    expect(await database().find('chain', 'id-1')).toMatchObject({ position: 1 })
+  })
+
   it('saves nothing of a batch that repeats an id', async () => {
     await database().insert('retry', [post(0)])
     expect(await database().insert('retry', [post(1), post(2, 'id-0')])).toBe(false)
