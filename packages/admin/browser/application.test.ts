@@ -52,7 +52,7 @@ it('the live page hides unused cards despite the traffic of sharding and of the 
   await times(20, (at) => rooms[0]!.for(`room-${at}`).post())
   const host = await open(nodes[0]!)
   await host.page.getByText('20 keys on 2 hosts').waitFor()
-  expect(await host.cards()).toEqual(['Sharded states'])
+  expect(await host.cards()).toEqual(['Sharded states', 'Requests'])
   expect(nodes[2]!.metrics().messaging.handledByName.get('_OTHER')?.errors).toBeGreaterThan(0)
   expect(await (await open(nodes[2]!)).cards()).toEqual([])
 })
@@ -67,7 +67,8 @@ it('the live page shows the rates, errors and p99 of the last 30 s, and the gaps
   await times(2, () => here.topic('news').subscribe(() => void delivered++))
   const clock = new ManualSystem()
   const { page, rows } = await open(here, clock)
-  expect(await rows('requests')).toEqual([['search sent', '–', '0', '–']])
+  const names = ['search sent', 'sharding/rooms/call handled', 'sharding/rooms/call sent']
+  expect(await rows('requests')).toEqual(names.map((name) => [name, '–', '0', '–']))
 
   await times(40, (at) => here.request(there.name, 'search', at < 3).catch(() => {}))
   await times(50, (at) => rooms.for(`room-${at % 4}`).post())
@@ -77,17 +78,17 @@ it('the live page shows the rates, errors and p99 of the last 30 s, and the gaps
   clock.pass(2000)
   // A busy machine may move the handler's 110 ms into a later bucket.
   const p99 = expect.stringMatching(/^≤ (250 ms|500 ms|1 s|2.5 s)$/)
-  await eventually(() => rows('requests')).toEqual([['search sent', '20', '3', p99]])
-  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '25', '5', '0 / 0']])
+  await eventually(() => rows('requests')).toContainEqual(['search sent', '20', '3', p99])
+  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '25', '0', '5', '0 / 0']])
   expect(await rows('topics')).toEqual([['news', '2', '15', '0']])
   expect(await page.locator('#topics-summary').textContent()).toContain('Published per second: 3.0.')
   expect(await rows('presence')).toEqual([['lobby', '3']])
   expect(await page.locator('#presence-summary').textContent()).toBe('Entries tracked by this node: 2.')
 
   clock.pass(30_000)
-  await eventually(() => rows('requests')).toEqual([['search sent', '0', '0', '–']])
+  await eventually(() => rows('requests')).toEqual(names.map((name) => [name, '0', '0', '–']))
   expect(await rows('topics')).toEqual([['news', '2', '0', '0']])
-  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '0', '5', '0 / 0']])
+  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '0', '0', '5', '0 / 0']])
 
   // A stuck listener loses the messages that exceed its queue of 64 MiB.
   await here.topic('stuck').subscribe(() => new Promise(() => {}), { onGap() {} })
@@ -110,8 +111,8 @@ it('the live page shows the keys and handovers of every host while members join 
       async () => {
         const [kept, moved] = [first.metrics(), second.metrics()]
         expect(await rows('sharding')).toEqual([
-          ['api-1 this node', `${kept.keys}`, '0', `${kept.unsavedKeys}`, `0 / ${moved.shards}`],
-          ['api-2', `${moved.keys}`, '0', `${moved.unsavedKeys}`, `${moved.shards} / 0`],
+          ['api-1 this node', `${kept.keys}`, '0', '0', `${kept.unsavedKeys}`, `0 / ${moved.shards}`],
+          ['api-2', `${moved.keys}`, '0', '0', `${moved.unsavedKeys}`, `${moved.shards} / 0`],
         ])
         return kept.keys + moved.keys
       },

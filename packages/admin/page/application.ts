@@ -108,10 +108,15 @@ const hostNotes = { ok: '', pending: '', unreachable: 'no response', unsupported
 
 function hostRow({ name, status, figures }: HostJson, isSelf: boolean): Row {
   const note = isSelf ? 'this node' : hostNotes[status]
-  if (figures === undefined) return { name, note, cells: ['–', '–', '–', '–'] }
-  const { keys, callsPerSecond, unsavedKeys, shardsIn, shardsOut } = figures
+  if (figures === undefined) return { name, note, cells: ['–', '–', '–', '–', '–'] }
+  const { keys, callsPerSecond, errors, unsavedKeys, shardsIn, shardsOut } = figures
   const handovers = `${count(shardsIn)} / ${count(shardsOut)}`
-  return { name, note, cells: [count(keys), rate(callsPerSecond), count(unsavedKeys), handovers] }
+  return {
+    name,
+    note,
+    cells: [count(keys), rate(callsPerSecond), count(errors), count(unsavedKeys), handovers],
+    alert: errors > 0 && 2,
+  }
 }
 
 /** Formats a percentile as the bound of its bucket, because a histogram has no more precise value. */

@@ -47,7 +47,7 @@ it('a rate starts again after its counter restarts or the clock jumps back', () 
   expect([rate.add(1000, 6), rate.add(2000, 10)]).toEqual([null, 4])
 })
 
-const figures = { keys: 1, unsavedKeys: 0, calls: 0, shardsIn: 0, shardsOut: 0 }
+const figures = { keys: 1, unsavedKeys: 0, calls: 0, failedCalls: 0, shardsIn: 0, shardsOut: 0 }
 
 function polling(stateCount: number, hosts: string[], readHost: NodeActivity['readHost']) {
   const source = { hosts: () => hosts, local: () => figures }
@@ -83,4 +83,19 @@ it('the hosts of a large cluster are polled in turn, at a bounded rate', async (
   const states = await tick()
   expect(states[0]!.hostCount).toBe(150)
   expect(states.flatMap(({ hosts }) => hosts.map(({ status }) => status))).toEqual(Array(shown).fill('ok'))
+})
+
+it('the overview has the errors and p99 of local sharded calls', async () => {
+  const node = await createNode({ name: 'a', transport: memoryNetwork() })
+  onTestFinished(() => node.close())
+  const load = (): Promise<{ posts: number }> => Promise.reject(new Error('the database is down'))
+  const rooms = await shardedState(node, 'rooms', { load, logger: false, methods: { touch() {} } })
+  const system = new ManualSystem()
+  const call = caller(createAdmin(node, { system }))
+  await call('/api/v1/overview')
+  await expect(rooms.for('lobby').touch()).rejects.toMatchObject({ code: 'LOAD_FAILED' })
+  system.pass(1000)
+  const { shardedStates, requests } = ((await (await call('/api/v1/overview')).json()) as OverviewJson).application!
+  expect(shardedStates!.rows[0]!.hosts[0]!.figures!.errors).toBe(1)
+  expect(requests!.rows[0]).toMatchObject({ name: 'sharding/rooms/call', errors: 1, p99: expect.any(Object) })
 })

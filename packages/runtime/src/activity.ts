@@ -9,6 +9,8 @@ export interface HostActivity {
   readonly unsavedKeys: number
   /** Methods started. */
   readonly calls: number
+  /** Calls that this member made and that were rejected, wherever their keys are. */
+  readonly failedCalls: number
   /** Shards received in handovers. */
   readonly shardsIn: number
   /** Shards handed over. */

@@ -115,6 +115,7 @@ export class Caller {
   #lastId: number
   #lastOrder = 0
   isClosed = false
+  failedCalls = 0
 
   constructor(node: HearsayNode, settings: Settings, placement: Placement, reports: Reports) {
     this.#reports = reports
@@ -275,6 +276,7 @@ export class Caller {
       this.#wait(lane, call)
     } else if (code === 'HANDLER_FAILED') {
       droppable(call.promise)
+      this.failedCalls++
       call.reject(fromHandler(Object(cause) as Error, this.#describe(lane, call)))
     } else if (code === 'INVALID_ARGUMENT') this.#fail(lane, call, code, message, error)
     else if (code === 'TOO_LARGE')
@@ -338,6 +340,7 @@ export class Caller {
   /** Rejects a call. As with requests, only a caller's mistake can become an unhandled rejection. */
   #fail(lane: Lane, call: Call, code: ShardingErrorCode, message: string, cause?: unknown): void {
     if (code !== 'INVALID_ARGUMENT') droppable(call.promise)
+    this.failedCalls++
     call.reject(new ShardingError(code, `${this.#describe(lane, call)}: ${message}`, cause ? { cause } : {}))
   }
 

@@ -163,7 +163,12 @@ async function start(node: HearsayNode & NodeInternals, settings: Settings): Pro
     cleanups.push(...host.listen(caller))
     node.activity?.shardedStates.set(settings.name, {
       hosts: () => placement.hosts,
-      local: () => ({ keys: shards.keyCount, unsavedKeys: shards.checkpoints.unsaved().count, ...shards.counters }),
+      local: () => ({
+        keys: shards.keyCount,
+        unsavedKeys: shards.checkpoints.unsaved().count,
+        failedCalls: caller.failedCalls,
+        ...shards.counters,
+      }),
     })
     cleanups.push(() => void node.activity?.shardedStates.delete(settings.name))
     node.on('member', memberChanged)

@@ -197,7 +197,14 @@ const overview: Readonly<Record<string, Schema>> = {
   Host: object({
     name: text,
     status: oneOf('ok', 'pending', 'unreachable', 'unsupported'),
-    'figures?': object({ keys: count, unsavedKeys: count, callsPerSecond: rate, shardsIn: count, shardsOut: count }),
+    'figures?': object({
+      keys: count,
+      unsavedKeys: count,
+      callsPerSecond: rate,
+      errors: count,
+      shardsIn: count,
+      shardsOut: count,
+    }),
   }),
   Application: object({
     'shardedStates?': object(bounded({ name: text, hostCount: count, hosts: listOf(ref('Host')) })),

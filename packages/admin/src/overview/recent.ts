@@ -27,9 +27,15 @@ export class Rate {
   #latest = 0
 
   add(atMs: number, total: number): number | null {
+    const { count, elapsedMs } = this.increase(atMs, total)
+    return perSecond(count, elapsedMs)
+  }
+
+  /** Like `add`, but returns the counter's increase and its period. */
+  increase(atMs: number, total: number): { readonly count: number; readonly elapsedMs: number } {
     if (total < this.#latest) this.#recent = new Recent()
     this.#latest = total
     const { before, elapsedMs } = this.#recent.add(atMs, total)
-    return perSecond(total - before, elapsedMs)
+    return { count: total - before, elapsedMs }
   }
 }

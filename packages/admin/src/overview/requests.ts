@@ -17,8 +17,8 @@ const sides = [
   ['handler', 'handledByName'],
 ] as const
 
-/** Matches the requests of sharded states and of the Socket.IO adapter. */
-const INTERNAL = /^(sharding\/[\w.-]+\/[a-z]+$|socket\.io\/)/
+/** Matches the requests of sharded states, other than calls, and those of the Socket.IO adapter. */
+const INTERNAL = /^(sharding\/[\w.-]+\/(?!call$)[a-z]+$|socket\.io\/)/
 /** Number of names after which messaging counts further ones as `_OTHER`. */
 const MEASURED_NAMES = 100
 

@@ -22,6 +22,8 @@ export interface HostJson {
     readonly keys: number
     readonly unsavedKeys: number
     readonly callsPerSecond: number | null
+    /** Calls that this host made and that were rejected, in the same period as the rate. */
+    readonly errors: number
     /** Shards received in handovers since the host started. */
     readonly shardsIn: number
     /** Shards handed over since the host started. */
@@ -40,6 +42,7 @@ export interface ShardedStateJson {
 interface Host {
   readonly state: string
   readonly calls: Rate
+  readonly errors: Rate
   row: HostJson
   /** Infinite while a request is in flight. */
   dueTick: number
@@ -68,7 +71,13 @@ export class ShardedStates {
       const names = source.hosts().toSorted()
       const hosts = names.slice(0, MAX_SHOWN_HOSTS).map((name) => {
         const key = `${state}/${name}`
-        const host: Host = known.get(key) ?? { state, calls: new Rate(), row: { name, status: 'pending' }, dueTick: 0 }
+        const host: Host = known.get(key) ?? {
+          state,
+          calls: new Rate(),
+          errors: new Rate(),
+          row: { name, status: 'pending' },
+          dueTick: 0,
+        }
         this.#hosts.set(key, host)
         if (name === this.#self) this.#record(host, source.local())
         return host.row
@@ -95,8 +104,9 @@ export class ShardedStates {
     host.dueTick = this.#tick + (host.row.status === 'unsupported' ? UNSUPPORTED_TICKS : 1)
   }
 
-  #record(host: Host, { calls, ...rest }: HostActivity): void {
+  #record(host: Host, { calls, failedCalls, ...rest }: HostActivity): void {
     const callsPerSecond = host.calls.add(this.#system.wallNowMs(), calls)
-    host.row = { name: host.row.name, status: 'ok', figures: { ...rest, callsPerSecond } }
+    const errors = host.errors.increase(this.#system.wallNowMs(), failedCalls).count
+    host.row = { name: host.row.name, status: 'ok', figures: { ...rest, callsPerSecond, errors } }
   }
 }

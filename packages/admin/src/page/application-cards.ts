@@ -23,8 +23,8 @@ export const shardingCard: Markup = card(
   'sharding',
   'Sharded states',
   'whole cluster',
-  html`<div id="sharded-states"></div><template id="sharded-state"><div><h3></h3> <p></p>${figures('Hosts', 'Host', 'Keys', 'Calls/s', 'Unsaved keys', 'Handovers in\u00a0/\u00a0out')}</div></template>`,
-  `Calls cover ${recently}. Handovers count shards since the host started.`,
+  html`<div id="sharded-states"></div><template id="sharded-state"><div><h3></h3> <p></p>${figures('Hosts', 'Host', 'Keys', 'Calls/s', 'Errors', 'Unsaved keys', 'Handovers in\u00a0/\u00a0out')}</div></template>`,
+  `Calls and errors cover ${recently}. Errors count at the caller. Handovers count shards since the host started.`,
 )
 
 export const requestsCard: Markup = card(

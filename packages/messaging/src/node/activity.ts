@@ -41,7 +41,7 @@ export function serveActivity(messaging: Messaging, topics: Topics, presences: P
 }
 
 function parseHostActivity(body: unknown): HostActivity | undefined {
-  const { keys, unsavedKeys, calls, shardsIn, shardsOut } = Object(body) as HostActivity
-  const activity = { keys, unsavedKeys, calls, shardsIn, shardsOut }
+  const { keys, unsavedKeys, calls, failedCalls, shardsIn, shardsOut } = Object(body) as HostActivity
+  const activity = { keys, unsavedKeys, calls, failedCalls, shardsIn, shardsOut }
   return Object.values(activity).every((value) => Number.isSafeInteger(value) && value >= 0) ? activity : undefined
 }
