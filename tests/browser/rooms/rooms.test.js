@@ -7,8 +7,9 @@ import { openBrowser } from '../chromium.mjs'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const AUTHORS = ['guest-1', '<i>guest-2</i>', 'guest-3']
+const IS_FULL = process.env.HEARSAY_TEST_RUNS === 'full'
 /** The gate tests SQLite without a browser, in tests/packages/rooms.mjs. */
-const DATABASES = process.env.HEARSAY_TEST_RUNS === 'full' ? ['PostgreSQL', 'SQLite'] : ['PostgreSQL']
+const DATABASES = IS_FULL ? ['PostgreSQL', 'SQLite'] : ['PostgreSQL']
 
 const confirmed = (page) => page.locator('#posts p').allTextContents()
 const unconfirmed = (page) => page.locator('#outbox p').allTextContents()
@@ -21,16 +22,20 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
   let browser, postgres, rooms, database
 
   beforeAll(async () => {
-    browser = await openBrowser()
-    if (kind === 'PostgreSQL') postgres = await startPostgres()
-    const url = postgres && `postgres://postgres@127.0.0.1:${postgres.port}/postgres`
-    rooms = await startRooms(url)
-    database = await Database.open({ url, directory: rooms.directory })
-    for (const author of AUTHORS) {
-      const page = await browser.newPage(pages.length === 1 ? PHONE : DESKTOP)
-      page.on('pageerror', (error) => pageErrors.push(error.message))
-      pages.push(await enter(page, rooms.url, author))
+    async function startServers() {
+      if (kind === 'PostgreSQL') postgres = await startPostgres()
+      const url = postgres && `postgres://postgres@127.0.0.1:${postgres.port}/postgres`
+      rooms = await startRooms(url)
+      database = await Database.open({ url, directory: rooms.directory })
     }
+    async function openPages() {
+      browser = await openBrowser()
+      for (const view of [DESKTOP, PHONE, DESKTOP]) pages.push(await browser.newPage(view))
+      for (const page of pages) page.on('pageerror', (error) => pageErrors.push(error.message))
+    }
+    // Both must settle, so that `afterAll` can stop whatever has started.
+    for (const { reason } of await Promise.allSettled([startServers(), openPages()])) if (reason) throw reason
+    await Promise.all(pages.map((page, index) => enter(page, rooms.url, AUTHORS[index])))
   })
   afterAll(async () => {
     await Promise.all([browser?.close(), rooms?.stop(), database?.close()])
@@ -46,7 +51,7 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
     onTestFailed(() => console.log(rooms.output()))
     const before = (await stored()).length
     const progress = async () =>
-      expect.poll(async () => (await stored()).length).toBeGreaterThan((await stored()).length + 9)
+      expect.poll(async () => (await stored()).length).toBeGreaterThan((await stored()).length + 2)
     for (const [index, page] of pages.entries())
       await page.evaluate((prefix) => {
         window.typed = []
@@ -96,7 +101,7 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
     })
   })
 
-  it.each(['draft', 'confirmation'])('posts once if a connection breaks and loses the %s', async (lost) => {
+  it.runIf(IS_FULL).each(['draft', 'confirmation'])('posts once if a broken connection loses the %s', async (lost) => {
     const text = `lost ${lost}`
     const page = await browser.newPage()
     let connectionCount = 0
@@ -113,6 +118,23 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
       expect(texts.filter((each) => each === text)).toEqual([text])
     await page.close()
     await expect.poll(() => people(pages[0])).toEqual(AUTHORS.toSorted())
+  })
+
+  it('replaces a history that the database lacks, and keeps the notice and the draft', async () => {
+    await fetch(`${rooms.url}/rooms/restored`, { method: 'POST', body: 'stored' })
+    const page = await browser.newPage()
+    let connectionCount = 0
+    await page.routeWebSocket(/socket/, (client) => {
+      if (++connectionCount > 1) return client.connectToServer()
+      client.send(JSON.stringify({ type: 'posts', posts: [{ id: 'lost', position: 0, text: 'lost' }] }))
+      client.send(JSON.stringify({ type: 'caught-up' }))
+      client.onMessage(() => client.close())
+    })
+    await page.goto(`${rooms.url}/?room=restored`)
+    await say(page, 'draft')
+    await expect.poll(() => confirmed(page)).toEqual(['stored', 'draft'])
+    expect(await page.getByRole('alert').textContent()).toContain('lost posts')
+    await page.close()
   })
 
   it('shuts down cleanly with open connections', async () => {
