@@ -39,7 +39,8 @@ Database.prototype.insert = function (id, posts) {
 }
 Database.prototype.latest = async function (id, count) {
   const posts = await latest.call(this, id, count)
-  if (posts.at(-1)?.position > (ownPositions.get(id) ?? -1)) appendFileSync('reloads', id + ' ')
+  // A single row is a reader's check for late commits, not a load.
+  if (count > 1 && posts.at(-1)?.position > (ownPositions.get(id) ?? -1)) appendFileSync('reloads', id + ' ')
   return posts
 }`
 

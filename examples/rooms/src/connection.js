@@ -1,4 +1,5 @@
 /** One WebSocket: it receives drafts, and sends the posts and the people of a room. */
+import { on } from 'node:events'
 import { z } from 'zod'
 import { reportError } from './errors.js'
 import { follow } from './feed.js'
@@ -13,6 +14,7 @@ import { MAX_TEXT_BYTES } from './rooms.js'
  */
 
 const MAX_BUFFERED_BYTES = 4 * 1024 * 1024
+const MAX_QUEUED_DRAFTS = 16
 const MAX_LISTED_PEOPLE = 50
 const PING_INTERVAL_MS = 15_000
 
@@ -65,16 +67,18 @@ export async function serveConnection(socket, rooms, { replica, room, author, fr
     }
   }
 
-  // A new post needs no reply: the sender finds it in the feed.
-  socket.on('message', async (data) => {
-    try {
-      const { id, text } = parseDraft(data.toString())
-      const { isRepeat } = await rooms.post(room, { id, text, author })
-      if (isRepeat) send({ type: 'already-saved', id })
-    } catch (error) {
-      sendError(error)
+  // One draft at a time keeps them in order. A new post needs no reply: the sender finds it in the feed.
+  async function receiveDrafts() {
+    for await (const [data] of on(socket, 'message', { close: ['close'], highWaterMark: MAX_QUEUED_DRAFTS })) {
+      try {
+        const { id, text } = parseDraft(data.toString())
+        const { isRepeat } = await rooms.post(room, { id, text, author })
+        if (isRepeat) send({ type: 'already-saved', id })
+      } catch (error) {
+        sendError(error)
+      }
     }
-  })
+  }
 
   try {
     const feed = follow(rooms, room, {
@@ -85,8 +89,9 @@ export async function serveConnection(socket, rooms, { replica, room, author, fr
       onCaughtUp: (heldBy) => send({ type: 'caught-up', replica, heldBy }),
       signal,
     })
-    await Promise.all([feed, sharePresence()])
+    await Promise.all([feed, sharePresence(), receiveDrafts()])
   } catch (error) {
+    if (signal.aborted) return
     sendError(error)
     socket.close()
   }

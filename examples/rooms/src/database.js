@@ -101,7 +101,13 @@ export class Database {
 /** @type {(url: string, timeoutMs: number) => Promise<Driver>} */
 async function openPostgres(url, timeoutMs) {
   const { Pool } = await import('pg')
-  const pool = new Pool({ connectionString: url, connectionTimeoutMillis: timeoutMs, query_timeout: timeoutMs })
+  // Without `statement_timeout`, an abandoned query would keep its connection on the server.
+  const pool = new Pool({
+    connectionString: url,
+    connectionTimeoutMillis: timeoutMs,
+    query_timeout: timeoutMs,
+    statement_timeout: timeoutMs,
+  })
   pool.on('error', (error) => console.error(`An idle connection to PostgreSQL failed: ${error.message}`))
   // Without the lock, replicas that start together can fail to create the table.
   await pool.query(`SELECT pg_advisory_xact_lock(hashtext('posts')); ${SCHEMA}`)

@@ -98,7 +98,7 @@ export async function openRooms(node, database, rateLimit) {
       }
       async function append() {
         // An id that the room has forgotten would fail the save, and with it the other posts of the batch.
-        const stored = draft.id && (await database.find(name, draft.id))
+        const stored = draft.id && (await database.find(name, draft.id).catch(console.error))
         if (stored) return /** @type {const} */ ({ position: stored.position, isRepeat: true })
         return rooms.for(name).append({ id: randomUUID(), ...draft })
       }
@@ -115,7 +115,10 @@ export async function openRooms(node, database, rateLimit) {
     async read(name, from, previousId) {
       // Starts one post early, to verify that the reader has the same history.
       const overlap = from ? 1 : 0
-      const page = await rooms.for(name).read((from ?? 0) - overlap)
+      // The save of a crashed replica can commit after the room was loaded again, so the database may be ahead.
+      const latest = await database.latest(name, 1).catch(console.error)
+      const held = await rooms.for(name).read((from ?? 0) - overlap)
+      const page = { ...held, end: Math.max(held.end, nextPosition(latest ?? [])) }
       const first = from ?? page.posts[0]?.position ?? 0
       /** @param {Post[]} posts */
       const continues = (posts) =>

@@ -64,6 +64,19 @@ it('keeps 100 posts in memory, and catches up on older ones from the database', 
   expect((await connect('long', 'from=251')).errors()).toEqual(['NO_SUCH_POST'])
 })
 
+it('shows a post that was committed after its room was loaded', async () => {
+  await fill('behind', 1)
+  await database.insert('behind', [{ ...draft('late'), position: 1 }])
+  expect((await connect('behind')).texts()).toEqual(['0', 'late'])
+})
+
+it('keeps the order of drafts that are sent without waiting', async () => {
+  const client = await connect('pipelined', 'author=pipelined')
+  vi.spyOn(database, 'find').mockImplementationOnce(() => new Promise((resolve) => setTimeout(resolve, 100)))
+  for (const text of numbers(3)) client.socket.send(JSON.stringify(draft(text)))
+  await expect.poll(client.texts).toEqual(numbers(3))
+})
+
 it('delivers a last post that was saved but never published, and does not repeat it on a retry', async () => {
   const client = await connect('unknown')
   const insert = database.insert.bind(database)
