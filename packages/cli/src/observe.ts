@@ -1,7 +1,6 @@
 /** `hearsay observe SEED…`: prints the state of one member of any cluster, without joining the cluster. */
 
 import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
-import { isListedAsRunning } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import {
   type NodeError,
@@ -115,7 +114,7 @@ function ringsOf(seen: Observation | undefined, stored: Stored, config: Config):
     storedRings: stored.rings,
     partitionRings: new Map(valuesOf(seen, partitionRingDesc, stored.partitionRings)),
     members,
-    liveMembers: members.filter(isListedAsRunning),
+    liveMembers: members.filter(({ status }) => status === 'alive'),
     nowMs: wallNow(),
   }
   return evaluateRings(state, config).map(({ key, reading }) => {

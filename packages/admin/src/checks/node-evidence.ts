@@ -4,7 +4,6 @@ import { given } from '@hearsay/runtime'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { prefixOf } from './components.ts'
 import type { RingFacts } from './facts.ts'
-import { isListedAsRunning } from './member-checks.ts'
 import { partitionRingNames } from './partition-checks.ts'
 import { type ClusterFacts, evaluateRing } from './ring-health.ts'
 
@@ -16,7 +15,8 @@ export function evaluateNodeRings(
   overrides: RingFacts['configured'] = {},
 ): readonly RingFacts[] {
   const [ringKeys, members] = [node.rings(), node.members()]
-  const liveMembers = members.filter(isListedAsRunning)
+  // As in `doctor`, a suspect member is no evidence that its instance merely has slow heartbeats.
+  const liveMembers = members.filter(({ status }) => status === 'alive')
   const cluster: ClusterFacts = {
     ringKeys,
     members,
@@ -34,10 +34,7 @@ export function evaluateNodeRings(
         gossiped: entry?.codecId === 'ringDesc' ? (entry.state as RingDesc) : undefined,
         view: (reading) => ring.view({ ...reading, followsMembership: true }),
       },
-      // Without contact, a suspect member is no evidence that its instance merely has slow heartbeats.
-      node.kv.remembered?.(key).length
-        ? { ...cluster, liveMembers: members.filter(({ status }) => status === 'alive') }
-        : cluster,
+      cluster,
     )
   })
 }
