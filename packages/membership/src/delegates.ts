@@ -57,6 +57,8 @@ export interface DelegateHost {
    * duplicate it.
    */
   isReceivingState?(): boolean
+  /** @internal Whether a member belongs to a dskit cluster that this one has left for its replacement. */
+  readonly isOfFormerCluster?: (name: string) => boolean
   /** @internal Pings a member by name. Set only if the transport is dskit's, so that its members can join. */
   readonly pingDskit?: ((name: string, onAck: () => void) => void) | undefined
 }
@@ -94,9 +96,9 @@ export interface Delegate {
   onUnlisted?(member: string): void
   /**
    * @internal Returns whether a rejoin may connect this cluster's dskit members with another group. `state` is that
-   * group's, or `undefined` if it has no dskit member.
+   * group's, or `undefined` if it has no dskit member. `isRelated` is true if the two were once one cluster.
    */
-  mayBridge?(state: Uint8Array | undefined): boolean
+  mayBridge?(state: Uint8Array | undefined, isRelated: boolean): boolean
   /** @internal Returns a promise if the reply to a join should wait for it. It must resolve within about a second. */
   beforeJoinReply?(): Promise<void> | undefined
   /**
@@ -189,8 +191,10 @@ export class Delegates {
       ...(this.has('pingPayload') ? { ackPayload: () => this.pingPayload(maxPingBytes) } : {}),
       tellsPings: this.has('onPing'),
       asksBeforeMerge: this.has('merge'),
-      mayBridge: (state) =>
-        this.#all.every((delegate) => callGuarded((each) => each.mayBridge?.(state) ?? true, delegate, this.#failed)),
+      mayBridge: (state, isRelated) =>
+        this.#all.every((delegate) =>
+          callGuarded((each) => each.mayBridge?.(state, isRelated) ?? true, delegate, this.#failed),
+        ),
       keepsUp: (member) => this.#keepsUp(member),
       needsState: () =>
         this.#all.some((delegate) => callGuarded((each) => each.needsState?.(), delegate, this.#failed) === true),
@@ -344,7 +348,7 @@ export interface MachineHooks {
   /** Returns whether a join exchanges application state with every seed. Default: with one seed per cluster. */
   readonly needsState?: () => boolean
   /** @internal See `Delegate.mayBridge`. Default: true. */
-  readonly mayBridge?: (state: Uint8Array | undefined) => boolean
+  readonly mayBridge?: (state: Uint8Array | undefined, isRelated: boolean) => boolean
   /** Whether to emit `merge-ask` before merging a peer's members during a join. Default false. */
   readonly asksBeforeMerge?: boolean
 }

@@ -498,6 +498,7 @@ export class Memberlist {
     this.#listeners.delegates.attach({
       ...delegateHost(() => this.#machine, this.#input, this.name),
       isReceivingState: () => network.streams.isReceivingState,
+      isOfFormerCluster: (name) => this.#machine?.isOfFormerCluster(name) ?? false,
       pingDskit: transport.carriedPackets && ((name, onAck) => void this.ping(name).then(onAck, () => {})),
     })
     const meta = this.#listeners.delegates.meta() ?? this.#settings.meta

@@ -146,13 +146,17 @@ it.for(['hearsay', 'dskit'])(
 )
 
 it.for([
-  ['joins two groups of servers whose instances are all running', 0],
-  ['declines, with a warning, to bring a stopped instance to another group of servers', 150],
-] as const)('a seed retry %s', async ([, heartbeatAge], { expect }) => {
+  ['joins a restarted server if all instances are running', 0, 'seed-0000000b', false],
+  ['declines, with a warning, to merge another deployment', 0, 'other', true],
+  ['declines, with a warning, the namesake of a running server', 0, 'survivor-0000000b', true],
+  ['declines, with a warning, to bring a stopped instance to a restarted server', 150, 'seed-0000000b', true],
+] as const)('a seed retry %s', async ([, heartbeatAge, name, shouldDecline], { expect }) => {
   await using survivor = await DskitPeer.start('survivor', flags)
   if (heartbeatAge > 0) await survivor.register(KEY, 'old', [1], { heartbeatAge })
   else await survivor.takePart(KEY, 'old', { zone: '', port: 9000, tokens: 1 })
   const port = await freePort()
+  await using before = await DskitPeer.start('seed-0000000a', { ...flags, 'memberlist.bind-port': port })
+  await before.join(survivor.address)
   const { logger, lines } = keptLog()
   await using node = await ourNode('ours', {
     profile: 'mimir',
@@ -160,20 +164,21 @@ it.for([
     tuning: { rejoin: { intervalMs: 1000 } },
     logger,
   })
-  await using seed = await DskitPeer.start('seed', { ...flags, 'memberlist.bind-port': port })
+  await before.stop()
+  await waitFor('the seed has left', () => node.member('seed-0000000a')?.status === 'left')
+  await using seed = await DskitPeer.start(name, { ...flags, 'memberlist.bind-port': port })
   const isDeclined = () => lines.some(({ fields }) => fields.code === 'HEARSAY_REJOIN_DECLINED')
   await waitFor('the seed is retried', async () => isDeclined() || (await namesIn(seed)).includes('old'))
-  expect([isDeclined(), node.member('seed') === undefined]).toEqual([heartbeatAge > 0, heartbeatAge > 0])
+  expect([isDeclined(), node.member(name) === undefined]).toEqual([shouldDecline, shouldDecline])
 })
 
 it.for([
-  ['is joined if both groups have the stopped instance', false],
+  ['is joined if neither group has a ring', false],
   ['is declined if only one group has a stopped instance', true],
 ] as const)("a provider's new seed %s", async ([, shouldDecline], { expect }) => {
   await using near = await DskitPeer.start('near', flags)
   await using far = await DskitPeer.start('far', flags)
-  for (const peer of shouldDecline ? [near] : [near, far])
-    await peer.register(KEY, 'stopped', [2], { heartbeatAge: 100 })
+  if (shouldDecline) await near.register(KEY, 'stopped', [2], { heartbeatAge: 100 })
   const { logger, lines } = keptLog()
   const seeds = [near.address]
   await using node = await ourNode('ours', {

@@ -227,6 +227,33 @@ describe('the entries of a replaced cluster', () => {
     expect(namesIn(next)).toEqual(expected)
   })
 
+  it('stay with a server and a hearsay member that are paused together', async () => {
+    const scene = new Scene()
+    const old = await scene.servers('old')
+    const survivor = await scene.server('survivor', '10.0.1.9:7946', seeds)
+    const join = [...seeds, '10.0.2.1:7946']
+    const [running, paused] = [await scene.ours(1, { join }), await scene.ours(2, { join })]
+    await scene.wait(40_000)
+    for (const { process } of [survivor, paused]) process.pause(400_000)
+    for (const { process } of old) process.crash()
+    const next = await scene.server('new', join[3]!, [])
+    await scene.wait(600_000)
+    for (const each of [next, running]) expect(namesIn(each)).toEqual(['new'])
+  })
+
+  it('are not exchanged by two unknown groups that an isolated member finds at once', async () => {
+    const { scene, a, b, crash } = await setUp()
+    b.process.crash()
+    for (const address of seeds) scene.network.cut(address, a.node.address, 'both')
+    crash()
+    await scene.wait(400_000)
+    const groups = [await scene.server('x', seeds[0]!, []), await scene.server('y', seeds[1]!, [])]
+    scene.network.heal()
+    scene.network.cut(seeds[2]!, a.node.address, 'both')
+    await scene.wait(120_000)
+    expect([...groups.map(namesIn), namesIn(a).length]).toEqual([['x'], ['y'], 1])
+  })
+
   it('do not make a co-owned partition Inactive in the successor', async () => {
     const { scene, old, a, crash } = await setUp()
     const { kv, parts, process } = old[0]!
@@ -417,9 +444,9 @@ describe('a reconnection with another group of servers', () => {
     const { mayBridge } = kv.delegate()
     /** Checks twice, as successive retries do. */
     const isApproved = async (state: Uint8Array = new Uint8Array()) => {
-      mayBridge(state)
+      mayBridge(state, true)
       await scene.wait(16_000)
-      return mayBridge(state)
+      return mayBridge(state, true)
     }
     return { scene, server, node, isApproved }
   }

@@ -62,6 +62,8 @@ export interface KvHost {
   sendPacket?(member: string, payload: Uint8Array): void
   /** Returns whether a large state is arriving for a join. Anti-entropy waits for it. */
   isReceivingState?(): boolean
+  /** @internal Whether a member belongs to a dskit cluster that this one has left for its replacement. */
+  readonly isOfFormerCluster?: (name: string) => boolean
   /** @internal Pings a member by name. Set only if the transport is dskit's, so that its members can join. */
   readonly pingDskit?: ((member: string, onAck: () => void) => void) | undefined
   /** Direct connections. Without them, the store replicates only by gossip and push/pull. */
@@ -95,9 +97,9 @@ export interface KvDelegate {
   onUnlisted?(member: string): void
   /**
    * @internal Returns whether a rejoin may connect this cluster's dskit members with another group. `state` is that
-   * group's, or `undefined` if it has no dskit member.
+   * group's, or `undefined` if it has no dskit member. `isRelated` is true if the two were once one cluster.
    */
-  mayBridge?(state: Uint8Array | undefined): boolean
+  mayBridge?(state: Uint8Array | undefined, isRelated: boolean): boolean
   /** @internal Returns a promise if the reply to a join should wait for it. It must resolve within about a second. */
   beforeJoinReply?(): Promise<void> | undefined
   /** Merges a peer's full state. `state` is valid only during the call. */

@@ -40,9 +40,9 @@ export class StoppedInstances {
 
   /**
    * Compares this store with the other group's full state, which is `undefined` if that group has no dskit member.
-   * Throws if one of their rings cannot be decoded.
+   * Unless `isRelated`, no foreign entry may change. Throws if one of their rings cannot be decoded.
    */
-  check(fullState: Uint8Array | undefined, now: number, wallNow: UnixMs): Objection | undefined {
+  check(fullState: Uint8Array | undefined, isRelated: boolean, now: number, wallNow: UnixMs): Objection | undefined {
     this.#now = now
     this.#wallNow = wallNow
     for (const [id, { checkedAt }] of this.#heartbeats) if (now - checkedAt > BASELINE_MS) this.#heartbeats.delete(id)
@@ -55,7 +55,17 @@ export class StoppedInstances {
         return type?.datesOf ? [[pair.key, { type, state: type.decode(valueBytes(pair)) }] as const] : []
       }),
     )
-    const objections = [...this.#objections(ours, theirs, true), ...this.#objections(theirs, ours, false)]
+    // The local servers may lack the entries that this store only remembers.
+    const confirmed: Rings = new Map(
+      [...ours].map(([key, { type, state }]) => [
+        key,
+        { type, state: machine.foreignEntries.withoutRemembered(machine.entry(key)!, state) },
+      ]),
+    )
+    const objections = [
+      ...this.#objections(ours, theirs, true, isRelated),
+      ...this.#objections(theirs, confirmed, false, isRelated),
+    ]
     return objections.find(({ isStopped }) => isStopped) ?? objections[0]
   }
 
@@ -75,7 +85,7 @@ export class StoppedInstances {
   }
 
   /** Checks the foreign entries that a merge would add to one group, and the partitions that it would change. */
-  *#objections(from: Rings, to: Rings, isFromHere: boolean): Generator<Objection> {
+  *#objections(from: Rings, to: Rings, isFromHere: boolean, isRelated: boolean): Generator<Objection> {
     for (const [key, { type, state }] of from) {
       if (!type.datesOf) continue
       const target = to.get(key)?.type === type ? to.get(key)!.state : type.empty()
@@ -88,6 +98,8 @@ export class StoppedInstances {
         // A running instance registers again after a removal. A partition or its owner does not.
         if (!type.datesOf!(change, name)) return exists && !hasHeartbeats(type) ? 'stopped' : 'running'
         if (own.has(name) || type.originOf?.(change, name) === 'hearsay') return 'running'
+        // The instances of another deployment are harmful even while they run.
+        if (!isRelated) return 'stopped'
         // A new partition is judged by its owners.
         if (isPartition(name)) return !exists && owned.has(name) ? 'running' : 'stopped'
         if (exists) return 'running'

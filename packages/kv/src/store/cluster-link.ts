@@ -127,7 +127,8 @@ export class ClusterLink {
         foreign.contact = this.#contact
       },
       onPeerMessage: (payload, member) => {
-        if (!this.#store.closing.aborted) this.peers?.received(payload, member)
+        if (!this.#store.closing.aborted && !this.sent.host?.isOfFormerCluster?.(member))
+          this.peers?.received(payload, member)
       },
       peersChanged: () => {
         this.peers?.membersChanged()
@@ -144,10 +145,11 @@ export class ClusterLink {
       localState: (join, recipient) =>
         this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, recipient),
       onUnlisted: (member) => this.#contact?.unlistedBy(member),
-      mayBridge: (state) => {
-        const objection = stopped.check(state, system.now(), system.wallNow())
+      mayBridge: (state, isRelated) => {
+        const objection = stopped.check(state, isRelated, system.now(), system.wallNow())
         // Without contact, the local group may consist only of members whose failure has not been detected yet.
-        if (objection?.isStopped && this.#contact?.period() !== undefined) warn('bridge-declined', objection.key)
+        if (objection?.isStopped && this.#contact?.period() !== undefined)
+          warn(isRelated ? 'bridge-declined' : 'other-cluster', objection.key)
         return objection === undefined
       },
       beforeJoinReply: () => this.#contact?.beforeJoinReply(),

@@ -74,7 +74,9 @@ export class DskitContact implements Contact {
   }
 
   isDskit(sender: string): boolean {
-    return !isClockIncarnation(Number.parseInt(sender, 10))
+    // A sender that is not a member has the incarnation 0.
+    const incarnation = Number.parseInt(sender, 10)
+    return incarnation > 0 && !isClockIncarnation(incarnation)
   }
 
   period(): number | undefined {

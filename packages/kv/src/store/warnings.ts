@@ -106,6 +106,11 @@ const keyWarnings = {
       "found a separate group of members and has not joined it, because that would spread partitions or instances without a recent heartbeat from one group's ring to the other. If this persists, restart the members of one group, or forget those instances",
     code: 'HEARSAY_REJOIN_DECLINED',
   },
+  'other-cluster': {
+    message:
+      'a seed leads to servers that were never part of this cluster, so it was not joined: that would merge their rings. To move this member there, restart it with only their seeds. To merge the two, set rejoinEveryMs (-memberlist.rejoin-interval)',
+    code: 'HEARSAY_REJOIN_DECLINED',
+  },
   'hint-merged': {
     message:
       'stale saved values of a custom type were merged, and the deletion log does not cover that type. If entries or keys were removed while this member was away, check for them and remove them again',

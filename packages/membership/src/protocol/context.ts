@@ -89,7 +89,7 @@ export interface Context {
   keepsUp(endpoint: string): boolean
   /** Returns whether a join exchanges application state with every seed instead of one seed per cluster. */
   needsState(): boolean
-  mayBridge(state: Uint8Array | undefined): boolean
+  mayBridge(state: Uint8Array | undefined, isRelated: boolean): boolean
   readonly isDskitTransport: boolean
   readonly queue: BroadcastQueue
   readonly out: Outbox
@@ -159,7 +159,7 @@ export function makeContext(options: MachineOptions): Context {
     tellsPings: options.hooks?.tellsPings ?? false,
     keepsUp: (to) => options.hooks?.keepsUp?.(nameAt(table, to) ?? '') ?? false,
     isDskitTransport: options.isDskitTransport ?? false,
-    mayBridge: (state) => options.hooks?.mayBridge?.(state) ?? true,
+    mayBridge: (state, isRelated) => options.hooks?.mayBridge?.(state, isRelated) ?? true,
     needsState: () => options.hooks?.needsState?.() ?? false,
     bindPort: options.bindPort ?? port,
     isOwnEndpoint: (asked) => asked === endpoint || options.isOwnEndpoint?.(asked) === true,

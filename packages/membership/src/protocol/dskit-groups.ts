@@ -7,7 +7,8 @@ import type { PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import type { Inquiries } from './inquiries.ts'
 import type { FailedContacts } from './join.ts'
-import { isAlivePeer, NO_PEER, StateNumber } from './members.ts'
+import { indices, isAlivePeer, NO_PEER, StateNumber } from './members.ts'
+import type { Reaper } from './reaping.ts'
 
 /** Maximum number of failed dskit members that are queried before a rejoin. The latest ones are chosen. */
 const MAX_SURVIVOR_INQUIRIES = 16
@@ -24,26 +25,22 @@ export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<Pu
 const dskitPeers = (context: Context): string[] =>
   context.isDskitTransport ? dskitMembersIn(context, { nodes: context.table.states() }) : []
 
-/** Returns whether joining the sender of a state could connect two groups of dskit members that should stay apart. */
-function isHarmfulBridge(context: Context, state: PushPull): boolean {
-  const theirs = dskitMembersIn(context, state)
-  if (dskitPeers(context).length === 0) return false
-  if (theirs.length === 0) return !context.mayBridge(undefined)
-  if (!state.membersOnly) return !context.mayBridge(state.userState)
-  // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
-  const { table } = context
-  return !theirs.some((name) => table.find(name) !== NO_PEER && isAlivePeer(table, table.find(name)))
-}
+/** Removes the random suffix that dskit gives a member's name at each start. */
+const serverOf = (name: string): string => name.replace(/-[0-9a-f]{8}$/, '')
 
 /** Approves the joins that this member starts by itself. */
 export class BridgeGuard {
   readonly #context: Context
   readonly #inquiries: Inquiries
   readonly #contacts: FailedContacts
+  readonly #reaper: Reaper
   /** The attempts that wait for the search for a survivor, which takes at most one stream timeout. */
-  readonly #waiting: ((survivor: string | undefined, mustWait: boolean) => void)[] = []
+  readonly #waiting: ((survivor: string | undefined, mustWait: boolean, now: number) => void)[] = []
+  /** The group that this member is joining while it has no dskit peer. Concurrent attempts must not join another. */
+  #chosen: { readonly names: readonly string[]; readonly until: number } | undefined
 
-  constructor(context: Context, inquiries: Inquiries, contacts: FailedContacts) {
+  constructor(context: Context, inquiries: Inquiries, contacts: FailedContacts, reaper: Reaper) {
+    this.#reaper = reaper
     this.#context = context
     this.#inquiries = inquiries
     this.#contacts = contacts
@@ -56,9 +53,9 @@ export class BridgeGuard {
   }
 
   approveSeed(to: string, proceed: () => void, decline: (reason: string) => void): void {
-    this.#inquiries.ask(to, (state, _now, reason = `${to} did not answer`) => {
+    this.#inquiries.ask(to, (state, now, reason = `${to} did not answer`) => {
       if (!state) return decline(reason)
-      this.approve(state, (isApproved) =>
+      this.approve(state, now, (isApproved) =>
         isApproved ? proceed() : decline(`${to} may lead to a separate group of servers`),
       )
     })
@@ -68,23 +65,59 @@ export class BridgeGuard {
    * Decides whether to join the address that returned a state. If all known dskit members have failed, one that still
    * runs takes precedence: it may still list this member, and would learn of a new cluster through it.
    */
-  approve(state: PushPull, decide: (isApproved: boolean) => void): void {
+  approve(state: PushPull, now: number, decide: (isApproved: boolean) => void): void {
     const context = this.#context
     const theirs = dskitMembersIn(context, state)
     const failed = theirs.length > 0 ? this.#contacts.goMembers() : []
-    if (failed.length === 0 || dskitPeers(context).length > 0) return decide(!isHarmfulBridge(context, state))
-    const onSurvivor = (survivor: string | undefined, mustWait: boolean): void => {
-      if (mustWait) return decide(false)
-      const required = survivor === undefined ? dskitPeers(context) : [survivor]
-      decide(required.length === 0 || required.some((name) => theirs.includes(name)))
-    }
+    if (failed.length === 0 || dskitPeers(context).length > 0) return decide(this.#isSafe(state, theirs, now))
+    const onSurvivor = (survivor: string | undefined, mustWait: boolean, at: number): void =>
+      decide(!mustWait && (survivor === undefined || theirs.includes(survivor)) && this.#isSafe(state, theirs, at))
     if (this.#waiting.push(onSurvivor) === 1) this.#findSurvivor(failed.slice(-MAX_SURVIVOR_INQUIRIES))
+  }
+
+  /** Whether joining the sender of a state, with these dskit members, connects no groups that should stay apart. */
+  #isSafe(state: PushPull, theirs: readonly string[], now: number): boolean {
+    const context = this.#context
+    const { table, tuning } = context
+    const ours = dskitPeers(context)
+    if (theirs.length === 0) return ours.length === 0 || context.mayBridge(undefined, true)
+    if (ours.length === 0) {
+      const chosen = this.#chosen
+      if (chosen && now < chosen.until && !chosen.names.some((name) => theirs.includes(name))) return false
+      this.#chosen = { names: theirs, until: now + 2 * tuning.streamTimeoutMs }
+      return true
+    }
+    const shared = [...state.nodes].flatMap((node) => {
+      const peer = theirs.includes(node.name) ? table.find(node.name) : NO_PEER
+      return peer !== NO_PEER && ours.includes(node.name) && this.#inquiries.isAt(node, table.endpoint(peer))
+        ? peer
+        : []
+    })
+    // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
+    if (state.membersOnly) return shared.some((peer) => isAlivePeer(table, peer))
+    return context.mayBridge(state.userState, shared.length > 0 || this.#hasLostServer(theirs))
+  }
+
+  /**
+   * Whether a separate group has a server that this cluster has lost, possibly restarted. A namesake of a server that
+   * is alive here shows that it is a second deployment instead.
+   */
+  #hasLostServer(theirs: readonly string[]): boolean {
+    const { table, out } = this.#context
+    const servers = new Set(theirs.map(serverOf))
+    const isTheirs = (name: string): boolean => servers.has(serverOf(name))
+    const peers = [...indices(table)].filter((peer) => !isClockIncarnation(table.incarnation(peer)))
+    if (peers.some((peer) => isAlivePeer(table, peer) && isTheirs(table.name(peer)))) return false
+    const former = new Set([...out.blocked.values()].map(serverOf))
+    const reaped = Array.from(this.#reaper.tombstones, ([name]) => name)
+    const known = [...peers.map((peer) => table.name(peer)), ...this.#contacts.goMembers(), ...reaped]
+    return known.some((name) => isTheirs(name) && !former.has(serverOf(name)))
   }
 
   #findSurvivor(names: readonly string[]): void {
     const running = new Map<string, readonly string[]>()
     const replaced = new Map<string, readonly string[]>()
-    const finish = (): void => {
+    const finish = (now: number): void => {
       // The first by name is chosen, so that hearsay members that return together join the same group.
       const [survivor] = [...running.keys()].sort()
       // The gossip of a rejoin also goes to recently failed members, and so to another cluster at their addresses.
@@ -93,12 +126,12 @@ export class BridgeGuard {
       const mustWait =
         survivor !== undefined &&
         [...replaced].some(([name, listed]) => !listed.includes(survivor) && isGossipedTo(name))
-      for (const waiting of this.#waiting.splice(0)) waiting(survivor, mustWait)
+      for (const waiting of this.#waiting.splice(0)) waiting(survivor, mustWait, now)
     }
     let inFlight = names.length
     for (const name of names) {
       const to = this.#contacts.endpoint(name)
-      this.#inquiries.ask(to, (state) => {
+      this.#inquiries.ask(to, (state, now) => {
         if (state) {
           const isRunning = this.#inquiries.senderEntry(state, name, to)?.state === StateNumber.alive
           const found = isRunning ? running : replaced
@@ -107,7 +140,7 @@ export class BridgeGuard {
             Array.from(state.nodes, (node) => node.name),
           )
         }
-        if (--inFlight === 0) finish()
+        if (--inFlight === 0) finish(now)
       })
     }
   }

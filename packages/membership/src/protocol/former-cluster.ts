@@ -13,7 +13,7 @@ import { portOf } from './status-changes.ts'
 export class FormerCluster {
   readonly #context: Context
   readonly #contacts: FailedContacts
-  readonly #blocked: Set<string>
+  readonly #blocked: Map<string, string>
 
   constructor(context: Context, contacts: FailedContacts) {
     this.#context = context
@@ -29,7 +29,8 @@ export class FormerCluster {
     const isKnown =
       table.status(peer) === 'suspect' || (this.#contacts.has(name) && this.#contacts.endpoint(name) === endpoint)
     if (!isClockIncarnation(incarnation) && (!isKnown || this.#blocked.has(endpoint))) this.#blockIfNoServerIsAlive()
-    this.#blocked.delete(endpoint)
+    for (const [at, each] of this.#blocked)
+      if (at === endpoint || (each === name && isClockIncarnation(incarnation))) this.#blocked.delete(at)
   }
 
   /** Whether a periodic push/pull comes from the former cluster: it lists a blocked member and no current server. */
@@ -61,8 +62,9 @@ export class FormerCluster {
     if (this.#contacts.goMembers().length === 0 && !suspects.some((peer) => this.#isServer(peer))) return
     this.#blocked.clear()
     // hearsay members are included, because they may still be connected to the former servers.
-    for (const name of this.#contacts.latest(Number.NEGATIVE_INFINITY)) this.#blocked.add(this.#contacts.endpoint(name))
-    for (const peer of suspects) this.#blocked.add(table.endpoint(peer))
+    for (const name of this.#contacts.latest(Number.NEGATIVE_INFINITY))
+      this.#blocked.set(this.#contacts.endpoint(name), name)
+    for (const peer of suspects) this.#blocked.set(table.endpoint(peer), table.name(peer))
     for (const peer of peers) if (table.status(peer) === 'alive') this.#blocked.delete(table.endpoint(peer))
   }
 

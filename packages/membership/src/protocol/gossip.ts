@@ -51,8 +51,8 @@ const nothing: Effect[] = []
 
 /** Collects the effects of one input in order, and puts messages into packets. */
 export class Outbox {
-  /** The endpoints with which no packets are exchanged. See `FormerCluster`. */
-  readonly blocked: Set<string> = new Set()
+  /** The endpoints with which no packets are exchanged, and their members' names. See `FormerCluster`. */
+  readonly blocked: Map<string, string> = new Map()
   #effects = nothing
   readonly #space: PacketSpace
   readonly #table: PeerTable

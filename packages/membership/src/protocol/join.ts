@@ -15,6 +15,7 @@ import { attemptPauseMs, SOON_FOR_MS } from './missing-seeds.ts'
 import type { PreviousAddress } from './name-conflict.ts'
 import { replyAddress } from './probe.ts'
 import type { ExchangeEnd, PushPulls } from './push-pull.ts'
+import type { Reaper } from './reaping.ts'
 import { JOIN_CONCURRENCY } from './tuning.ts'
 
 /**
@@ -185,12 +186,12 @@ export class Rejoins {
   #tickAt = NEVER
   #mayJoinSenderAt = Number.NEGATIVE_INFINITY
 
-  constructor(context: Context, pushPulls: PushPulls, inquiries: Inquiries, contacts: FailedContacts) {
+  constructor(context: Context, pushPulls: PushPulls, inquiries: Inquiries, contacts: FailedContacts, reaper: Reaper) {
     this.#context = context
     this.#inquiries = inquiries
     this.#pushPulls = pushPulls
     this.contacts = contacts
-    this.bridges = new BridgeGuard(context, inquiries, this.contacts)
+    this.bridges = new BridgeGuard(context, inquiries, contacts, reaper)
   }
 
   /** Records a member that was declared dead, for later reconnection. */
@@ -236,7 +237,7 @@ export class Rejoins {
         if (isApproved && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
         else onEnd?.(state ? 'declined' : 'failed')
       }
-      if (state && mayJoin(state, now)) this.bridges.approve(state, finish)
+      if (state && mayJoin(state, now)) this.bridges.approve(state, now, finish)
       else finish(false)
     })
   }

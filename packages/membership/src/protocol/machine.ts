@@ -88,7 +88,7 @@ export class Machine {
     this.#pushPulls = new PushPulls(context, this.#changes, formerCluster, localState, hooks?.asksBeforeMerge ?? false)
     this.#inquiries = new Inquiries(context)
     this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
-    this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries, contacts)
+    this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries, contacts, this.#reaper)
     this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
   }
@@ -159,6 +159,12 @@ export class Machine {
   /** Returns whether a retry has joined a cluster through this seed address. */
   hasRejoined(address: string): boolean {
     return this.#missingSeeds.hasJoined(address)
+  }
+
+  /** @internal Whether a member belongs to a dskit cluster that this one has left for its replacement. */
+  isOfFormerCluster(name: string): boolean {
+    const { blocked } = this.#context.out
+    return blocked.size > 0 && [...blocked.values()].includes(name)
   }
 
   /** Names of the other members that are alive or suspect. */
