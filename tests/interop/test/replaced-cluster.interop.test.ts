@@ -148,7 +148,7 @@ it.for(['hearsay', 'dskit'])(
 it.for([
   ['joins a restarted server if all instances are running', 0, 'seed-0000000b', false],
   ['declines, with a warning, to merge another deployment', 0, 'other', true],
-  ['declines, with a warning, the namesake of a running server', 0, 'survivor-0000000b', true],
+  ["declines, with a warning, a server's namesake at another address", 0, 'survivor-0000000b', true],
   ['declines, with a warning, to bring a stopped instance to a restarted server', 150, 'seed-0000000b', true],
 ] as const)('a seed retry %s', async ([, heartbeatAge, name, shouldDecline], { expect }) => {
   await using survivor = await DskitPeer.start('survivor', flags)

@@ -254,6 +254,43 @@ describe('the entries of a replaced cluster', () => {
     expect([...groups.map(namesIn), namesIn(a).length]).toEqual([['x'], ['y'], 1])
   })
 
+  it.each([false, true])(
+    'can be forgotten without removing a namesake in the successor (restart: %s)',
+    async (restarts) => {
+      const { scene, a, b, crash } = await setUp()
+      crash()
+      await scene.wait(200_000)
+      const next = await scene.server('old-0', '10.0.2.1:7946', [], 'new')
+      await scene.wait(1500)
+      await scene.finish(a.kv.update(KEY, ringDesc, (ring) => ring.with([['old-0', undefined]])))
+      await scene.wait(500)
+      expect(namesIn(b)).toEqual(['old-1', 'old-2'])
+      if (restarts) await scene.finish(a.node.close())
+      const ours = restarts ? await scene.ours(1, { join: [] }) : a
+      await scene.finish(ours.node.join(['10.0.2.1:7946']))
+      await scene.wait(6000)
+      for (const each of [next, ours]) expect(namesIn(each)).toContain('old-0')
+      expect(ours.warnings).toContain('HEARSAY_ENTRIES_DISCARDED')
+    },
+  )
+
+  it("do not become hearsay's when a recent heartbeat is mirrored beside a removal", async () => {
+    const { scene, a, crash } = await setUp()
+    const other = await scene.server('other', '10.0.1.9:7946', [])
+    const copy = other.kv.get(KEY, ringDesc)!.get('other')
+    await scene.finish(
+      a.kv.update(KEY, ringDesc, (ring) =>
+        ring.with([
+          ['old-0', undefined],
+          ['other', copy],
+        ]),
+      ),
+    )
+    crash()
+    await scene.wait(10_000)
+    expect(a.kv.remembered(KEY)).toContain('other')
+  })
+
   it('do not make a co-owned partition Inactive in the successor', async () => {
     const { scene, old, a, crash } = await setUp()
     const { kv, parts, process } = old[0]!
@@ -309,8 +346,8 @@ describe('the entries of a running cluster', () => {
     }
   })
 
-  it('reach a server that joins through a member that is paused', async () => {
-    const { scene, a } = await setUp()
+  it.each(upTo(12))('reach a server that joins through a member that is paused (seed %i)', async (seed) => {
+    const { scene, a } = await setUp(seed)
     a.process.pause(4500)
     await scene.wait(4000)
     expect(namesIn(await scene.server('joiner', '10.0.1.9:7946', [a.node.address]))).toEqual([
@@ -489,6 +526,13 @@ describe('a reconnection with another group of servers', () => {
     await scene.wait(40_000)
     await scene.finish(server.kv.update('parts', partitionRingDesc, () => partitionRingDesc.empty()))
     expect(await isApproved(other.kv.delegate().localState(false))).toBe(false)
+  })
+
+  it('with hearsay members alone is not prevented by a stopped compactor', async () => {
+    const { scene, server, node } = await setUpGroup()
+    await scene.finish(server.kv.update('collectors/compactor', ringDesc, () => server.kv.get(KEY, ringDesc)!))
+    await scene.wait(60_000)
+    expect(node.kv.delegate().mayBridge(undefined, true)).toBe(true)
   })
 
   it('does not spread an instance that has just crashed', async () => {

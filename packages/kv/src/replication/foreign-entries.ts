@@ -36,6 +36,10 @@ interface Provenance {
   readonly period: number | undefined
   /** Number of dskit states that have lacked the entry since it became remembered. */
   missCount: number
+  /**
+   * If the entry was removed or edited while it was remembered: the date of the version that the edit was meant for.
+   */
+  editedFromMs?: number | undefined
 }
 
 export class ForeignEntries {
@@ -132,6 +136,12 @@ export class ForeignEntries {
     this.#hasSharedSnapshot ||= isShared
     this.#add(key, changed, undefined)
     for (const name of ownNames) this.adopt(key, name)
+    // A saved removal does not show which version it was meant for.
+    const entry = this.#replica.entry(key)
+    for (const name of changed) {
+      const provenance = this.#byKey.get(key)?.get(name)
+      if (provenance && !entry?.type.datesOf?.(entry.state, name)) provenance.editedFromMs = 0
+    }
   }
 
   /** Records the entries of an edit by a hearsay member. */
@@ -140,10 +150,18 @@ export class ForeignEntries {
     if (!entry?.type.without) return
     const { wallNow } = this.#replica
     const copies: string[] = []
+    const isRemembered = this.#isRememberedIn(key)
+    const isRemoved = (name: string): boolean => !!entry.type.datesOf && !entry.type.datesOf(entry.state, name)
+    // Whatever accompanies a heartbeat or a removal was copied with it, however recent it is.
+    const hasOwnPurpose = names.some((name) => isRemoved(name) || this.#originOf(key, name) === 'hearsay')
     for (const name of names) {
+      const origin = this.#originOf(key, name)
       const { writtenAtMs = wallNow } = entry.type.datesOf?.(entry.state, name) ?? {}
-      if (wallNow - writtenAtMs > COPIED_AGE_MS) copies.push(name)
-      else if (this.#originOf(key, name) !== 'creator') this.adopt(key, name)
+      if (isRemembered(name) && (isRemoved(name) || origin === 'creator'))
+        this.#byKey.get(key)!.get(name)!.editedFromMs ??= before?.type.datesOf?.(before.state, name)?.writtenAtMs
+      else if (wallNow - writtenAtMs > COPIED_AGE_MS || (hasOwnPurpose && !origin && !isRemoved(name)))
+        copies.push(name)
+      else if (origin !== 'creator') this.adopt(key, name)
     }
     this.#add(
       key,
@@ -168,8 +186,9 @@ export class ForeignEntries {
     // The deletion of the key is as doubtful as its entries.
     if (confirms && before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
       this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
-      this.#replica.effects.push({ kind: 'deletion-discarded', key })
+      this.#replica.effects.push({ kind: 'edit-discarded', key })
     }
+    if (confirms && remembered.length > 0) this.#revertOutdatedEdits(key, state, remembered)
     if (remembered.length > 0) this.#replace(key, state, new Set(remembered))
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)
@@ -245,6 +264,23 @@ export class ForeignEntries {
     const next = type.merge(ours, theirs, wallNow).state
     if (type.merge(next, entry.state, wallNow).change !== undefined)
       this.#replica.overwrite(entry, { state: next }, theirs)
+  }
+
+  /** Undoes the edits of remembered entries that the servers have written since, perhaps in a new cluster. */
+  #revertOutdatedEdits(key: string, theirs: unknown, remembered: readonly string[]): void {
+    const entry = this.#replica.entry(key)!
+    const { type } = entry
+    const known = this.#byKey.get(key)!
+    const isOutdated = (name: string): boolean =>
+      (type.datesOf?.(theirs, name)?.writtenAtMs ?? 0) > (known.get(name)!.editedFromMs ?? Number.POSITIVE_INFINITY)
+    const outdated = new Set(remembered.filter(isOutdated))
+    if (outdated.size === 0) return
+    const kept = type.without!(entry.state, (name) => outdated.has(name), true)
+    const current = type.without!(theirs, (name) => !outdated.has(name), true)
+    const { state } = type.merge(kept, current, this.#replica.wallNow)
+    if (type.merge(state, entry.state, this.#replica.wallNow).change === undefined) return
+    this.#replica.overwrite(entry, { state }, current)
+    this.#replica.effects.push({ kind: 'edit-discarded', key })
   }
 
   #isRememberedIn(key: string): (name: string) => boolean {

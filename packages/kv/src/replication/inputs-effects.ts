@@ -141,8 +141,8 @@ export const isAccepted = (outcome: KvOutcome): boolean =>
 export type KvEffect =
   /** Remembered entries of other programs were removed from this store, because their members do not have them. */
   | { readonly kind: 'remembered-discarded'; readonly key: string }
-  /** The deletion of a key with remembered entries was undone, because a dskit member still has the key. */
-  | { readonly kind: 'deletion-discarded'; readonly key: string }
+  /** A deletion or an edit of remembered entries was undone, because it may not apply to those of the servers. */
+  | { readonly kind: 'edit-discarded'; readonly key: string }
   | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
   /** The result of a pair; the last effect of a `remote-pair`. */

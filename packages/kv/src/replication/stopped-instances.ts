@@ -10,6 +10,9 @@ const RECENT_HEARTBEAT_MS = 20_000
 /** Time without a check after which earlier heartbeats prove nothing. It covers the next retry of a seed. */
 const BASELINE_MS = 45_000
 
+/** Matches the key of the ring that Mimir, Loki and Tempo route writes by, under any prefix. */
+const INGESTER_RING = /^(?!rulers\/)(.*\/)?ring$/
+
 /** A ring that prevents the merge. Unless `isStopped`, it only lacks proof, which a later check may find. */
 export interface Objection {
   readonly key: string
@@ -70,12 +73,12 @@ export class StoppedInstances {
   }
 
   /**
-   * A group without dskit members may be the restarted seed of a replacement cluster. Only a ring that has lost its
-   * majority suggests a replacement; a single stopped instance must not keep hearsay members apart.
+   * A group without dskit members may be the restarted seed of a replacement cluster. Only an ingester ring that has
+   * lost its majority suggests a replacement; other stopped instances must not keep hearsay members apart.
    */
   #abandonedRings(rings: Rings): Objection[] {
     return [...rings].flatMap(([key, { type, state }]) => {
-      if (!hasHeartbeats(type)) return []
+      if (!hasHeartbeats(type) || !INGESTER_RING.test(key)) return []
       const names = type
         .names(state)
         .filter((name) => type.datesOf!(state, name) && this.#machine.foreignEntries.includes(key, [name]))

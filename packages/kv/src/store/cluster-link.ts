@@ -358,9 +358,12 @@ export class ClusterLink {
     return (settings.maySend?.(codecId) ?? true) && !machine.foreignEntries.rememberedCodecIds().has(codecId)
   }
 
-  /** Queues a change for gossip. The queue can outlast a break in contact, which a forwarded foreign entry must not. */
+  /** Queues a change for gossip. The queue can outlast a break in contact, which a foreign entry must not. */
   #gossip(item: KvBroadcast): void {
-    const isForeign = item.class === 'relayed' && this.#store.machine.foreignEntries.includes(item.key, item.names)
+    const { foreignEntries } = this.#store.machine
+    // A local edit of a remembered entry reaches only hearsay members until the servers have confirmed that entry.
+    if (!foreignEntries.mayForward(item.key, item.names)) return
+    const isForeign = foreignEntries.includes(item.key, item.names)
     const period = isForeign && this.#contact!.period()
     this.sent.send(item, isForeign ? () => this.#contact!.period() !== period : undefined)
   }

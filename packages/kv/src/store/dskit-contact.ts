@@ -6,7 +6,7 @@
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { KvHost } from '../contract/delegate.ts'
 import type { Disarm, KvSystem } from '../contract/system.ts'
-import { stateReceivers } from '../gossip/queue.ts'
+import { MAX_STATE_RECEIVERS, stateReceivers } from '../gossip/queue.ts'
 import { type Contact, type ForeignEntries, STATES_BEFORE_DISCARD } from '../replication/foreign-entries.ts'
 
 const PING_INTERVAL_MS = 1000
@@ -128,17 +128,25 @@ export class DskitContact implements Contact {
    * entry in that reply would pick new tokens.
    */
   beforeJoinReply(): Promise<void> | undefined {
-    const { system, foreign } = this.#options
+    const { host, system, foreign } = this.#options
     const isPending = (): boolean =>
       !this.#isClosed && this.#members.length > 0 && foreign.rememberedCodecIds().size > 0
     if (!isPending()) return undefined
     this.#fetch()
     this.#responder = undefined
-    this.#ping()
+    this.#ping(this.#members, MAX_STATE_RECEIVERS)
     const until = system.now() + JOIN_REPLY_DELAY_MS
     return new Promise((resolve) => {
-      const check = (): unknown =>
-        isPending() && system.now() < until ? system.arm(JOIN_REPLY_DELAY_MS / 20, check) : resolve()
+      let hasAskedOthers = false
+      const check = (): void => {
+        if (!isPending() || system.now() >= until) return resolve()
+        // The first member to respond may be the joiner itself, which has no rings yet.
+        if (!hasAskedOthers && this.period() !== undefined) {
+          hasAskedOthers = true
+          for (const name of stateReceivers(this.#members, system.random)) host.exchangeWith?.(name)
+        }
+        system.arm(JOIN_REPLY_DELAY_MS / 20, check)
+      }
       check()
     })
   }
@@ -178,7 +186,7 @@ export class DskitContact implements Contact {
   }
 
   /** Pings a witness or, during a break, some of `likely`. */
-  #ping(likely: readonly string[] = this.#members): void {
+  #ping(likely: readonly string[] = this.#members, count = FALLBACK_PINGS): void {
     if (this.#isClosed || this.#members.length === 0) return
     const { host, system } = this.#options
     const members = this.#members
@@ -198,7 +206,7 @@ export class DskitContact implements Contact {
       if (isInBreak) this.#fetch()
     }
     this.#responder = undefined
-    for (const name of responder ? [responder] : stateReceivers(candidates, system.random).slice(0, FALLBACK_PINGS))
+    for (const name of responder ? [responder] : stateReceivers(candidates, system.random).slice(0, count))
       host.pingDskit!(name, () => onAck(name))
   }
 

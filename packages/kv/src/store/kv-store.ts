@@ -625,7 +625,7 @@ export class KvStore {
       effect.kind === 'hint-withheld' ||
       effect.kind === 'hint-merged' ||
       effect.kind === 'remembered-discarded' ||
-      effect.kind === 'deletion-discarded'
+      effect.kind === 'edit-discarded'
     )
       this.#warn(effect.kind, effect.key)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)

@@ -96,9 +96,9 @@ const keyWarnings = {
     message: 'discarded entries from before a break in contact with the servers, because the servers do not have them',
     code: 'HEARSAY_ENTRIES_DISCARDED',
   },
-  'deletion-discarded': {
+  'edit-discarded': {
     message:
-      'discarded the deletion of a key, because it did not reach the servers before a break in contact ended, and they may have been replaced. Delete the key again if that is still intended',
+      'discarded a deletion or an edit of another program’s entries, because it did not reach the servers before a break in contact ended, and they may have been replaced. Repeat it if it is still intended',
     code: 'HEARSAY_ENTRIES_DISCARDED',
   },
   'bridge-declined': {

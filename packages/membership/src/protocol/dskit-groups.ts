@@ -87,31 +87,33 @@ export class BridgeGuard {
       this.#chosen = { names: theirs, until: now + 2 * tuning.streamTimeoutMs }
       return true
     }
-    const shared = [...state.nodes].flatMap((node) => {
-      const peer = theirs.includes(node.name) ? table.find(node.name) : NO_PEER
-      return peer !== NO_PEER && ours.includes(node.name) && this.#inquiries.isAt(node, table.endpoint(peer))
-        ? peer
-        : []
-    })
+    if (!state.membersOnly) return context.mayBridge(state.userState, this.#hasKnownServer(state))
     // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
-    if (state.membersOnly) return shared.some((peer) => isAlivePeer(table, peer))
-    return context.mayBridge(state.userState, shared.length > 0 || this.#hasLostServer(theirs))
+    return [...state.nodes].some((node) => {
+      const peer = theirs.includes(node.name) ? table.find(node.name) : NO_PEER
+      return peer !== NO_PEER && isAlivePeer(table, peer) && this.#inquiries.isAt(node, table.endpoint(peer))
+    })
   }
 
   /**
-   * Whether a separate group has a server that this cluster has lost, possibly restarted. A namesake of a server that
-   * is alive here shows that it is a second deployment instead.
+   * Whether a group has a present or lost server of this cluster, possibly restarted at its address. A name alone
+   * proves nothing, since two deployments may both have a `compactor-0`.
    */
-  #hasLostServer(theirs: readonly string[]): boolean {
+  #hasKnownServer({ nodes }: PushPull): boolean {
     const { table, out } = this.#context
-    const servers = new Set(theirs.map(serverOf))
-    const isTheirs = (name: string): boolean => servers.has(serverOf(name))
-    const peers = [...indices(table)].filter((peer) => !isClockIncarnation(table.incarnation(peer)))
-    if (peers.some((peer) => isAlivePeer(table, peer) && isTheirs(table.name(peer)))) return false
-    const former = new Set([...out.blocked.values()].map(serverOf))
-    const reaped = Array.from(this.#reaper.tombstones, ([name]) => name)
-    const known = [...peers.map((peer) => table.name(peer)), ...this.#contacts.goMembers(), ...reaped]
-    return known.some((name) => isTheirs(name) && !former.has(serverOf(name)))
+    const known = [
+      ...Array.from(indices(table), (peer) => [table.name(peer), table.endpoint(peer)] as const),
+      ...this.#contacts.goMembers().map((name) => [name, this.#contacts.endpoint(name)] as const),
+      ...Array.from(this.#reaper.tombstones, ([name, { endpoint }]) => [name, endpoint] as const),
+    ]
+    const running = [...nodes].filter(
+      (node) => node.state === StateNumber.alive && !isClockIncarnation(node.incarnation),
+    )
+    const servers = new Map(running.map((node) => [serverOf(node.name), node]))
+    return known.some(([name, endpoint]) => {
+      const node = servers.get(serverOf(name))
+      return node !== undefined && this.#inquiries.isAt(node, endpoint) && !out.blocked.has(endpoint)
+    })
   }
 
   #findSurvivor(names: readonly string[]): void {
