@@ -10,6 +10,9 @@ const RECENT_HEARTBEAT_MS = 20_000
 /** Time without a check after which earlier heartbeats prove nothing. It covers the next retry of a seed. */
 const BASELINE_MS = 45_000
 
+/** Matches the key of the ring that Mimir, Loki and Tempo route writes by, under any prefix. */
+const INGESTER_RING = /^(?!rulers\/)(.*\/)?ring$/
+
 /** A ring that prevents the merge. Unless `isStopped`, it only lacks proof, which a later check may find. */
 export interface Objection {
   readonly key: string
@@ -40,9 +43,9 @@ export class StoppedInstances {
 
   /**
    * Compares this store with the other group's full state, which is `undefined` if that group has no dskit member.
-   * Throws if one of their rings cannot be decoded.
+   * Unless `isRelated`, no foreign entry may change. Throws if one of their rings cannot be decoded.
    */
-  check(fullState: Uint8Array | undefined, now: number, wallNow: UnixMs): Objection | undefined {
+  check(fullState: Uint8Array | undefined, isRelated: boolean, now: number, wallNow: UnixMs): Objection | undefined {
     this.#now = now
     this.#wallNow = wallNow
     for (const [id, { checkedAt }] of this.#heartbeats) if (now - checkedAt > BASELINE_MS) this.#heartbeats.delete(id)
@@ -55,17 +58,27 @@ export class StoppedInstances {
         return type?.datesOf ? [[pair.key, { type, state: type.decode(valueBytes(pair)) }] as const] : []
       }),
     )
-    const objections = [...this.#objections(ours, theirs, true), ...this.#objections(theirs, ours, false)]
+    // The local servers may lack the entries that this store only remembers.
+    const confirmed: Rings = new Map(
+      [...ours].map(([key, { type, state }]) => [
+        key,
+        { type, state: machine.foreignEntries.withoutRemembered(machine.entry(key)!, state) },
+      ]),
+    )
+    const objections = [
+      ...this.#objections(ours, theirs, true, isRelated),
+      ...this.#objections(theirs, confirmed, false, isRelated),
+    ]
     return objections.find(({ isStopped }) => isStopped) ?? objections[0]
   }
 
   /**
-   * A group without dskit members may be the restarted seed of a replacement cluster. Only a ring that has lost its
-   * majority suggests a replacement; a single stopped instance must not keep hearsay members apart.
+   * A group without dskit members may be the restarted seed of a replacement cluster. Only an ingester ring that has
+   * lost its majority suggests a replacement; other stopped instances must not keep hearsay members apart.
    */
   #abandonedRings(rings: Rings): Objection[] {
     return [...rings].flatMap(([key, { type, state }]) => {
-      if (!hasHeartbeats(type)) return []
+      if (!hasHeartbeats(type) || !INGESTER_RING.test(key)) return []
       const names = type
         .names(state)
         .filter((name) => type.datesOf!(state, name) && this.#machine.foreignEntries.includes(key, [name]))
@@ -75,7 +88,7 @@ export class StoppedInstances {
   }
 
   /** Checks the foreign entries that a merge would add to one group, and the partitions that it would change. */
-  *#objections(from: Rings, to: Rings, isFromHere: boolean): Generator<Objection> {
+  *#objections(from: Rings, to: Rings, isFromHere: boolean, isRelated: boolean): Generator<Objection> {
     for (const [key, { type, state }] of from) {
       if (!type.datesOf) continue
       const target = to.get(key)?.type === type ? to.get(key)!.state : type.empty()
@@ -88,6 +101,8 @@ export class StoppedInstances {
         // A running instance registers again after a removal. A partition or its owner does not.
         if (!type.datesOf!(change, name)) return exists && !hasHeartbeats(type) ? 'stopped' : 'running'
         if (own.has(name) || type.originOf?.(change, name) === 'hearsay') return 'running'
+        // The instances of another deployment are harmful even while they run.
+        if (!isRelated) return 'stopped'
         // A new partition is judged by its owners.
         if (isPartition(name)) return !exists && owned.has(name) ? 'running' : 'stopped'
         if (exists) return 'running'

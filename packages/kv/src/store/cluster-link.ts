@@ -127,7 +127,8 @@ export class ClusterLink {
         foreign.contact = this.#contact
       },
       onPeerMessage: (payload, member) => {
-        if (!this.#store.closing.aborted) this.peers?.received(payload, member)
+        if (!this.#store.closing.aborted && !this.sent.host?.isOfFormerCluster?.(member))
+          this.peers?.received(payload, member)
       },
       peersChanged: () => {
         this.peers?.membersChanged()
@@ -144,10 +145,11 @@ export class ClusterLink {
       localState: (join, recipient) =>
         this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join, recipient),
       onUnlisted: (member) => this.#contact?.unlistedBy(member),
-      mayBridge: (state) => {
-        const objection = stopped.check(state, system.now(), system.wallNow())
+      mayBridge: (state, isRelated) => {
+        const objection = stopped.check(state, isRelated, system.now(), system.wallNow())
         // Without contact, the local group may consist only of members whose failure has not been detected yet.
-        if (objection?.isStopped && this.#contact?.period() !== undefined) warn('bridge-declined', objection.key)
+        if (objection?.isStopped && this.#contact?.period() !== undefined)
+          warn(isRelated ? 'bridge-declined' : 'other-cluster', objection.key)
         return objection === undefined
       },
       beforeJoinReply: () => this.#contact?.beforeJoinReply(),
@@ -356,9 +358,12 @@ export class ClusterLink {
     return (settings.maySend?.(codecId) ?? true) && !machine.foreignEntries.rememberedCodecIds().has(codecId)
   }
 
-  /** Queues a change for gossip. The queue can outlast a break in contact, which a forwarded foreign entry must not. */
+  /** Queues a change for gossip. The queue can outlast a break in contact, which a foreign entry must not. */
   #gossip(item: KvBroadcast): void {
-    const isForeign = item.class === 'relayed' && this.#store.machine.foreignEntries.includes(item.key, item.names)
+    const { foreignEntries } = this.#store.machine
+    // A local edit of a remembered entry reaches only hearsay members until the servers have confirmed that entry.
+    if (!foreignEntries.mayForward(item.key, item.names)) return
+    const isForeign = foreignEntries.includes(item.key, item.names)
     const period = isForeign && this.#contact!.period()
     this.sent.send(item, isForeign ? () => this.#contact!.period() !== period : undefined)
   }

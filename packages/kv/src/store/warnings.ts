@@ -96,14 +96,19 @@ const keyWarnings = {
     message: 'discarded entries from before a break in contact with the servers, because the servers do not have them',
     code: 'HEARSAY_ENTRIES_DISCARDED',
   },
-  'deletion-discarded': {
+  'edit-discarded': {
     message:
-      'discarded the deletion of a key, because it did not reach the servers before a break in contact ended, and they may have been replaced. Delete the key again if that is still intended',
+      'discarded a deletion or an edit of another program’s entries, because it did not reach the servers before a break in contact ended, and they may have been replaced. Repeat it if it is still intended',
     code: 'HEARSAY_ENTRIES_DISCARDED',
   },
   'bridge-declined': {
     message:
       "found a separate group of members and has not joined it, because that would spread partitions or instances without a recent heartbeat from one group's ring to the other. If this persists, restart the members of one group, or forget those instances",
+    code: 'HEARSAY_REJOIN_DECLINED',
+  },
+  'other-cluster': {
+    message:
+      'a seed leads to servers that were never part of this cluster, so it was not joined: that would merge their rings. To move this member there, restart it with only their seeds. To merge the two, set rejoinEveryMs (-memberlist.rejoin-interval)',
     code: 'HEARSAY_REJOIN_DECLINED',
   },
   'hint-merged': {
