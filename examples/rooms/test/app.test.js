@@ -65,9 +65,9 @@ it('keeps 100 posts in memory, and catches up on older ones from the database', 
 })
 
 it('shows a post that was committed after its room was loaded', async () => {
-  await fill('behind', 1)
-  await database.insert('behind', [{ ...draft('late'), position: 1 }])
-  expect((await connect('behind')).texts()).toEqual(['0', 'late'])
+  await fill('late-commit', 1)
+  await database.insert('late-commit', [{ ...draft('late'), position: 1 }])
+  expect((await connect('late-commit')).texts()).toEqual(['0', 'late'])
 })
 
 it('keeps the order of drafts that are sent without waiting', async () => {
