@@ -69,14 +69,20 @@ export async function serveConnection(socket, rooms, { replica, room, author, fr
 
   // One draft at a time keeps them in order. A new post needs no reply: the sender finds it in the feed.
   async function receiveDrafts() {
+    let pendingCount = 0
+    socket.on('message', () => pendingCount++)
     for await (const [data] of on(socket, 'message', { close: ['close'], highWaterMark: MAX_QUEUED_DRAFTS })) {
+      if (signal.aborted) return
       try {
         const { id, text } = parseDraft(data.toString())
         const { isRepeat } = await rooms.post(room, { id, text, author })
         if (isRepeat) send({ type: 'already-saved', id })
       } catch (error) {
         sendError(error)
+        // Queued drafts would overtake this one. The client reconnects, and sends all that it misses in the feed.
+        if (pendingCount > 1 && Object(error).code !== 'INVALID_POST') return socket.close()
       }
+      pendingCount--
     }
   }
 

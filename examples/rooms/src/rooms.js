@@ -1,5 +1,6 @@
 /** The rooms: each lives on one replica, which numbers its posts, saves them and publishes them. */
 import { randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { counter, defineKey, defineTopic } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 
@@ -16,6 +17,8 @@ export const MAX_TEXT_BYTES = 10_000
 const PAGE_SIZE = 100
 /** Bounds the unsaved posts of a room, and so the size of a save. */
 const MAX_QUEUED_CALLS = 500
+/** Time after which a read is answered from memory alone. */
+const LATEST_TIMEOUT_MS = 500
 const RATE_WINDOW_MS = 10_000
 
 /** @type {import('@hearsay/node').TopicDefinition<Post[]>} */
@@ -116,7 +119,7 @@ export async function openRooms(node, database, rateLimit) {
       // Starts one post early, to verify that the reader has the same history.
       const overlap = from ? 1 : 0
       // The save of a crashed replica can commit after the room was loaded again, so the database may be ahead.
-      const latest = await database.latest(name, 1).catch(console.error)
+      const latest = await Promise.race([database.latest(name, 1).catch(console.error), sleep(LATEST_TIMEOUT_MS)])
       const held = await rooms.for(name).read((from ?? 0) - overlap)
       const page = { ...held, end: Math.max(held.end, nextPosition(latest ?? [])) }
       const first = from ?? page.posts[0]?.position ?? 0

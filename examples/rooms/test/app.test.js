@@ -77,6 +77,21 @@ it('keeps the order of drafts that are sent without waiting', async () => {
   await expect.poll(client.texts).toEqual(numbers(3))
 })
 
+it('does not let queued drafts overtake one that failed', async () => {
+  const { socket } = await connect('overtaking', 'author=overtaking')
+  const limited = Object.assign(new Error('Wait.'), { code: 'RATE_LIMITED', statusCode: 429 })
+  vi.spyOn(two.rooms, 'post').mockImplementationOnce(() => new Promise((_, reject) => setTimeout(reject, 100, limited)))
+  for (const text of numbers(3)) socket.send(JSON.stringify(draft(text)))
+  await once(socket, 'close')
+  expect(await database.latest('overtaking', 3)).toEqual([])
+})
+
+it('serves a room from memory while the database hangs', async () => {
+  await fill('hanging', 1)
+  vi.spyOn(database, 'latest').mockImplementationOnce(() => new Promise(() => {}))
+  expect((await connect('hanging')).texts()).toEqual(['0'])
+})
+
 it('delivers a last post that was saved but never published, and does not repeat it on a retry', async () => {
   const client = await connect('unknown')
   const insert = database.insert.bind(database)
