@@ -5,6 +5,7 @@ import { Memberlist, mimir } from '@hearsay/membership'
 import { createNode, type NodeOptions } from '@hearsay/node'
 import {
   PartitionRing,
+  PartitionRingDesc,
   PartitionRingEditor,
   PartitionState,
   partitionRingDesc,
@@ -268,9 +269,10 @@ describe('the entries of a replaced cluster', () => {
       if (restarts) await scene.finish(a.node.close())
       const ours = restarts ? await scene.ours(1, { join: [] }) : a
       await scene.finish(ours.node.join(['10.0.2.1:7946']))
-      await scene.wait(6000)
-      for (const each of [next, ours]) expect(namesIn(each)).toContain('old-0')
+      await scene.wait(1500)
       expect(ours.warnings).toContain('HEARSAY_ENTRIES_DISCARDED')
+      await scene.wait(4500)
+      for (const each of [next, ours]) expect(namesIn(each)).toContain('old-0')
     },
   )
 
@@ -290,6 +292,34 @@ describe('the entries of a replaced cluster', () => {
     await scene.wait(10_000)
     expect(a.kv.remembered(KEY)).toContain('other')
   })
+
+  it.each(['a server', 'hearsay'])(
+    'do not retire their namesakes in an older successor, if %s retired them',
+    async (writer) => {
+      const { scene, old, a, crash } = await setUp()
+      const next = await scene.server('new', '10.0.2.1:7946', [])
+      for (const { parts } of [next, old[0]!])
+        await scene.finish(parts.own({ partition: 1, instanceId: 'owner' }).joined)
+      await scene.wait(40_000)
+      const { kv, process } = writer === 'hearsay' ? a : old[0]!
+      await scene.finish(
+        new PartitionRingEditor({ key: 'parts', store: kv, system: process.options.system }).changeState(1, 'Inactive'),
+      )
+      await scene.finish(
+        kv.update('parts', partitionRingDesc, (ring) => new PartitionRingDesc(ring.partitions, new Map())),
+      )
+      await scene.wait(10_000)
+      crash()
+      await scene.wait(60_000)
+      await scene.finish(a.node.join(['10.0.2.1:7946']))
+      await scene.wait(120_000)
+      for (const each of [next, a])
+        expect([ownersIn(each), each.kv.get('parts', partitionRingDesc)!.partitions.get(1)!.state]).toEqual([
+          ['1', 'owner'],
+          PartitionState.Active,
+        ])
+    },
+  )
 
   it('do not make a co-owned partition Inactive in the successor', async () => {
     const { scene, old, a, crash } = await setUp()

@@ -21,6 +21,8 @@ export interface Contact {
   readonly hasMet: boolean
   /** Whether a sender (`RemotePair.member`) is one of them. */
   isDskit(sender: string): boolean
+  /** Whether a sender has belonged to this member's cluster ever since a period. */
+  wasWitness(sender: string, period: number | undefined): boolean
 }
 
 /** Number of dskit states that must lack a remembered entry before it is discarded. One member may just lag. */
@@ -36,10 +38,6 @@ interface Provenance {
   readonly period: number | undefined
   /** Number of dskit states that have lacked the entry since it became remembered. */
   missCount: number
-  /**
-   * If the entry was removed or edited while it was remembered: the date of the version that the edit was meant for.
-   */
-  editedFromMs?: number | undefined
 }
 
 export class ForeignEntries {
@@ -136,12 +134,6 @@ export class ForeignEntries {
     this.#hasSharedSnapshot ||= isShared
     this.#add(key, changed, undefined)
     for (const name of ownNames) this.adopt(key, name)
-    // A saved removal does not show which version it was meant for.
-    const entry = this.#replica.entry(key)
-    for (const name of changed) {
-      const provenance = this.#byKey.get(key)?.get(name)
-      if (provenance && !entry?.type.datesOf?.(entry.state, name)) provenance.editedFromMs = 0
-    }
   }
 
   /** Records the entries of an edit by a hearsay member. */
@@ -150,17 +142,18 @@ export class ForeignEntries {
     if (!entry?.type.without) return
     const { wallNow } = this.#replica
     const copies: string[] = []
-    const isRemembered = this.#isRememberedIn(key)
-    const isRemoved = (name: string): boolean => !!entry.type.datesOf && !entry.type.datesOf(entry.state, name)
-    // Whatever accompanies a heartbeat or a removal was copied with it, however recent it is.
-    const hasOwnPurpose = names.some((name) => isRemoved(name) || this.#originOf(key, name) === 'hearsay')
+    const dateIn = (held: Entry | undefined, name: string): number | undefined =>
+      held?.type.datesOf?.(held.state, name)?.writtenAtMs
+    // A lifecycler writes one instance, and claims it with `adopt`. Others that change with it are mirrored.
+    const isMirrored =
+      entry.type.codecId === 'ringDesc' &&
+      names.length > 1 &&
+      names.some((name) => dateIn(before, name) !== undefined || dateIn(entry, name) !== dateIn(entry, names[0]!))
     for (const name of names) {
-      const origin = this.#originOf(key, name)
-      const { writtenAtMs = wallNow } = entry.type.datesOf?.(entry.state, name) ?? {}
-      if (isRemembered(name) && (isRemoved(name) || origin === 'creator'))
-        this.#byKey.get(key)!.get(name)!.editedFromMs ??= before?.type.datesOf?.(before.state, name)?.writtenAtMs
-      else if (wallNow - writtenAtMs > COPIED_AGE_MS || (hasOwnPurpose && !origin && !isRemoved(name)))
-        copies.push(name)
+      const [origin, writtenAtMs] = [this.#originOf(key, name), dateIn(entry, name)]
+      // The removal of another program's entry is valid only in that program's cluster.
+      if (entry.type.datesOf && writtenAtMs === undefined && this.#isShared) continue
+      if (origin !== 'hearsay' && (isMirrored || wallNow - (writtenAtMs ?? wallNow) > COPIED_AGE_MS)) copies.push(name)
       else if (origin !== 'creator') this.adopt(key, name)
     }
     this.#add(
@@ -188,7 +181,7 @@ export class ForeignEntries {
       this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
       this.#replica.effects.push({ kind: 'edit-discarded', key })
     }
-    if (confirms && remembered.length > 0) this.#revertOutdatedEdits(key, state, remembered)
+    if (confirms && remembered.length > 0) this.#yieldTo(member, key, state, remembered)
     if (remembered.length > 0) this.#replace(key, state, new Set(remembered))
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)
@@ -266,21 +259,25 @@ export class ForeignEntries {
       this.#replica.overwrite(entry, { state: next }, theirs)
   }
 
-  /** Undoes the edits of remembered entries that the servers have written since, perhaps in a new cluster. */
-  #revertOutdatedEdits(key: string, theirs: unknown, remembered: readonly string[]): void {
+  /**
+   * Replaces remembered entries with a server's, even with older ones, unless that server was known when they were
+   * received. Another cluster may use the same names.
+   */
+  #yieldTo(server: string, key: string, theirs: unknown, remembered: readonly string[]): void {
     const entry = this.#replica.entry(key)!
     const { type } = entry
     const known = this.#byKey.get(key)!
-    const isOutdated = (name: string): boolean =>
-      (type.datesOf?.(theirs, name)?.writtenAtMs ?? 0) > (known.get(name)!.editedFromMs ?? Number.POSITIVE_INFINITY)
-    const outdated = new Set(remembered.filter(isOutdated))
+    const outdated = new Set(remembered.filter((name) => !this.contact!.wasWitness(server, known.get(name)!.period)))
     if (outdated.size === 0) return
     const kept = type.without!(entry.state, (name) => outdated.has(name), true)
     const current = type.without!(theirs, (name) => !outdated.has(name), true)
     const { state } = type.merge(kept, current, this.#replica.wallNow)
-    if (type.merge(state, entry.state, this.#replica.wallNow).change === undefined) return
+    const { change: lost } = type.merge(state, entry.state, this.#replica.wallNow)
+    if (lost === undefined) return
     this.#replica.overwrite(entry, { state }, current)
-    this.#replica.effects.push({ kind: 'edit-discarded', key })
+    // A server that merely lags by a heartbeat is not worth a warning.
+    if (type.datesOf && type.names(lost).some((name) => !type.datesOf!(lost, name) || type.originOf?.(lost, name)))
+      this.#replica.effects.push({ kind: 'edit-discarded', key })
   }
 
   #isRememberedIn(key: string): (name: string) => boolean {

@@ -39,9 +39,10 @@ export class DskitContact implements Contact {
   #members: readonly string[] = []
   /**
    * The members whose acknowledgement extends the period. A newcomer may belong to a cluster that has replaced this
-   * one, so it becomes a witness only when an earlier witness has acknowledged a ping since its arrival.
+   * one, so it becomes a witness only when an earlier witness has acknowledged a ping since its arrival. The value is
+   * the period in which it became one.
    */
-  #witnesses: ReadonlySet<string> = new Set()
+  #witnesses = new Map<string, number>()
   /** Increases at the start and at the end of each period. */
   #period = 0
   /** When the last acknowledged ping was sent, or `undefined` during a break. */
@@ -79,6 +80,11 @@ export class DskitContact implements Contact {
     return incarnation > 0 && !isClockIncarnation(incarnation)
   }
 
+  wasWitness(sender: string, period: number | undefined): boolean {
+    const since = this.#witnesses.get(sender.slice(sender.indexOf(' ') + 1))
+    return since !== undefined && period !== undefined && since <= period
+  }
+
   period(): number | undefined {
     if (this.#confirmed === undefined) return undefined
     const { system } = this.#options
@@ -101,6 +107,8 @@ export class DskitContact implements Contact {
     if (this.#confirmed && !this.#members.some((name) => this.#witnesses.has(name))) this.#end()
     const newcomers = this.#members.filter((name) => !before.has(name))
     if (newcomers.length === 0) return
+    // A member that returns from the dead may be a namesake.
+    for (const name of newcomers) this.#witnesses.delete(name)
     if (this.hasMet) return system.afterIo(() => this.#ping(newcomers))
     this.#metAt = system.now()
     this.#begin()
@@ -120,7 +128,9 @@ export class DskitContact implements Contact {
   /** Begins a new period. A replacement with the same names acknowledges pings, but has never heard of this member. */
   unlistedBy(member: string): void {
     this.refresh()
-    if (this.#members.includes(member)) this.#begin()
+    if (!this.#members.includes(member)) return
+    this.#witnesses = new Map()
+    this.#begin()
   }
 
   /**
@@ -160,13 +170,17 @@ export class DskitContact implements Contact {
     const { system } = this.#options
     this.#period++
     this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
-    this.#witnesses = new Set(this.#members)
+    this.#setWitnesses(this.#members)
     if (system.now() - this.#metAt! > CONTACT_TIMEOUT_MS) this.#settlesAt = system.now() + SETTLING_MS
     // Until every hearsay peer has noticed the same break, one could send a discarded entry back as a current one.
     this.#countsFrom = system.now() + CONTACT_TIMEOUT_MS - PING_INTERVAL_MS
     this.#fetchCount = 0
     this.#silentTicks = 0
     this.#fetchAt = Number.NEGATIVE_INFINITY
+  }
+
+  #setWitnesses(names: readonly string[]): void {
+    this.#witnesses = new Map(names.map((name) => [name, this.#witnesses.get(name) ?? this.#period]))
   }
 
   #end(): void {
@@ -200,7 +214,7 @@ export class DskitContact implements Contact {
       if (isInBreak) this.#begin()
       else if (sent.at < this.#confirmed!.at) return
       this.#confirmed = sent
-      this.#witnesses = new Set(members)
+      this.#setWitnesses(members)
       this.#responder = name
       this.#silentTicks = 0
       if (isInBreak) this.#fetch()

@@ -23,6 +23,8 @@ export interface DriverOptions<Ring, Input, Effect extends { readonly kind: stri
   readonly key: string
   readonly type: ValueType<Ring>
   readonly store: RingStore
+  /** The entry that each edit writes. A mirror cannot tell it from the other programs' entries that it copies. */
+  readonly ownName?: string
   readonly system: RingSystem
   readonly machine: {
     handle(input: Input | CommonInput<Ring>, now: number, wallNow: UnixMs): readonly (Effect | EditEffect<Ring>)[]
@@ -48,6 +50,7 @@ export function driveLifecycler<
   key,
   type,
   store,
+  ownName,
   system,
   machine,
   withOwnTombstones,
@@ -63,6 +66,7 @@ export function driveLifecycler<
     let outcome: CommonInput<Ring>
     try {
       await store.update(key, type, (current) => edit(withOwnTombstones(current, stored)))
+      if (ownName !== undefined) store.adopt?.(key, ownName)
       outcome = { kind: 'edited', ring: ring() }
     } catch (error) {
       const cause = codeOf(error) === 'STOPPED' ? storeClosed(key, error) : error

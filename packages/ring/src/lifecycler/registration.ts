@@ -170,6 +170,7 @@ export class Registration {
       key,
       type: ringDesc,
       store,
+      ownName: instance.id,
       system,
       machine: lifecyclerOf(
         this.#options,
