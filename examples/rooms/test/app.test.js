@@ -133,7 +133,11 @@ it('continues a database that has fallen behind, and notifies connected and retu
   const client = await connect('behind')
   const [last] = await database.latest('behind', 1)
   losePosts("room = 'behind' AND position >= 2")
-  await fill('behind', 6)
+  // The holder cannot always rule out that its refused save has committed. The page then sends the same id again.
+  const first = draft('first')
+  await one.rooms.post('behind', first).catch(({ code }) => expect(code).toBe('OUTCOME_UNKNOWN'))
+  expect(await one.rooms.post('behind', first)).toMatchObject({ position: 2 })
+  await fill('behind', 5)
   expect((await database.latest('behind', 99)).map(({ position }) => `${position}`)).toEqual(numbers(8))
   await expect.poll(client.errors).toEqual(['NO_SUCH_POST'])
   expect(client.texts()).toEqual(numbers(5))
