@@ -101,24 +101,27 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
     })
   })
 
-  it.runIf(IS_FULL).each(['draft', 'confirmation'])('posts once if a broken connection loses the %s', async (lost) => {
-    const text = `lost ${lost}`
-    const page = await browser.newPage()
-    let connectionCount = 0
-    await page.routeWebSocket(/socket/, (client) => {
-      const server = client.connectToServer()
-      if (++connectionCount > 1) return
-      const [from, to] = lost === 'draft' ? [client, server] : [server, client]
-      from.onMessage((data) => (data.includes(text) ? Promise.all([client.close(), server.close()]) : to.send(data)))
-    })
-    await say(await enter(page, rooms.url, 'guest-4'), text)
-    await expect.poll(() => unconfirmed(page)).toEqual([])
-    expect(connectionCount).toBeGreaterThan(1)
-    for (const texts of [await confirmed(page), await stored()])
-      expect(texts.filter((each) => each === text)).toEqual([text])
-    await page.close()
-    await expect.poll(() => people(pages[0])).toEqual(AUTHORS.toSorted())
-  })
+  it.each(IS_FULL ? ['draft', 'confirmation'] : ['confirmation'])(
+    'posts once if a broken connection loses the %s',
+    async (lost) => {
+      const text = `lost ${lost}`
+      const page = await browser.newPage()
+      let connectionCount = 0
+      await page.routeWebSocket(/socket/, (client) => {
+        const server = client.connectToServer()
+        if (++connectionCount > 1) return
+        const [from, to] = lost === 'draft' ? [client, server] : [server, client]
+        from.onMessage((data) => (data.includes(text) ? Promise.all([client.close(), server.close()]) : to.send(data)))
+      })
+      await say(await enter(page, rooms.url, 'guest-4'), text)
+      await expect.poll(() => unconfirmed(page)).toEqual([])
+      expect(connectionCount).toBeGreaterThan(1)
+      for (const texts of [await confirmed(page), await stored()])
+        expect(texts.filter((each) => each === text)).toEqual([text])
+      await page.close()
+      await expect.poll(() => people(pages[0])).toEqual(AUTHORS.toSorted())
+    },
+  )
 
   it('replaces a history that the database lacks, and keeps the notice and the draft', async () => {
     await fetch(`${rooms.url}/rooms/restored`, { method: 'POST', body: 'stored' })
