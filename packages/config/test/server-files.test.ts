@@ -151,22 +151,23 @@ describe('an optional runtime file', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }))
     const [base, optional] = [join(folder, 'base;v2'), join(folder, 'optional')]
     writeFileSync(base, 'multi_kv_config: {primary: consul}')
-    let last = ''
+    let logged = ''
     const write = (_: string, fields?: object): void => {
-      last = JSON.stringify(fields)
+      logged += JSON.stringify(fields)
     }
-    const logs = (text: string) => vi.waitFor(() => expect(last).toContain(text), { timeout: 20_000 })
+    const logs = (text: string) => vi.waitFor(() => expect(logged).toContain(text), { timeout: 20_000 })
     const log = { debug: write, info: write, warn: vi.fn(write), error: write }
     onTestFinished(watchMultiSwitch([base, `${optional};optional-${suffix}`], () => {}, log))
-    expect(last).toBe('{"primary":"consul"}')
+    expect(logged).toMatch(/\{"primary":"consul"\}$/)
     // Polling takes its baseline asynchronously, so a single write could precede it.
     await vi.waitFor(
       () => {
         writeFileSync(optional, 'multi_kv_config: {primary: etcd}')
-        expect(last).toContain('etcd')
+        expect(logged).toContain('etcd')
       },
       { timeout: 20_000 },
     )
+    logged = ''
     rmSync(optional)
     writeFileSync(base, 'multi_kv_config: {primary: consul, mirror_enabled: true}')
     await logs(outcome)

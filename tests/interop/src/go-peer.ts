@@ -1,7 +1,6 @@
 /** Controls a Go process that reads commands and writes events, one JSON object per line. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createInterface } from 'node:readline'
 import { type GoBuildOptions, goBinary } from './go-build.ts'
 import { PATIENCE_MS, waitFor } from './wait-for.ts'
 
@@ -46,7 +45,14 @@ export class GoPeer {
 
   protected constructor(process: ChildProcess) {
     this.#process = process
-    createInterface({ input: process.stdout! }).on('line', (line) => this.#hear(JSON.parse(line) as GoEvent | Reply))
+    // readline would also emit the unfinished last line of a killed process.
+    let unfinished = ''
+    process.stdout!.setEncoding('utf8').on('data', (chunk: string) => {
+      const lines = chunk.split('\n')
+      lines[0] = unfinished + lines[0]
+      unfinished = lines.pop()!
+      for (const line of lines) this.#hear(JSON.parse(line) as GoEvent | Reply)
+    })
     // Ignores write errors. Requests to an exiting process are rejected below.
     process.stdin?.on('error', () => {})
     process.once('close', () => {

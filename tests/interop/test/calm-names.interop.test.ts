@@ -139,7 +139,8 @@ describe('an address that two members advertise', () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using owner = await MemberlistPeer.start({ name: 'go-2', ...times })
     // Regular probes are effectively off, so every ping is caused by the conflict.
-    const probe = { intervalMs: 60_000, timeoutMs: 30_000 }
+    // The first one comes at a random time within the interval, and resets the limit of 16.
+    const probe = { intervalMs: 86_400_000, timeoutMs: 30_000 }
     await using node = await ourNode('ts-1', {
       ...common,
       tuning: { ...tuning, probe },
