@@ -135,8 +135,9 @@ export type WarningCode =
    */
   | 'HEARSAY_ENTRIES_DISCARDED'
   /**
-   * A seed or a failed member leads to a separate group of dskit servers, and one group has stopped instances that the
-   * other lacks. Fix: restart the members of one group, or forget those instances.
+   * A seed or a failed member leads to a separate group of dskit servers. The groups have no server in common, or one
+   * has stopped instances that the other lacks. Fix: check the seeds, restart the members of one group, or forget those
+   * instances.
    */
   | 'HEARSAY_REJOIN_DECLINED'
   /** A peer encrypts, but this member has no key. Fix: configure the same keys on both. */

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ringDesc } from '@hearsay/ring'
 import { describe, it, type TestContext } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { DskitPeer } from '../src/dskit-peer.ts'
@@ -191,6 +192,26 @@ it.for([
   const isDeclined = () => lines.some(({ fields }) => fields.code === 'HEARSAY_REJOIN_DECLINED')
   await waitFor('the seed is tried', () => isDeclined() || node.member('far'))
   expect([isDeclined(), node.member('far') === undefined]).toEqual([shouldDecline, shouldDecline])
+})
+
+it.for([
+  ['removes that instance from its own cluster', 1000, ['other']],
+  ['spares a namesake in a replacement', 2000, ['ingester', 'other']],
+] as const)('a removal during a break %s', async ([, registeredAt, expected], { expect }) => {
+  await using before = await DskitPeer.start('before', flags)
+  await using after = await DskitPeer.start('after', flags)
+  const instance = { addr: '127.0.0.1:9000', heartbeatAge: 100 }
+  await before.register(KEY, 'ingester', [1], { ...instance, registeredAt: 1000 })
+  await after.register(KEY, 'ingester', [1], { ...instance, registeredAt })
+  await after.register(KEY, 'other', [2])
+  await using node = await ourNode('ours', { profile: 'mimir', join: [before.address], logger: false })
+  await before.stop()
+  await waitFor('contact has ended', () => node.kv.remembered(KEY).length > 0)
+  await node.kv.update(KEY, ringDesc, (ring) => ring.with([['ingester', undefined]]))
+  await node.join([after.address])
+  await sleep(8 * PUSH_PULL_MS)
+  await waitFor('both agree', async () => `${await namesIn(after)}` === `${node.kv.get(KEY, ringDesc)?.names()}`)
+  expect(await namesIn(after)).toEqual(expected)
 })
 
 it('marks a ring as old in `ring`, `lookup` and the live page once its servers are gone', async ({ expect }) => {

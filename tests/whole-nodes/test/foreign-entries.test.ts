@@ -426,6 +426,35 @@ describe('the entries of a running cluster', () => {
     expect([namesIn(staying), namesIn(ours)]).toEqual([['staying'], ['staying']])
   })
 
+  it.each(['the servers seem dead', 'the member restarts'])('keep a removal from a break in which %s', async (what) => {
+    const { scene, old, a, b } = await setUp()
+    for (const { process } of [b, old[2]!]) process.crash()
+    for (const address of seeds) scene.network.cut(address, a.node.address, 'both')
+    await scene.wait(10_000)
+    await scene.finish(a.kv.update(KEY, ringDesc, (ring) => ring.with([['old-2', undefined]])))
+    const restarts = what === 'the member restarts'
+    await (restarts ? scene.finish(a.node.close()) : scene.wait(120_000))
+    scene.network.heal()
+    const ours = restarts ? await scene.ours(1) : a
+    await scene.wait(170_000)
+    for (const each of [old[0]!, ours]) expect(namesIn(each)).toEqual(['old-0', 'old-1'])
+  })
+
+  it('keep the removal of an entry that arrived just after a break', async () => {
+    const { scene, old, a, b } = await setUp()
+    b.process.crash()
+    a.process.pause(5000)
+    await scene.wait(15_000)
+    old[0]!.parts.own({ partition: 1, instanceId: 'owner' })
+    while (!a.kv.get('parts', partitionRingDesc)?.owners.size) await scene.wait(10)
+    expect(a.kv.remembered('parts')).toContain('owner')
+    await scene.finish(
+      a.kv.update('parts', partitionRingDesc, (ring) => new PartitionRingDesc(ring.partitions, new Map())),
+    )
+    await scene.wait(120_000)
+    for (const each of [old[1]!, a]) expect(ownersIn(each)).toEqual(['1'])
+  })
+
   it.each(['pause', 'partition'])('exclude an instance whose tombstone was purged during a %s', async (absence) => {
     const { scene, old, a, b } = await setUp()
     if (absence === 'pause') a.process.pause(600_000)

@@ -202,6 +202,8 @@ export interface ValueType<State, Json = unknown> {
   originOf?(state: State, name: string): 'hearsay' | 'creator' | undefined
   /** @internal Returns the times of an entry of a ring, or `undefined` if it is missing or removed. */
   datesOf?(state: State, name: string): { readonly writtenAtMs: number; readonly isLeaving?: boolean } | undefined
+  /** @internal Whether two states provably hold versions of one entry, and not of namesakes in different clusters. */
+  isSameEntry?(a: State, b: State, name: string): boolean
   /** Returns the JSON form, used for display and by the HTTP API. */
   toJson(state: State): Json
   /** The inverse of {@link toJson}. Throws an error whose message has the path of the first problem. */

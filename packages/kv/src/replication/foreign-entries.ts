@@ -17,6 +17,8 @@ export interface Contact {
   period(): number | undefined
   /** Whether input that was buffered before the current period, here or by a peer, can no longer arrive. */
   readonly isSettled: boolean
+  /** The earliest period in which input that arrives now may have been sent. */
+  readonly oldestInputPeriod: number | undefined
   /** Whether this process has ever known one of them. */
   readonly hasMet: boolean
   /** Whether a sender (`RemotePair.member`) is one of them. */
@@ -36,6 +38,8 @@ const noCodecs: ReadonlySet<string> = new Set()
 interface Provenance {
   /** The period of contact in which the entry was last received. */
   readonly period: number | undefined
+  /** The earliest period that the entry can date from, if it was received by this process. */
+  readonly since: number | undefined
   /** Number of dskit states that have lacked the entry since it became remembered. */
   missCount: number
 }
@@ -192,7 +196,12 @@ export class ForeignEntries {
       const own = new Set(before && untracked.length > 0 ? type.names(before.visible) : [])
       const isForeign = (name: string): boolean =>
         !own.has(name) || (isFromDskit && this.#originOf(key, name) !== 'creator')
-      this.#add(key, [...untracked.filter(isForeign), ...(confirms ? remembered : [])], period)
+      this.#add(
+        key,
+        [...untracked.filter(isForeign), ...(confirms ? remembered : [])],
+        period,
+        period ?? contact.oldestInputPeriod,
+      )
     }
     for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
@@ -260,14 +269,16 @@ export class ForeignEntries {
   }
 
   /**
-   * Replaces remembered entries with a server's, even with older ones, unless that server was known when they were
-   * received. Another cluster may use the same names.
+   * Replaces remembered entries with a server's, even with older ones, unless the server or the entry shows that the
+   * cluster is the same. Another cluster may use the same names.
    */
   #yieldTo(server: string, key: string, theirs: unknown, remembered: readonly string[]): void {
     const entry = this.#replica.entry(key)!
     const { type } = entry
     const known = this.#byKey.get(key)!
-    const outdated = new Set(remembered.filter((name) => !this.contact!.wasWitness(server, known.get(name)!.period)))
+    const isSameCluster = (name: string): boolean =>
+      this.contact!.wasWitness(server, known.get(name)!.since) || !!type.isSameEntry?.(entry.state, theirs, name)
+    const outdated = new Set(remembered.filter((name) => !isSameCluster(name)))
     if (outdated.size === 0) return
     const kept = type.without!(entry.state, (name) => outdated.has(name), true)
     const current = type.without!(theirs, (name) => !outdated.has(name), true)
@@ -289,7 +300,7 @@ export class ForeignEntries {
     }
   }
 
-  #add(key: string, names: readonly string[], period: number | undefined): void {
+  #add(key: string, names: readonly string[], period: number | undefined, since = period): void {
     const entry = this.#replica.entry(key)
     if (!entry?.type.without) return
     const { type, state } = entry
@@ -299,7 +310,7 @@ export class ForeignEntries {
     // Rebuilding the table drops the names that are no longer stored, which bounds it by the size of the value.
     const known = new Map<string, Provenance>()
     for (const name of type.names(state)) {
-      const provenance = added.has(name) ? { period, missCount: 0 } : before?.get(name)
+      const provenance = added.has(name) ? { period, since, missCount: 0 } : before?.get(name)
       if (provenance) known.set(name, provenance)
     }
     this.#byKey.set(key, known)

@@ -34,6 +34,7 @@ export interface DskitContactOptions {
 }
 
 export class DskitContact implements Contact {
+  oldestInputPeriod: number | undefined
   readonly #options: DskitContactOptions
   /** The dskit members that are alive or suspect. */
   #members: readonly string[] = []
@@ -172,6 +173,7 @@ export class DskitContact implements Contact {
     this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
     this.#setWitnesses(this.#members)
     if (system.now() - this.#metAt! > CONTACT_TIMEOUT_MS) this.#settlesAt = system.now() + SETTLING_MS
+    else this.oldestInputPeriod = this.#period
     // Until every hearsay peer has noticed the same break, one could send a discarded entry back as a current one.
     this.#countsFrom = system.now() + CONTACT_TIMEOUT_MS - PING_INTERVAL_MS
     this.#fetchCount = 0
@@ -214,6 +216,7 @@ export class DskitContact implements Contact {
       if (isInBreak) this.#begin()
       else if (sent.at < this.#confirmed!.at) return
       this.#confirmed = sent
+      if (this.isSettled) this.oldestInputPeriod = this.#period
       this.#setWitnesses(members)
       this.#responder = name
       this.#silentTicks = 0

@@ -45,6 +45,11 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
       isLeaving: entry.state === InstanceState.LEAVING,
     }
   },
+  isSameEntry(a, b, name) {
+    const [x, y] = [a.get(name), b.get(name)]
+    // Heartbeats, restarts and tombstones all keep the registration time.
+    return !!x?.registeredTimestamp && x.registeredTimestamp === y?.registeredTimestamp && x.addr === y.addr
+  },
   toJson: ringToJson,
   fromJson: ringFromJson,
 }
