@@ -69,6 +69,15 @@ describe('a confirmed write', () => {
     expect(sees(11, 'go-1', view)).toEqual(['lost'])
   })
 
+  it('may be discarded by a member that has marked it as old, but must be there in the end', () => {
+    const { judge, at, sees, ends } = history()
+    for (const name of ['a', 'b']) at(10, 'write', { name })
+    judge.saw('ts-1', holding({ a: there(10), b: there(10) }), ms(11), ms(11), [{ key, name: 'a' }])
+    expect(sees(12, 'ts-1', holding({ b: there(10) }))).toEqual([])
+    expect(ends(13, holding({ b: there(10) }))).toEqual(['lost at go-1'])
+    expect(sees(14, 'ts-1', holding({}))).toContain('lost')
+  })
+
   it('is not lost when any member removed it in the same second or later', () => {
     const { at, ends } = history()
     at(10, 'write')

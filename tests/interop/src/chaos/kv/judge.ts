@@ -7,13 +7,14 @@
  * superseded by a newer entry or a later removal does not count as lost.
  */
 import type { Intent, Operation } from './operation.ts'
+import { isOwnKey } from './own-key.ts'
 import type { EntryView, Holds, KeyView, View } from './view.ts'
 
 /** Retention periods of the stores. */
 export interface Memory {
   /** Retention of tombstones, in milliseconds: `left-ingesters-timeout`. */
   readonly tombstonesMs: number
-  /** Minimum retention of deleted keys, in milliseconds: `obsolete-entries-timeout`. */
+  /** Minimum retention of deleted keys and of the tombstones of hearsay's types: `obsolete-entries-timeout`. */
   readonly deletedKeysMs: number
 }
 
@@ -40,6 +41,8 @@ interface Life {
   /** Keys that have appeared in the process's snapshots, live or deleted. */
   readonly known: Set<string>
   last: View | undefined
+  /** The entries of `last` that were marked as old. */
+  remembered?: ReadonlySet<string>
 }
 
 /** Tolerance for timestamps rounded to seconds, and for stores that purge tombstones at different times. */
@@ -58,6 +61,11 @@ export class Judge {
    * violation.
    */
   readonly absences: Operation[] = []
+  /**
+   * Entries that a hearsay member marked as old and then discarded, because the Go members within its reach lacked
+   * them. The final check still requires them.
+   */
+  discards = 0
   readonly #memory: Memory
   readonly #holds: Holds
   readonly #lives = new Map<string, Life>()
@@ -110,10 +118,11 @@ export class Judge {
   }
 
   /** Checks a store snapshot that was requested at `askedMs` and received at `atMs`. */
-  saw(member: string, view: View, askedMs: number, atMs: number): void {
+  saw(member: string, view: View, askedMs: number, atMs: number, remembered: readonly Place[] = []): void {
     const life = this.#lives.get(member)
     if (life === undefined || life.startedMs > askedMs) return
-    if (life.last) this.problems.push(...this.#setbacks(member, life.last, view, atMs))
+    this.problems.push(...this.#setbacks(member, life, view, atMs))
+    life.remembered = new Set(remembered.map(placeOf))
     life.last = view
     for (const [place, { operation, sinceMs }] of life.duties) {
       if (sinceMs > askedMs) continue
@@ -164,7 +173,7 @@ export class Judge {
     const entry = key?.entries.get(operation.name)
     if (operation.kind === 'remove') {
       const isBack = entry !== undefined && !entry.isTombstone && entry.timestamp <= operation.timestamp
-      return isBack && this.#remembers(operation.timestamp, atMs) ? 'resurrected' : undefined
+      return isBack && this.#remembers(operation.key, operation.timestamp, atMs) ? 'resurrected' : undefined
     }
     if (entry === undefined) return this.#mayBeGone(operation, atMs) ? undefined : 'lost'
     if (entry.timestamp < operation.timestamp) return 'lost'
@@ -172,15 +181,21 @@ export class Judge {
   }
 
   /** Finds regressions between two consecutive snapshots of one process. */
-  #setbacks(where: string, before: View, after: View, atMs: number): Problem[] {
+  #setbacks(where: string, life: Life, after: View, atMs: number): Problem[] {
     const found: Problem[] = []
-    for (const [key, was] of before) {
+    for (const [key, was] of life.last ?? []) {
       const is = after.get(key)
       if (this.#isRevived(key, was, is, atMs))
         found.push({ kind: 'resurrected', where, what: `${key} was deleted`, operation: this.#at(key, '').at(-1) })
       for (const [name, entry] of was.entries) {
         const kind = this.#setback(key, entry, is?.entries.get(name), atMs)
         if (kind === undefined) continue
+        const place = placeOf({ key, name })
+        if (!is?.entries.has(name) && life.remembered?.has(place)) {
+          this.discards++
+          life.duties.delete(place)
+          continue
+        }
         const what = `${key} ${name} was ${told(entry)}, then ${told(is?.entries.get(name))}`
         const operation = this.#at(key, name).find(({ timestamp }) => timestamp === entry.timestamp)
         found.push({ kind, where, what, operation })
@@ -193,11 +208,11 @@ export class Judge {
     if (is === undefined) {
       // Deleting a key removes all its entries at once. Otherwise only an expired tombstone may disappear.
       if (this.#at(key, '').length > 0) return undefined
-      const isForgotten = was.isTombstone && !this.#remembers(was.timestamp, atMs + SLACK_MS)
+      const isForgotten = was.isTombstone && !this.#remembers(key, was.timestamp, atMs + SLACK_MS)
       return isForgotten ? undefined : 'lost'
     }
     if (was.isTombstone && !is.isTombstone && is.timestamp <= was.timestamp)
-      return this.#remembers(was.timestamp, atMs) ? 'resurrected' : undefined
+      return this.#remembers(key, was.timestamp, atMs) ? 'resurrected' : undefined
     return is.timestamp < was.timestamp ? 'lost' : undefined
   }
 
@@ -208,8 +223,8 @@ export class Judge {
     return atMs < deletedAtMs + this.#memory.deletedKeysMs && !isWritten
   }
 
-  #remembers(timestamp: number, atMs: number): boolean {
-    return atMs < timestamp * 1000 + this.#memory.tombstonesMs
+  #remembers(key: string, timestamp: number, atMs: number): boolean {
+    return atMs < timestamp * 1000 + (isOwnKey(key) ? this.#memory.deletedKeysMs : this.#memory.tombstonesMs)
   }
 
   /** Whether the entry has a removal that is at least as recent as the write, or whose time is unknown. */
@@ -224,7 +239,7 @@ export class Judge {
       (other) =>
         other.kind === 'remove' &&
         latestOf(other) >= timestamp &&
-        !this.#remembers(Math.floor(other.startedMs / 1000), atMs + SLACK_MS),
+        !this.#remembers(key, Math.floor(other.startedMs / 1000), atMs + SLACK_MS),
     )
   }
 
@@ -241,7 +256,9 @@ export class Judge {
   }
 }
 
-const placeOf = ({ key, name }: Pick<Operation, 'key' | 'name'>): string => `${key}\0${name}`
+type Place = Pick<Operation, 'key' | 'name'>
+
+const placeOf = ({ key, name }: Place): string => `${key}\0${name}`
 
 /** Upper bound of a removal's timestamp, in Unix seconds. `Infinity` while the response is pending. */
 function latestOf({ outcome, timestamp, endedMs }: Operation): number {

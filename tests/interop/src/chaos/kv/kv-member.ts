@@ -86,6 +86,11 @@ export class KvMember extends GoPeer {
     return viewOf(new Uint8Array(Buffer.from(state, 'base64')))
   }
 
+  /** Returns the entries that the member marks as old after a break in contact with the Go members. */
+  async remembered(): Promise<Pick<Operation, 'key' | 'name'>[]> {
+    return this.isOurs ? this.ask('remembered') : []
+  }
+
   /** Leaves the cluster and exits, as in a graceful restart. */
   async leave(): Promise<void> {
     await this.ask('stop', {}, 60_000)

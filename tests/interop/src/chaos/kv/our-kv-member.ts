@@ -99,6 +99,8 @@ async function answer(request: Request): Promise<unknown> {
       return proof(request.operation)
     case 'state':
       return Buffer.from(fullState()).toString('base64')
+    case 'remembered':
+      return node.kv.keys().flatMap((key) => node.kv.remembered(key).map((name) => ({ key, name })))
     case 'metrics':
       return node.metrics().kv
     case 'stop':

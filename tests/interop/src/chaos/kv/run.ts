@@ -31,6 +31,8 @@ export interface KvFinding {
   readonly checks: number
   /** Number of deletions that a member confirmed by not having the key, before it received the live key. */
   readonly absences: number
+  /** See {@link Judge.discards}. */
+  readonly discards: number
   readonly problems: readonly string[]
   /** Time from the end of the workload to convergence, or undefined on timeout. */
   readonly agreedMs: number | undefined
@@ -97,6 +99,7 @@ export async function playKv(options: KvRunOptions): Promise<KvRun> {
       tally: tally(judge.operations, problems, isOurs),
       checks: judge.checks,
       absences: judge.absences.length,
+      discards: judge.discards,
       problems: problems.map(told),
       ...agreement,
       proofMs: percentiles(workload.latencies),
@@ -140,11 +143,9 @@ async function suffer(
 async function look(cluster: KvCluster, judge: Judge, name: string, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const askedMs = Date.now()
-    const view = await cluster
-      .member(name)
-      ?.view()
-      .catch(() => undefined)
-    if (view) judge.saw(name, view, askedMs, Date.now())
+    const member = cluster.member(name)
+    const [view, remembered] = await Promise.all([member?.view(), member?.remembered()]).catch(() => [])
+    if (view) judge.saw(name, view, askedMs, Date.now(), remembered)
     await sleep(LOOK_MS)
   }
 }
