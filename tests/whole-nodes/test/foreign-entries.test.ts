@@ -276,6 +276,19 @@ describe('the entries of a replaced cluster', () => {
     },
   )
 
+  it.each(['old', 'new'])("can be deleted with their key without deleting a successor's %s names", async (prefix) => {
+    const { scene, a, b, crash } = await setUp()
+    crash()
+    await scene.wait(10_000)
+    await scene.finish(a.kv.delete(KEY))
+    const next = await scene.servers(prefix, 'new')
+    await scene.finish(a.node.join(seeds))
+    await scene.wait(20_000)
+    for (const each of [...next, a, b])
+      expect([each.kv.entry(KEY)!.deleted, namesIn(each)]).toEqual([false, generation(prefix)])
+    expect(a.warnings).toContain('HEARSAY_ENTRIES_DISCARDED')
+  })
+
   it("do not become hearsay's when a recent heartbeat is mirrored beside a removal", async () => {
     const { scene, a, crash } = await setUp()
     const other = await scene.server('other', '10.0.1.9:7946', [])
@@ -398,7 +411,7 @@ describe('the entries of a running cluster', () => {
     expect(namesIn(joiner)).toEqual(['joiner', 'paused'])
   })
 
-  it('outlast a deletion of their key during a break, which is reported', async () => {
+  it('are deleted with their key once a break has ended', async () => {
     const { scene, old, a, b } = await setUp()
     for (const address of [...seeds, b.node.address]) scene.network.cut(address, a.node.address, 'both')
     b.process.crash()
@@ -407,7 +420,7 @@ describe('the entries of a running cluster', () => {
     await scene.wait(8000)
     scene.network.heal()
     await scene.wait(10_000)
-    expect([namesIn(old[0]!), a.warnings]).toEqual([generation('old'), ['HEARSAY_ENTRIES_DISCARDED']])
+    expect([old[0]!.kv.entry(KEY)!.deleted, a.warnings]).toEqual([true, []])
   })
 
   it('keep a removal that only hearsay has seen before a break', async () => {
@@ -438,6 +451,19 @@ describe('the entries of a running cluster', () => {
     const ours = restarts ? await scene.ours(1) : a
     await scene.wait(170_000)
     for (const each of [old[0]!, ours]) expect(namesIn(each)).toEqual(['old-0', 'old-1'])
+  })
+
+  it('keep a removal while the only reachable server has restarted with an empty ring', async () => {
+    const { scene, old, a, b } = await setUp()
+    for (const { process } of [b, old[1]!, old[2]!]) process.crash()
+    for (const address of [seeds[1]!, a.node.address]) scene.network.cut(seeds[0]!, address, 'both')
+    await scene.wait(5000)
+    await scene.finish(a.kv.update(KEY, ringDesc, (ring) => ring.with([['old-2', undefined]])))
+    await scene.server('old-1', seeds[1]!, [a.node.address])
+    await scene.wait(10_000)
+    scene.network.heal()
+    await scene.wait(120_000)
+    for (const each of [old[0]!, a]) expect(namesIn(each)).toEqual(['old-0', 'old-1'])
   })
 
   it('keep the removal of an entry that arrived just after a break', async () => {

@@ -23,8 +23,8 @@ export interface Contact {
   readonly hasMet: boolean
   /** Whether a sender (`RemotePair.member`) is one of them. */
   isDskit(sender: string): boolean
-  /** Whether a sender has belonged to this member's cluster ever since a period. */
-  wasWitness(sender: string, period: number | undefined): boolean
+  /** Whether one of them that was known in an earlier period has acknowledged a ping in the current one. */
+  isSameClusterAs(period: number | undefined): boolean
 }
 
 /** Number of dskit states that must lack a remembered entry before it is discarded. One member may just lag. */
@@ -180,12 +180,21 @@ export class ForeignEntries {
     const confirms = isFromDskit && period !== undefined
     const names = type.names(state)
     const remembered = names.filter(this.#isRememberedIn(key))
+    const isSameEntry = (name: string): boolean => !!type.isSameEntry?.(before!.state, state, name)
+    const isSameCluster = (name: string): boolean =>
+      contact.isSameClusterAs(this.#byKey.get(key)!.get(name)!.since) || isSameEntry(name)
     // The deletion of the key is as doubtful as its entries.
-    if (confirms && before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
-      this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
-      this.#replica.effects.push({ kind: 'edit-discarded', key })
+    if (before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
+      // Only a whole value decides. Entries merged before that would make any cluster appear to be the same one.
+      if (!confirms || source !== 'repair') return { outcome: 'unchanged' }
+      if (this.remembered(key).some(isSameEntry)) this.#replica.rebroadcast(before)
+      else {
+        this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
+        this.#replica.effects.push({ kind: 'edit-discarded', key })
+      }
     }
-    if (confirms && remembered.length > 0) this.#yieldTo(member, key, state, remembered)
+    if (confirms && remembered.length > 0)
+      this.#yieldTo(key, state, new Set(remembered.filter((name) => !isSameCluster(name))))
     if (remembered.length > 0) this.#replace(key, state, new Set(remembered))
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)
@@ -216,7 +225,9 @@ export class ForeignEntries {
       // A key is removed only after the pass that emptied it, so that its watchers can read that change.
       if (isEmpty(type, state)) this.#replica.remove(key)
       else if (known.size === 0) this.#byKey.delete(key)
-      const gone = new Set(this.remembered(key).filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD))
+      // A tombstone is left to expire, because servers that are still unreachable may have its entry.
+      const remembered = this.remembered(key, this.#replica.tombstoneTimeoutOf(type) > 0 ? 'visible' : 'state')
+      const gone = new Set(remembered.filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD))
       if (gone.size === 0) continue
       const kept = type.without!(state, (name) => gone.has(name))
       for (const name of gone) known.delete(name)
@@ -268,18 +279,11 @@ export class ForeignEntries {
       this.#replica.overwrite(entry, { state: next }, theirs)
   }
 
-  /**
-   * Replaces remembered entries with a server's, even with older ones, unless the server or the entry shows that the
-   * cluster is the same. Another cluster may use the same names.
-   */
-  #yieldTo(server: string, key: string, theirs: unknown, remembered: readonly string[]): void {
+  /** Replaces entries with a server's, even with older ones, because another cluster may use the same names. */
+  #yieldTo(key: string, theirs: unknown, outdated: ReadonlySet<string>): void {
+    if (outdated.size === 0) return
     const entry = this.#replica.entry(key)!
     const { type } = entry
-    const known = this.#byKey.get(key)!
-    const isSameCluster = (name: string): boolean =>
-      this.contact!.wasWitness(server, known.get(name)!.since) || !!type.isSameEntry?.(entry.state, theirs, name)
-    const outdated = new Set(remembered.filter((name) => !isSameCluster(name)))
-    if (outdated.size === 0) return
     const kept = type.without!(entry.state, (name) => outdated.has(name), true)
     const current = type.without!(theirs, (name) => !outdated.has(name), true)
     const { state } = type.merge(kept, current, this.#replica.wallNow)

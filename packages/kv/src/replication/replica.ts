@@ -277,6 +277,14 @@ export class Replica {
     this.#notify(entry, change, 'remote')
   }
 
+  /** Gossips a whole value again. */
+  rebroadcast(entry: Entry): void {
+    const { key, type, state, version } = entry
+    const payload = payloadOf(entry, entry.value, undefined)
+    const item = { key, names: type.names(state), version, class: 'relayed', payload } as const
+    this.effects.push({ kind: 'broadcast', item, source: 'unrouted' })
+  }
+
   purged(key: string): void {
     this.foreign.purged(key)
     this.effects.push({ kind: 'purged', key })

@@ -44,6 +44,11 @@ export class DskitContact implements Contact {
    * the period in which it became one.
    */
   #witnesses = new Map<string, number>()
+  /**
+   * The earliest period of a witness that has responded in this one. Only a ping checks the name: other input is
+   * attributed by its address, which a replacement may reuse.
+   */
+  #knownSince = 0
   /** Increases at the start and at the end of each period. */
   #period = 0
   /** When the last acknowledged ping was sent, or `undefined` during a break. */
@@ -81,9 +86,8 @@ export class DskitContact implements Contact {
     return incarnation > 0 && !isClockIncarnation(incarnation)
   }
 
-  wasWitness(sender: string, period: number | undefined): boolean {
-    const since = this.#witnesses.get(sender.slice(sender.indexOf(' ') + 1))
-    return since !== undefined && period !== undefined && since <= period
+  isSameClusterAs(period: number | undefined): boolean {
+    return period !== undefined && this.#knownSince <= period
   }
 
   period(): number | undefined {
@@ -169,7 +173,7 @@ export class DskitContact implements Contact {
 
   #begin(): void {
     const { system } = this.#options
-    this.#period++
+    this.#knownSince = ++this.#period
     this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
     this.#setWitnesses(this.#members)
     if (system.now() - this.#metAt! > CONTACT_TIMEOUT_MS) this.#settlesAt = system.now() + SETTLING_MS
@@ -218,6 +222,7 @@ export class DskitContact implements Contact {
       this.#confirmed = sent
       if (this.isSettled) this.oldestInputPeriod = this.#period
       this.#setWitnesses(members)
+      this.#knownSince = Math.min(this.#knownSince, this.#witnesses.get(name) ?? this.#period)
       this.#responder = name
       this.#silentTicks = 0
       if (isInBreak) this.#fetch()
