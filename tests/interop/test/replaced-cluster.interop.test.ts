@@ -214,6 +214,21 @@ it.for([
   expect(await namesIn(after)).toEqual(expected)
 })
 
+it('delivers a removal from a break before it leaves', async ({ expect }) => {
+  await using go = await DskitPeer.start('loki', { 'pullpush-interval': '1h' })
+  await go.register(KEY, 'dead', [1], { heartbeatAge: 900 })
+  await using node = await ourNode('ours', { profile: 'mimir', join: [go.address], logger: false })
+  process.kill(go.pid, 'SIGSTOP')
+  try {
+    await waitFor('contact has ended', () => node.kv.remembered(KEY).length > 0)
+    await node.kv.update(KEY, ringDesc, (ring) => ring.with([['dead', undefined]]))
+  } finally {
+    process.kill(go.pid, 'SIGCONT')
+  }
+  await node.leave()
+  expect(await namesIn(go)).toEqual([])
+})
+
 it('marks a ring as old in `ring`, `lookup` and the live page once its servers are gone', async ({ expect }) => {
   await using go = await DskitPeer.start('loki')
   await go.register(KEY, 'ingester', [1])

@@ -57,11 +57,15 @@ class Scene extends Cluster {
     // These counters identify dskit's transport.
     Object.assign(process.options.transport, { carriedPackets: { sent() {}, received() {} } })
     const warnings: unknown[] = []
-    const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(fields?.code)
+    const messages: string[] = []
+    const warn = (message: string, fields?: Record<string, unknown>) => {
+      messages.push(message)
+      warnings.push(fields?.code)
+    }
     const logger = { debug() {}, info() {}, warn, error: warn }
     const settings = { name: `ours-${at}`, profile: 'mimir', join: seeds, dataDir: '/data', logger } as const
     const node = await this.finish(createNode({ ...settings, ...process.options, ...options }))
-    return { node, kv: node.kv, process, warnings }
+    return { node, kv: node.kv, process, warnings, messages }
   }
 }
 
@@ -495,7 +499,75 @@ describe('the entries of a running cluster', () => {
   })
 })
 
+describe("an edit of a server's entry during a cut", () => {
+  async function editInCut(afterMs: number) {
+    const { scene, old, a, b } = await setUp()
+    for (const { process } of [b, old[2]!]) process.crash()
+    for (const address of seeds) scene.network.cut(address, a.node.address, 'both')
+    await scene.wait(afterMs)
+    await scene.finish(a.kv.update(KEY, ringDesc, (ring) => ring.with([['old-2', undefined]])))
+    await scene.wait(6000 - afterMs)
+    return { scene, a, server: old[0]! }
+  }
+
+  it.each([100, 5000])('is delivered before its writer leaves (%i ms into the cut)', async (afterMs) => {
+    const { scene, a, server } = await editInCut(afterMs)
+    scene.network.heal()
+    await scene.finish(a.node.leave())
+    await scene.wait(2000)
+    expect([namesIn(server), a.warnings]).toEqual([['old-0', 'old-1'], []])
+  })
+
+  it('is reported if its writer leaves during the cut', async () => {
+    const { scene, a } = await editInCut(5000)
+    await scene.finish(a.node.leave())
+    expect(a.messages.join()).toContain('repeat the edit')
+  })
+
+  it('is awaited by whenPropagated', async () => {
+    const { scene, a, server } = await editInCut(5000)
+    const seen = a.kv.whenPropagated(KEY, { fraction: 0.5 }).then(() => namesIn(server))
+    scene.network.heal()
+    expect(await scene.finish(seen)).toEqual(['old-0', 'old-1'])
+  })
+})
+
 describe("hearsay's own entries", () => {
+  it('keep locks and a stopped replica when the application restarts without dataDir, and then the server', async () => {
+    const scene = new Scene()
+    const server = await scene.server('server', seeds[0]!, [])
+    const start = async (partition: number) => {
+      const worker = await scene.ours(partition, { dataDir: undefined })
+      const parts = worker.node.partitionRing('parts')
+      await scene.finish(parts.own({ partition, instanceId: `worker-${partition}` }).joined)
+      await scene.wait(40_000)
+      return { ...worker, editor: parts.editor }
+    }
+    const workers = [await start(1), await start(2)]
+    await scene.finish(workers[0]!.editor.changeState(2, 'Inactive'))
+    await scene.finish(workers[0]!.editor.setStateChangeLock(1, true))
+    for (const { node } of workers) await scene.finish(node.leave())
+    const restarted = await start(1)
+    server.process.crash()
+    await scene.wait(8000)
+    const next = await scene.server('server', seeds[0]!, [restarted.node.address], 'restarted')
+    await scene.wait(60_000)
+    for (const { kv } of [next, restarted]) {
+      const { partitions } = kv.get('parts', partitionRingDesc)!
+      expect([partitions.get(1)?.stateChangeLocked, partitions.get(2)?.state]).toEqual([true, PartitionState.Inactive])
+    }
+  })
+
+  it('exclude ingesters that are named like a hearsay owner', async () => {
+    const { scene, old, a, crash } = await setUp()
+    await scene.finish(old[0]!.parts.own({ partition: 0, instanceId: 'old-0' }).joined)
+    await scene.wait(40_000)
+    await scene.finish(a.node.partitionRing('parts').own({ partition: 3, instanceId: 'old-3' }).joined)
+    crash()
+    await scene.wait(10_000)
+    expect(a.kv.remembered('parts')).toEqual(['0', 'old-0'])
+  })
+
   it('reach the successor of a cluster, even those that a restarted owner did not write again', async () => {
     const { scene, a, b, crash } = await setUp()
     const own = ({ node }: typeof a) => node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined

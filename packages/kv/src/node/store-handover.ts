@@ -96,8 +96,10 @@ export class StoreHandover {
   }
 
   /** Waits, before the leave is announced, until transfers have finished and the peers have the store. */
-  finish(): Promise<void> {
-    return this.#handOver(false)
+  async finish(): Promise<void> {
+    await this.#handOver(false)
+    const untilMs = this.#startedAtMs + STALL_MS
+    await this.#while(() => this.#store.pendingKeys().length > 0 && this.#limit.timers.now() < untilMs)
   }
 
   /**
@@ -124,6 +126,12 @@ export class StoreHandover {
   report(logger: Pick<ProblemLogger, 'warn'>, unreachedSeeds: readonly string[]): void {
     const { replicator, closing } = this.#store
     if (replicator === undefined || closing.aborted) return
+    const [key] = this.#store.pendingKeys()
+    if (key !== undefined)
+      logger.warn(
+        'this member is leaving before the servers have confirmed an edit of their entries, so it may be lost; check the value on a server, and repeat the edit if necessary',
+        { key, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
+      )
     const copies = replicator.copies()
     const { isDelivered, holders, staying } = copies
     // mutant: count-missing-peers

@@ -9,6 +9,7 @@ import { NEVER } from '../rules/type-rules.ts'
 import { type EncodedPair, encodePair, type KvPair } from './codec.ts'
 import { Entry, pairOf } from './entry.ts'
 import type { RemotePair } from './inputs-effects.ts'
+import { PendingEdits } from './pending-edits.ts'
 import type { Replica, Result } from './replica.ts'
 
 /** What the store knows about the dskit members of its cluster. */
@@ -47,6 +48,7 @@ interface Provenance {
 export class ForeignEntries {
   /** Without it, no dskit member can join this cluster, and every entry is sent. */
   contact: Contact | undefined
+  readonly pending: PendingEdits = new PendingEdits((key) => this.#replica.entry(key))
   readonly #replica: Replica
   /** The entries that are not known to be hearsay's, by key and name. */
   readonly #byKey = new Map<string, Map<string, Provenance>>()
@@ -99,9 +101,11 @@ export class ForeignEntries {
       : !names.some(this.#isRememberedIn(key))
   }
 
-  /** Returns a state of an entry's key without the remembered entries. */
+  /** Returns a state of an entry's key without the remembered entries, other than those with pending edits. */
   withoutRemembered({ key, type }: Entry, state: unknown): unknown {
-    return this.#byKey.has(key) ? type.without!(state, this.#isRememberedIn(key)) : state
+    if (!this.#byKey.has(key)) return state
+    const [isRemembered, pending] = [this.#isRememberedIn(key), new Set(this.pending.names(key))]
+    return type.without!(state, (name) => isRemembered(name) && !pending.has(name))
   }
 
   /** Returns an entry as it may be sent, if any of it remains. `isOwnOnly` omits current foreign entries too. */
@@ -144,6 +148,7 @@ export class ForeignEntries {
   edited(key: string, names: readonly string[], before: Entry | undefined): void {
     const entry = this.contact && this.#replica.entry(key)
     if (!entry?.type.without) return
+    if (entry.deleted) return this.#addPending(key, entry.type.names(entry.state))
     const { wallNow } = this.#replica
     const copies: string[] = []
     const dateIn = (held: Entry | undefined, name: string): number | undefined =>
@@ -165,6 +170,14 @@ export class ForeignEntries {
       copies.filter((name) => !before?.type.datesOf?.(before.state, name)),
       this.contact!.period(),
     )
+    this.#addPending(
+      key,
+      names.filter((name) => !copies.includes(name)),
+    )
+  }
+
+  #addPending(key: string, names: readonly string[]): void {
+    if (this.#isShared) for (const name of names) if (this.includes(key, [name])) this.pending.add(key, name)
   }
 
   /** Runs the merge of a received state, and records where its entries come from. */
@@ -187,8 +200,7 @@ export class ForeignEntries {
     if (before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
       // Only a whole value decides. Entries merged before that would make any cluster appear to be the same one.
       if (!confirms || source !== 'repair') return { outcome: 'unchanged' }
-      if (this.remembered(key).some(isSameEntry)) this.#replica.rebroadcast(before)
-      else {
+      if (!this.remembered(key).some(isSameEntry)) {
         this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
         this.#replica.effects.push({ kind: 'edit-discarded', key })
       }
@@ -214,7 +226,25 @@ export class ForeignEntries {
     }
     for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
+    if (confirms) this.#deliver(input, state, [...remembered, ...this.pending.names(key)])
     return result
+  }
+
+  /** Compares entries with a server's, and gossips those that it lacks and that may be sent. */
+  #deliver({ pair: { key, deleted }, source }: RemotePair, theirs: unknown, names: readonly string[]): void {
+    const entry = this.#replica.entry(key)
+    if (names.length === 0 || entry === undefined) return
+    const { type, state } = entry
+    const newer = entry.deleted && !deleted ? state : type.merge(theirs, state, this.#replica.wallNow).change
+    const lacking = new Set(type.names(newer ?? type.empty()))
+    for (const name of names) if (!lacking.has(name)) this.pending.delete(key, name)
+    const isRemembered = this.#isRememberedIn(key)
+    const due = new Set(names.filter((name) => lacking.has(name) && !isRemembered(name)))
+    if (due.size > 0 && source === 'repair')
+      this.#replica.rebroadcast(
+        entry,
+        type.without!(state, (name) => !due.has(name), true),
+      )
   }
 
   /** Call when the whole state of a dskit member has been merged. It lacked the entries that are still remembered. */
@@ -225,9 +255,12 @@ export class ForeignEntries {
       // A key is removed only after the pass that emptied it, so that its watchers can read that change.
       if (isEmpty(type, state)) this.#replica.remove(key)
       else if (known.size === 0) this.#byKey.delete(key)
+      const missing = this.remembered(key).filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD)
+      if (missing.length === 0) continue
+      for (const name of missing) this.pending.delete(key, name)
       // A tombstone is left to expire, because servers that are still unreachable may have its entry.
-      const remembered = this.remembered(key, this.#replica.tombstoneTimeoutOf(type) > 0 ? 'visible' : 'state')
-      const gone = new Set(remembered.filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD))
+      const lasting = new Set(type.names(this.#replica.tombstoneTimeoutOf(type) > 0 ? entry.visible : state))
+      const gone = new Set(missing.filter((name) => lasting.has(name)))
       if (gone.size === 0) continue
       const kept = type.without!(state, (name) => gone.has(name))
       for (const name of gone) known.delete(name)
@@ -321,10 +354,20 @@ export class ForeignEntries {
     if (period === undefined || this.#cached?.codecIds.size) this.#cached = undefined
   }
 
-  /** Records that an entry is hearsay's. */
+  #partitionsOf(key: string, isSelected: (owner: string) => boolean): string[] {
+    const { type, state } = this.#replica.entry(key)!
+    const isPartition = (name: string): boolean => type.originOf!(state, name) === 'creator'
+    return type.names(type.without!(state, (name) => isPartition(name) || !isSelected(name))).filter(isPartition)
+  }
+
+  /** Records that an entry is hearsay's, and with it the partitions that have only hearsay's owners. */
   adopt(key: string, name: string): void {
     const known = this.#byKey.get(key)
     if (!known?.delete(name)) return
+    if (this.#replica.entry(key)!.type.codecId === 'partitionRingDesc') {
+      const shared = new Set(this.#partitionsOf(key, (owner) => known.has(owner)))
+      for (const id of this.#partitionsOf(key, (owner) => !known.has(owner))) if (!shared.has(id)) known.delete(id)
+    }
     if (known.size === 0) this.#byKey.delete(key)
     this.#cached = undefined
   }

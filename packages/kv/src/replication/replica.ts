@@ -197,7 +197,7 @@ export class Replica {
     if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
       entry.cache(payload, sizeBytes)
     this.store(merged, received ? 'remote' : 'local', payload?.length ?? 0)
-    if (!received && !incoming.deleted) this.foreign.edited(key, names, current)
+    if (!received) this.foreign.edited(key, names, current)
     if (payload !== undefined) {
       const { rules, version } = entry
       const part = rules.coalescible(entry, change)
@@ -277,10 +277,10 @@ export class Replica {
     this.#notify(entry, change, 'remote')
   }
 
-  /** Gossips a whole value again. */
-  rebroadcast(entry: Entry): void {
-    const { key, type, state, version } = entry
-    const payload = payloadOf(entry, entry.value, undefined)
+  /** Gossips a part of a stored value again. */
+  rebroadcast(entry: Entry, state: unknown): void {
+    const { key, type, version } = entry
+    const payload = payloadOf(entry, type.encode(state), undefined)
     const item = { key, names: type.names(state), version, class: 'relayed', payload } as const
     this.effects.push({ kind: 'broadcast', item, source: 'unrouted' })
   }

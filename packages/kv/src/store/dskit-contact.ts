@@ -61,6 +61,7 @@ export class DskitContact implements Contact {
   #silentTicks = 0
   #hasAskedPeer = false
   #fetchCount = 0
+  #fetchedEditCount = 0
   #fetchAt = Number.NEGATIVE_INFINITY
   #countsFrom = Number.NEGATIVE_INFINITY
   #warnAt: number | undefined
@@ -180,8 +181,12 @@ export class DskitContact implements Contact {
     else this.oldestInputPeriod = this.#period
     // Until every hearsay peer has noticed the same break, one could send a discarded entry back as a current one.
     this.#countsFrom = system.now() + CONTACT_TIMEOUT_MS - PING_INTERVAL_MS
-    this.#fetchCount = 0
     this.#silentTicks = 0
+    this.#resetFetches()
+  }
+
+  #resetFetches(): void {
+    this.#fetchCount = 0
     this.#fetchAt = Number.NEGATIVE_INFINITY
   }
 
@@ -232,10 +237,13 @@ export class DskitContact implements Contact {
       host.pingDskit!(name, () => onAck(name))
   }
 
-  /** Requests the state of a responsive member while there are remembered entries. */
+  /** Requests the state of a responsive member while there are remembered entries or pending edits. */
   #fetch(): void {
     const { host, system, foreign } = this.#options
-    if (foreign.rememberedCodecIds().size === 0) this.#fetchCount = 0
+    const { addedCount } = foreign.pending
+    if (addedCount > this.#fetchedEditCount) this.#resetFetches()
+    this.#fetchedEditCount = addedCount
+    if (foreign.pending.keys().length === 0 && foreign.rememberedCodecIds().size === 0) this.#fetchCount = 0
     else if (this.#responder !== undefined && this.period() !== undefined && system.now() >= this.#fetchAt) {
       host.exchangeWith?.(this.#responder)
       // The next pings then go to random members, so that one lagging member does not supply every state.

@@ -553,6 +553,11 @@ export class KvStore {
     return [...this.#cluster.unsentKeys].filter((key) => this.#machine.entry(key)?.isGone === false)
   }
 
+  /** @internal Returns the keys with edits of other programs' entries that no dskit member has confirmed. */
+  pendingKeys(): string[] {
+    return this.#machine.foreignEntries.pending.keys()
+  }
+
   /** @internal Rejects further writes, so that a leaving member can deliver all that have resolved. */
   rejectWrites(): void {
     this.#writing.abort(new KvError('STOPPED', 'the store is closing, because its member has left the cluster'))
