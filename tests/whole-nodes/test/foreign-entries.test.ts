@@ -457,6 +457,25 @@ describe('the entries of a running cluster', () => {
     for (const each of [old[0]!, ours]) expect(namesIn(each)).toEqual(['old-0', 'old-1'])
   })
 
+  it('keep a new registration when a lagging server has the earlier one and shares other instances', async () => {
+    const { scene, old, a, b } = await setUp()
+    b.process.crash()
+    for (const address of [seeds[1]!, seeds[2]!, a.node.address]) scene.network.cut(seeds[0]!, address, 'both')
+    await scene.finish(old[2]!.ring.leave())
+    await scene.wait(5000)
+    old[2]!.process.crash()
+    const again = await scene.server('old-2', seeds[2]!, [seeds[1]!], 'again')
+    await scene.wait(200_000)
+    const registrationIn = ({ kv }: { kv: KvStore }) => kv.get(KEY, ringDesc)!.get('old-2')!.registeredTimestamp
+    expect(registrationIn(old[0]!)).toBeLessThan(registrationIn(again))
+    for (const { process } of [old[1]!, again]) process.crash()
+    await scene.wait(5000)
+    scene.network.heal()
+    await scene.finish(a.node.join([seeds[0]!]))
+    await scene.wait(10_000)
+    expect(registrationIn(a)).toBe(registrationIn(again))
+  })
+
   it('keep a removal while the only reachable server has restarted with an empty ring', async () => {
     const { scene, old, a, b } = await setUp()
     for (const { process } of [b, old[1]!, old[2]!]) process.crash()

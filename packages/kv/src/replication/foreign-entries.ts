@@ -43,6 +43,8 @@ interface Provenance {
   readonly since: number | undefined
   /** Number of dskit states that have lacked the entry since it became remembered. */
   missCount: number
+  /** Whether it has changed while remembered, so that this version may already be a replacement cluster's. */
+  isUnverified?: boolean
 }
 
 export class ForeignEntries {
@@ -194,8 +196,10 @@ export class ForeignEntries {
     const names = type.names(state)
     const remembered = names.filter(this.#isRememberedIn(key))
     const isSameEntry = (name: string): boolean => !!type.isSameEntry?.(before!.state, state, name)
+    const provenanceOf = (name: string): Provenance => this.#byKey.get(key)!.get(name)!
+    const isSameValue = confirms && remembered.some((name) => !provenanceOf(name).isUnverified && isSameEntry(name))
     const isSameCluster = (name: string): boolean =>
-      contact.isSameClusterAs(this.#byKey.get(key)!.get(name)!.since) || isSameEntry(name)
+      isSameValue || isSameEntry(name) || contact.isSameClusterAs(provenanceOf(name).since)
     // The deletion of the key is as doubtful as its entries.
     if (before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
       // Only a whole value decides. Entries merged before that would make any cluster appear to be the same one.
@@ -224,6 +228,7 @@ export class ForeignEntries {
         period ?? contact.oldestInputPeriod,
       )
     }
+    for (const name of changed.filter(this.#isRememberedIn(key))) provenanceOf(name).isUnverified = true
     for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
     if (confirms) this.#deliver(input, state, [...remembered, ...this.pending.names(key)])
