@@ -19,10 +19,11 @@ import { nightlyOnly } from '../../../vitest.runs.ts'
 import { Cluster, upTo } from './topic-cluster.ts'
 
 const KEY = 'collectors/ring'
+const PARTS = 'ingester-partitions'
 const seeds = upTo(3).map((at) => `10.0.1.${at + 1}:7946`)
 const generation = (prefix: string) => upTo(3).map((at) => `${prefix}-${at}`)
 const namesIn = ({ kv }: { kv: KvStore }) => kv.get(KEY, ringDesc)?.names() ?? []
-const ownersIn = ({ kv }: { kv: KvStore }) => partitionRingDesc.names(kv.get('parts', partitionRingDesc)!)
+const ownersIn = ({ kv }: { kv: KvStore }) => partitionRingDesc.names(kv.get(PARTS, partitionRingDesc)!)
 
 class Scene extends Cluster {
   readonly #hosts = new Map<string, Host>()
@@ -42,7 +43,7 @@ class Scene extends Cluster {
     if (join.length > 0) await this.finish(memberlist.join(join).then(() => kv.idle()))
     const ring = new Ring({ key: KEY, store: kv, instance: { id, address }, system })
     await this.finish(ring.join())
-    return { kv, process, memberlist, ring, parts: new PartitionRing({ key: 'parts', store: kv, system }) }
+    return { kv, process, memberlist, ring, parts: new PartitionRing({ key: PARTS, store: kv, system }) }
   }
 
   async servers(prefix: string, memberPrefix = prefix) {
@@ -176,10 +177,10 @@ describe('the entries of a replaced cluster', () => {
     const other = await scene.server('other', '10.0.1.9:7946', [])
     await scene.finish(other.parts.own({ partition: 1, instanceId: 'old' }).joined)
     await scene.wait(60_000)
-    await scene.finish(a.kv.update('parts', partitionRingDesc, () => other.kv.get('parts', partitionRingDesc)!))
+    await scene.finish(a.kv.update(PARTS, partitionRingDesc, () => other.kv.get(PARTS, partitionRingDesc)!))
     crash()
     await scene.wait(10_000)
-    for (const { kv } of [a, b]) expect(kv.remembered('parts')).toEqual(['1', 'old'])
+    for (const { kv } of [a, b]) expect(kv.remembered(PARTS)).toEqual(['1', 'old'])
   })
 
   it.each([1, 2, 3])('stay with a surviving server, which a member rejoins after isolation (seed %i)', async (seed) => {
@@ -265,7 +266,9 @@ describe('the entries of a replaced cluster', () => {
       const { scene, a, b, crash } = await setUp()
       crash()
       await scene.wait(200_000)
-      const next = await scene.server('old-0', '10.0.2.1:7946', [], 'new')
+      const next = await scene.server('new', '10.0.2.1:7946', [])
+      // This entry has no heartbeats, which would hide its removal.
+      await scene.finish(next.kv.update(KEY, ringDesc, (ring) => ring.with([['old-0', ring.get('new')]])))
       await scene.wait(1500)
       await scene.finish(a.kv.update(KEY, ringDesc, (ring) => ring.with([['old-0', undefined]])))
       await scene.wait(500)
@@ -273,9 +276,8 @@ describe('the entries of a replaced cluster', () => {
       if (restarts) await scene.finish(a.node.close())
       const ours = restarts ? await scene.ours(1, { join: [] }) : a
       await scene.finish(ours.node.join(['10.0.2.1:7946']))
-      await scene.wait(1500)
-      expect(ours.warnings).toContain('HEARSAY_ENTRIES_DISCARDED')
-      await scene.wait(4500)
+      await scene.wait(6000)
+      expect(ours.messages.join()).toContain('discarded a deletion or an edit')
       for (const each of [next, ours]) expect(namesIn(each)).toContain('old-0')
     },
   )
@@ -285,12 +287,14 @@ describe('the entries of a replaced cluster', () => {
     crash()
     await scene.wait(10_000)
     await scene.finish(a.kv.delete(KEY))
-    const next = await scene.servers(prefix, 'new')
+    const outcome = a.kv.whenPropagated(KEY).catch((error) => error.code)
+    const next = await scene.servers(prefix)
     await scene.finish(a.node.join(seeds))
     await scene.wait(20_000)
     for (const each of [...next, a, b])
       expect([each.kv.entry(KEY)!.deleted, namesIn(each)]).toEqual([false, generation(prefix)])
     expect(a.warnings).toContain('HEARSAY_ENTRIES_DISCARDED')
+    expect(await Promise.race([outcome, 'pending'])).toBe('NOT_PROPAGATED')
   })
 
   it("do not become hearsay's when a recent heartbeat is mirrored beside a removal", async () => {
@@ -320,10 +324,10 @@ describe('the entries of a replaced cluster', () => {
       await scene.wait(40_000)
       const { kv, process } = writer === 'hearsay' ? a : old[0]!
       await scene.finish(
-        new PartitionRingEditor({ key: 'parts', store: kv, system: process.options.system }).changeState(1, 'Inactive'),
+        new PartitionRingEditor({ key: PARTS, store: kv, system: process.options.system }).changeState(1, 'Inactive'),
       )
       await scene.finish(
-        kv.update('parts', partitionRingDesc, (ring) => new PartitionRingDesc(ring.partitions, new Map())),
+        kv.update(PARTS, partitionRingDesc, (ring) => new PartitionRingDesc(ring.partitions, new Map())),
       )
       await scene.wait(10_000)
       crash()
@@ -331,7 +335,7 @@ describe('the entries of a replaced cluster', () => {
       await scene.finish(a.node.join(['10.0.2.1:7946']))
       await scene.wait(120_000)
       for (const each of [next, a])
-        expect([ownersIn(each), each.kv.get('parts', partitionRingDesc)!.partitions.get(1)!.state]).toEqual([
+        expect([ownersIn(each), each.kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.state]).toEqual([
           ['1', 'owner'],
           PartitionState.Active,
         ])
@@ -343,8 +347,8 @@ describe('the entries of a replaced cluster', () => {
     const { kv, parts, process } = old[0]!
     await scene.finish(parts.own({ partition: 1, instanceId: 'old' }).joined)
     await scene.wait(40_000)
-    await scene.finish(a.node.partitionRing('parts').own({ partition: 1, instanceId: 'mine' }).joined)
-    const editor = new PartitionRingEditor({ key: 'parts', store: kv, system: process.options.system })
+    await scene.finish(a.node.partitionRing(PARTS).own({ partition: 1, instanceId: 'mine' }).joined)
+    const editor = new PartitionRingEditor({ key: PARTS, store: kv, system: process.options.system })
     await scene.finish(editor.changeState(1, 'Inactive'))
     await scene.wait(40_000)
     crash()
@@ -354,17 +358,17 @@ describe('the entries of a replaced cluster', () => {
     await scene.finish(next.parts.own({ partition: 1, instanceId: 'new' }).joined)
     await scene.wait(60_000)
     for (const each of [next, a])
-      expect(each.kv.get('parts', partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Active)
+      expect(each.kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Active)
   })
 
   it.each([false, true])("do not merge a partition's lock into the new partition (co-owned: %s)", async (isCoOwned) => {
     const { scene, old, a, crash } = await setUp()
     await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old' }).joined)
     await scene.wait(40_000)
-    if (isCoOwned) await scene.finish(a.node.partitionRing('parts').own({ partition: 1, instanceId: 'mine' }).joined)
+    if (isCoOwned) await scene.finish(a.node.partitionRing(PARTS).own({ partition: 1, instanceId: 'mine' }).joined)
     await scene.finish(
       new PartitionRingEditor({
-        key: 'parts',
+        key: PARTS,
         store: old[0]!.kv,
         system: old[0]!.process.options.system,
       }).setStateChangeLock(1, true),
@@ -376,7 +380,7 @@ describe('the entries of a replaced cluster', () => {
     await scene.finish(next.parts.own({ partition: 1, instanceId: 'new' }).joined)
     await scene.wait(90_000)
     for (const { kv } of [next, a])
-      expect(kv.get('parts', partitionRingDesc)!.partitions.get(1)!.stateChangeLocked).toBe(false)
+      expect(kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.stateChangeLocked).toBe(false)
   })
 })
 
@@ -495,10 +499,10 @@ describe('the entries of a running cluster', () => {
     a.process.pause(5000)
     await scene.wait(15_000)
     old[0]!.parts.own({ partition: 1, instanceId: 'owner' })
-    while (!a.kv.get('parts', partitionRingDesc)?.owners.size) await scene.wait(10)
-    expect(a.kv.remembered('parts')).toContain('owner')
+    while (!a.kv.get(PARTS, partitionRingDesc)?.owners.size) await scene.wait(10)
+    expect(a.kv.remembered(PARTS)).toContain('owner')
     await scene.finish(
-      a.kv.update('parts', partitionRingDesc, (ring) => new PartitionRingDesc(ring.partitions, new Map())),
+      a.kv.update(PARTS, partitionRingDesc, (ring) => new PartitionRingDesc(ring.partitions, new Map())),
     )
     await scene.wait(120_000)
     for (const each of [old[1]!, a]) expect(ownersIn(each)).toEqual(['1'])
@@ -543,6 +547,20 @@ describe("an edit of a server's entry during a cut", () => {
     expect(a.messages.join()).toContain('repeat the edit')
   })
 
+  it.each([8, 90])('applies to a partition after %i s, although a new server has joined', async (seconds) => {
+    const { scene, old, a, b } = await setUp()
+    await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'old-0' }).joined)
+    await scene.wait(40_000)
+    b.process.crash()
+    for (const address of seeds) scene.network.cut(address, a.node.address, 'both')
+    await scene.wait(seconds * 1000)
+    await scene.finish(a.node.partitionRing(PARTS).editor.changeState(1, 'Inactive'))
+    scene.network.heal()
+    await scene.server('querier', '10.0.1.9:7946', seeds)
+    await scene.wait(90_000)
+    expect(old[1]!.kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Inactive)
+  })
+
   it('is awaited by whenPropagated', async () => {
     const { scene, a, server } = await editInCut(5000)
     const seen = a.kv.whenPropagated(KEY, { fraction: 0.5 }).then(() => namesIn(server))
@@ -558,7 +576,7 @@ describe("hearsay's own entries", () => {
     const start = async (partition: number) => {
       const worker = await scene.ours(partition, { dataDir: undefined })
       const parts = worker.node.partitionRing('parts')
-      await scene.finish(parts.own({ partition, instanceId: `worker-${partition}` }).joined)
+      await scene.finish(parts.own({ partition, instanceId: `worker-${'-ab'[partition]}` }).joined)
       await scene.wait(40_000)
       return { ...worker, editor: parts.editor }
     }
@@ -577,9 +595,14 @@ describe("hearsay's own entries", () => {
     }
   })
 
-  it('exclude ingesters that are named like a hearsay owner', async () => {
+  it('exclude the owners of a ring that a server takes part in', async () => {
     const { scene, old, a, crash } = await setUp()
-    await scene.finish(old[0]!.parts.own({ partition: 0, instanceId: 'old-0' }).joined)
+    await scene.finish(
+      new PartitionRing({ key: 'parts', store: old[0]!.kv, system: old[0]!.process.options.system }).own({
+        partition: 0,
+        instanceId: 'old-0',
+      }).joined,
+    )
     await scene.wait(40_000)
     await scene.finish(a.node.partitionRing('parts').own({ partition: 3, instanceId: 'old-3' }).joined)
     crash()
@@ -589,7 +612,7 @@ describe("hearsay's own entries", () => {
 
   it('reach the successor of a cluster, even those that a restarted owner did not write again', async () => {
     const { scene, a, b, crash } = await setUp()
-    const own = ({ node }: typeof a) => node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined
+    const own = ({ node }: typeof a) => node.partitionRing(PARTS).own({ partition: 7, instanceId: 'mine' }).joined
     await scene.finish(own(a))
     await scene.wait(40_000)
     a.process.crash()
@@ -611,7 +634,7 @@ describe("hearsay's own entries", () => {
 
   it('outlive their writer and the servers on a member that got them from a server', async () => {
     const { scene, a, b, crash } = await setUp()
-    await scene.finish(a.node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
+    await scene.finish(a.node.partitionRing(PARTS).own({ partition: 7, instanceId: 'mine' }).joined)
     await scene.wait(40_000)
     const late = await scene.ours(3)
     await scene.wait(2000)
@@ -624,7 +647,7 @@ describe("hearsay's own entries", () => {
   it('outlive their writer and a restart, and reach the first server of the cluster', async () => {
     const scene = new Scene()
     const writer = await scene.ours(1, { join: [] })
-    await scene.finish(writer.node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
+    await scene.finish(writer.node.partitionRing(PARTS).own({ partition: 7, instanceId: 'mine' }).joined)
     const holder = await scene.ours(2, { join: [writer.node.address] })
     writer.process.crash()
     await scene.finish(holder.node.close())
@@ -666,7 +689,7 @@ describe('a reconnection with another group of servers', () => {
 
   it("may spread a running instance, its partition and hearsay's, but not a stopped owner's", async () => {
     const { scene, server, node, isApproved } = await setUpGroup()
-    await scene.finish(node.partitionRing('parts').own({ partition: 7, instanceId: 'mine' }).joined)
+    await scene.finish(node.partitionRing(PARTS).own({ partition: 7, instanceId: 'mine' }).joined)
     expect(await isApproved()).toBe(true)
     await scene.finish(server.parts.own({ partition: 1, instanceId: 'old' }).joined)
     expect(await isApproved()).toBe(true)
@@ -700,7 +723,7 @@ describe('a reconnection with another group of servers', () => {
     const other = await scene.server('old', '10.0.1.9:7946', [], 'other')
     for (const { parts } of [server, other]) await scene.finish(parts.own({ partition: 0, instanceId: 'old' }).joined)
     await scene.wait(40_000)
-    await scene.finish(server.kv.update('parts', partitionRingDesc, () => partitionRingDesc.empty()))
+    await scene.finish(server.kv.update(PARTS, partitionRingDesc, () => partitionRingDesc.empty()))
     expect(await isApproved(other.kv.delegate().localState(false))).toBe(false)
   })
 

@@ -20,6 +20,8 @@ const MIN_COMPARISON_MS = 1000
 const RECONFIRM_MS = 4000
 /** How many times the size of the store may be sent before further messages no longer count as progress. */
 const MAX_STATE_COPIES = 4
+/** Time for the servers to confirm edits of their entries. It is well within Docker's grace period of 10 s. */
+const PENDING_EDITS_MS = 6000
 const POLL_MS = 10
 /** Interval between requests to compare stores. */
 const COMPARE_EVERY_MS = 250
@@ -98,7 +100,8 @@ export class StoreHandover {
   /** Waits, before the leave is announced, until transfers have finished and the peers have the store. */
   async finish(): Promise<void> {
     await this.#handOver(false)
-    const untilMs = this.#startedAtMs + STALL_MS
+    const untilMs = this.#startedAtMs + PENDING_EDITS_MS
+    if (!this.#store.replicator?.copies().gossipOnly.length) return
     await this.#while(() => this.#store.pendingKeys().length > 0 && this.#limit.timers.now() < untilMs)
   }
 

@@ -187,6 +187,11 @@ export class Propagations {
     return false
   }
 
+  /** Rejects the pending waits for a key. */
+  abort(key: string, cause: unknown): void {
+    for (const wait of [...this.#waits]) if (wait.wanted.key === key) wait.abort(cause)
+  }
+
   /** Checks whether a member's state of a key confirms the pending waits for that key. */
   check(report: MemberReport): void {
     for (const wait of [...this.#waits]) {

@@ -9,6 +9,7 @@ import { NEVER } from '../rules/type-rules.ts'
 import { type EncodedPair, encodePair, type KvPair } from './codec.ts'
 import { Entry, pairOf } from './entry.ts'
 import type { RemotePair } from './inputs-effects.ts'
+import { isPartitionRing, mayHaveServers, ownPartitions } from './partition-origin.ts'
 import { PendingEdits } from './pending-edits.ts'
 import type { Replica, Result } from './replica.ts'
 
@@ -24,8 +25,12 @@ export interface Contact {
   readonly hasMet: boolean
   /** Whether a sender (`RemotePair.member`) is one of them. */
   isDskit(sender: string): boolean
-  /** Whether one of them that was known in an earlier period has acknowledged a ping in the current one. */
-  isSameClusterAs(period: number | undefined): boolean
+  /** Whether one of them has this name, apart from a random suffix. */
+  hasServer(name: string): boolean
+  /** Whether the current cluster is proven to be that of an earlier period. */
+  isSameClusterAs(period: number): boolean
+  /** Records that the current cluster has an instance that was received in an earlier period. */
+  provenSameAs(period: number): void
 }
 
 /** Number of dskit states that must lack a remembered entry before it is discarded. One member may just lag. */
@@ -39,11 +44,11 @@ const noCodecs: ReadonlySet<string> = new Set()
 interface Provenance {
   /** The period of contact in which the entry was last received. */
   readonly period: number | undefined
-  /** The earliest period that the entry can date from, if it was received by this process. */
-  readonly since: number | undefined
+  /** The earliest period that the entry can date from, or 0 if it was restored. */
+  readonly since: number
   /** Number of dskit states that have lacked the entry since it became remembered. */
   missCount: number
-  /** Whether it has changed while remembered, so that this version may already be a replacement cluster's. */
+  /** Whether this registration arrived unconfirmed, so that it may already be a replacement cluster's. */
   isUnverified?: boolean
 }
 
@@ -195,23 +200,25 @@ export class ForeignEntries {
     const confirms = isFromDskit && period !== undefined
     const names = type.names(state)
     const remembered = names.filter(this.#isRememberedIn(key))
-    const isSameEntry = (name: string): boolean => !!type.isSameEntry?.(before!.state, state, name)
+    const isSameEntry = (name: string): boolean => !!before && !!type.isSameEntry?.(before.state, state, name)
     const provenanceOf = (name: string): Provenance => this.#byKey.get(key)!.get(name)!
-    const isSameValue = confirms && remembered.some((name) => !provenanceOf(name).isUnverified && isSameEntry(name))
+    for (const name of confirms ? remembered : [])
+      if (!provenanceOf(name).isUnverified && isSameEntry(name)) contact.provenSameAs(provenanceOf(name).since)
     const isSameCluster = (name: string): boolean =>
-      isSameValue || isSameEntry(name) || contact.isSameClusterAs(provenanceOf(name).since)
+      isSameEntry(name) || contact.isSameClusterAs(provenanceOf(name).since)
+    // The proof may be in another key, so nothing is reverted until a whole state has been merged.
+    const isDue = (name: string): boolean => provenanceOf(name).missCount > 0
     // The deletion of the key is as doubtful as its entries.
-    if (before?.deleted && !pair.deleted && this.remembered(key).length > 0) {
-      // Only a whole value decides. Entries merged before that would make any cluster appear to be the same one.
-      if (!confirms || source !== 'repair') return { outcome: 'unchanged' }
-      if (!this.remembered(key).some(isSameEntry)) {
-        this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
-        this.#replica.effects.push({ kind: 'edit-discarded', key })
-      }
+    const deleted = before?.deleted && !pair.deleted ? this.remembered(key) : []
+    if (deleted.length > 0 && !(confirms && deleted.some(isSameCluster))) {
+      // Entries that were merged before the decision would make any cluster appear to be the same one.
+      if (!confirms || source !== 'repair' || !deleted.some(isDue)) return { outcome: 'unchanged' }
+      this.#replica.overwrite(before!, { deleted: false, deletedAt: NEVER }, state)
+      this.#replica.effects.push({ kind: 'edit-discarded', key })
     }
-    if (confirms && remembered.length > 0)
-      this.#yieldTo(key, state, new Set(remembered.filter((name) => !isSameCluster(name))))
-    if (remembered.length > 0) this.#replace(key, state, new Set(remembered))
+    const doubtful = new Set(remembered.filter((name) => !isSameCluster(name)))
+    const undecided = new Set(confirms ? this.#yieldTo(key, state, doubtful, isDue) : remembered)
+    if (doubtful.size > 0) this.#replace(key, state, doubtful)
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)
     // A routed pair that is entirely new is an edit. Otherwise it repeats a whole value for `whenPropagated`.
@@ -223,12 +230,12 @@ export class ForeignEntries {
         !own.has(name) || (isFromDskit && this.#originOf(key, name) !== 'creator')
       this.#add(
         key,
-        [...untracked.filter(isForeign), ...(confirms ? remembered : [])],
+        [...untracked.filter(isForeign), ...remembered.filter((name) => !undecided.has(name))],
         period,
         period ?? contact.oldestInputPeriod,
       )
     }
-    for (const name of changed.filter(this.#isRememberedIn(key))) provenanceOf(name).isUnverified = true
+    for (const name of changed.filter(this.#isRememberedIn(key))) provenanceOf(name).isUnverified ||= !isSameEntry(name)
     for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
     if (confirms) this.#deliver(input, state, [...remembered, ...this.pending.names(key)])
@@ -262,11 +269,13 @@ export class ForeignEntries {
       else if (known.size === 0) this.#byKey.delete(key)
       const missing = this.remembered(key).filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD)
       if (missing.length === 0) continue
+      const edited = this.pending.names(key)
       for (const name of missing) this.pending.delete(key, name)
       // A tombstone is left to expire, because servers that are still unreachable may have its entry.
       const lasting = new Set(type.names(this.#replica.tombstoneTimeoutOf(type) > 0 ? entry.visible : state))
       const gone = new Set(missing.filter((name) => lasting.has(name)))
       if (gone.size === 0) continue
+      if (edited.some((name) => gone.has(name))) this.#replica.effects.push({ kind: 'edit-discarded', key })
       const kept = type.without!(state, (name) => gone.has(name))
       for (const name of gone) known.delete(name)
       if (type.names(entry.visible).some((name) => gone.has(name)))
@@ -317,20 +326,31 @@ export class ForeignEntries {
       this.#replica.overwrite(entry, { state: next }, theirs)
   }
 
-  /** Replaces entries with a server's, even with older ones, because another cluster may use the same names. */
-  #yieldTo(key: string, theirs: unknown, outdated: ReadonlySet<string>): void {
-    if (outdated.size === 0) return
+  /**
+   * Replaces entries with a server's, even with older ones, because another cluster may use the same names. Returns the
+   * conflicting entries instead if none of them is due.
+   */
+  #yieldTo(
+    key: string,
+    theirs: unknown,
+    outdated: ReadonlySet<string>,
+    isDue: (name: string) => boolean,
+  ): readonly string[] {
+    if (outdated.size === 0) return []
     const entry = this.#replica.entry(key)!
     const { type } = entry
     const kept = type.without!(entry.state, (name) => outdated.has(name), true)
     const current = type.without!(theirs, (name) => !outdated.has(name), true)
     const { state } = type.merge(kept, current, this.#replica.wallNow)
     const { change: lost } = type.merge(state, entry.state, this.#replica.wallNow)
-    if (lost === undefined) return
+    if (lost === undefined) return []
+    const conflicts = type.names(lost)
+    if (!conflicts.some((name) => !outdated.has(name) || isDue(name))) return conflicts
     this.#replica.overwrite(entry, { state }, current)
     // A server that merely lags by a heartbeat is not worth a warning.
-    if (type.datesOf && type.names(lost).some((name) => !type.datesOf!(lost, name) || type.originOf?.(lost, name)))
+    if (type.datesOf && conflicts.some((name) => !type.datesOf!(lost, name) || type.originOf?.(lost, name)))
       this.#replica.effects.push({ kind: 'edit-discarded', key })
+    return []
   }
 
   #isRememberedIn(key: string): (name: string) => boolean {
@@ -342,7 +362,7 @@ export class ForeignEntries {
     }
   }
 
-  #add(key: string, names: readonly string[], period: number | undefined, since = period): void {
+  #add(key: string, names: readonly string[], period: number | undefined, since = period ?? 0): void {
     const entry = this.#replica.entry(key)
     if (!entry?.type.without) return
     const { type, state } = entry
@@ -359,20 +379,26 @@ export class ForeignEntries {
     if (period === undefined || this.#cached?.codecIds.size) this.#cached = undefined
   }
 
-  #partitionsOf(key: string, isSelected: (owner: string) => boolean): string[] {
-    const { type, state } = this.#replica.entry(key)!
-    const isPartition = (name: string): boolean => type.originOf!(state, name) === 'creator'
-    return type.names(type.without!(state, (name) => isPartition(name) || !isSelected(name))).filter(isPartition)
+  /**
+   * Records the entry of a local lifecycler. An application that restarts without a snapshot gets its partition ring
+   * back from a server, so an owner claims the whole ring unless other programs may take part in it.
+   */
+  claim(key: string, name: string): void {
+    const entry = this.contact && this.#replica.entry(key)
+    this.adopt(key, name)
+    if (!entry || !isPartitionRing(entry) || !this.#byKey.has(key)) return
+    const rings = [...this.#byKey.keys()].filter((each) => this.#replica.entry(each)!.type.codecId === 'ringDesc')
+    const isServer = (id: string): boolean =>
+      id !== name && (this.contact!.hasServer(id) || rings.some((ring) => this.includes(ring, [id])))
+    if (!mayHaveServers(entry, isServer)) this.purged(key)
   }
 
   /** Records that an entry is hearsay's, and with it the partitions that have only hearsay's owners. */
   adopt(key: string, name: string): void {
     const known = this.#byKey.get(key)
     if (!known?.delete(name)) return
-    if (this.#replica.entry(key)!.type.codecId === 'partitionRingDesc') {
-      const shared = new Set(this.#partitionsOf(key, (owner) => known.has(owner)))
-      for (const id of this.#partitionsOf(key, (owner) => !known.has(owner))) if (!shared.has(id)) known.delete(id)
-    }
+    const entry = this.#replica.entry(key)!
+    if (isPartitionRing(entry)) for (const id of ownPartitions(entry, (owner) => known.has(owner))) known.delete(id)
     if (known.size === 0) this.#byKey.delete(key)
     this.#cached = undefined
   }

@@ -378,6 +378,11 @@ export class ClusterLink {
       if (this.sent.host && this.#store.machine.isLarge) this.#encodeAhead.changed()
       if (this.#store.history.isOn) this.#store.history.sent(effect.item, this.#store.system.wallNow())
     } else if (effect.kind === 'log-changed') this.receiver.applyLog(effect.keys)
+    else if (effect.kind === 'edit-discarded')
+      this.propagations.abort(
+        effect.key,
+        new Error('an edit was discarded, because the servers may have been replaced'),
+      )
     else if (effect.kind === 'purged') this.unsentKeys.delete(effect.key)
     else if (effect.kind === 'settled') {
       const { key, outcome, entry } = effect

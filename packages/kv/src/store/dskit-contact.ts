@@ -24,6 +24,8 @@ const JOIN_REPLY_DELAY_MS = 1000
 const SLOW_FETCH_MS = 30_000
 /** Time for which entries must have been remembered before a warning is logged. */
 const WARNING_DELAY_MS = 20_000
+/** dskit appends this to a member's name at each start, so that the name identifies one process. */
+const RANDOM_SUFFIX = /-[0-9a-f]{8}$/
 
 export interface DskitContactOptions {
   readonly host: KvHost
@@ -44,11 +46,9 @@ export class DskitContact implements Contact {
    * the period in which it became one.
    */
   #witnesses = new Map<string, number>()
-  /**
-   * The earliest period of a witness that has responded in this one. Only a ping checks the name: other input is
-   * attributed by its address, which a replacement may reuse.
-   */
-  #knownSince = 0
+  /** The earliest period whose cluster is proven to be the current one, and its value in the previous period. */
+  #knownSince = Number.POSITIVE_INFINITY
+  #formerKnownSince = Number.POSITIVE_INFINITY
   /** Increases at the start and at the end of each period. */
   #period = 0
   /** When the last acknowledged ping was sent, or `undefined` during a break. */
@@ -87,8 +87,16 @@ export class DskitContact implements Contact {
     return incarnation > 0 && !isClockIncarnation(incarnation)
   }
 
-  isSameClusterAs(period: number | undefined): boolean {
-    return period !== undefined && this.#knownSince <= period
+  hasServer(name: string): boolean {
+    return this.#members.some((member) => member.replace(RANDOM_SUFFIX, '') === name)
+  }
+
+  isSameClusterAs(period: number): boolean {
+    return this.period() !== undefined && this.#knownSince <= period
+  }
+
+  provenSameAs(period: number): void {
+    if (period < this.#knownSince) this.#knownSince = Math.min(period, this.#formerKnownSince)
   }
 
   period(): number | undefined {
@@ -174,6 +182,7 @@ export class DskitContact implements Contact {
 
   #begin(): void {
     const { system } = this.#options
+    this.#formerKnownSince = this.#knownSince
     this.#knownSince = ++this.#period
     this.#confirmed = { at: system.now(), wallAt: system.wallNow() }
     this.#setWitnesses(this.#members)
@@ -227,7 +236,8 @@ export class DskitContact implements Contact {
       this.#confirmed = sent
       if (this.isSettled) this.oldestInputPeriod = this.#period
       this.#setWitnesses(members)
-      this.#knownSince = Math.min(this.#knownSince, this.#witnesses.get(name) ?? this.#period)
+      // Only a ping checks the name. Other input is attributed by its address, which a replacement may reuse.
+      if (RANDOM_SUFFIX.test(name)) this.provenSameAs(this.#witnesses.get(name) ?? this.#period)
       this.#responder = name
       this.#silentTicks = 0
       if (isInBreak) this.#fetch()

@@ -227,7 +227,7 @@ export class KvStore {
 
   /** @internal Records that an entry is this member's own, although it had no need to write it. */
   adopt(key: string, name: string): void {
-    this.#machine.foreignEntries.adopt(storedKey(key), name)
+    this.#machine.foreignEntries.claim(storedKey(key), name)
   }
 
   /** Returns the metadata of every key in {@link keys}, without values. */
@@ -375,8 +375,8 @@ export class KvStore {
    * if there are no other members. A member confirms by sending its own state or by forwarding the change; the others
    * are asked for a state exchange. Members that join or leave during the wait are taken into account.
    *
-   * Rejects with NO_HOST, with KEY_UNKNOWN, or with NOT_PROPAGATED (see its `reached`) if the signal aborts or the
-   * store closes. Not awaiting the promise does not cause an unhandled rejection.
+   * Rejects with NO_HOST, with KEY_UNKNOWN, or with NOT_PROPAGATED (see its `reached`) if the signal aborts, the
+   * store closes or an edit is discarded. Not awaiting the promise does not cause an unhandled rejection.
    */
   whenPropagated(key: string, options: PropagationOptions = {}): Promise<Propagation> {
     return droppable(this.#whenPropagated(key, options))

@@ -29,7 +29,6 @@ import {
   removeOwner,
 } from './partition-ring-desc.ts'
 import { PartitionRingView } from './partition-ring-view.ts'
-import { siblingOwners } from './sibling-owners.ts'
 
 /** Options of a {@link PartitionRing}. */
 export interface PartitionRingOptions {
@@ -165,9 +164,7 @@ export class PartitionOwner {
       withOwnTombstones: (ring, stored) => withTombstonesOf(machine.ownerName, settings.partition, ring, stored),
       onEffect: (effect) => {
         // A restarted owner finds its entry unchanged, and owners have no heartbeat.
-        if (effect.kind === 'joined')
-          for (const name of [machine.ownerName, ...siblingOwners(store, key, machine.ownerName)])
-            store.adopt?.(key, name)
+        if (effect.kind === 'joined') store.adopt?.(key, machine.ownerName)
         this.#handle(effect)
       },
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
