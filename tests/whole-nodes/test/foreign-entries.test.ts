@@ -297,6 +297,34 @@ describe('the entries of a replaced cluster', () => {
     expect(await Promise.race([outcome, 'pending'])).toBe('NOT_PROPAGATED')
   })
 
+  it('include a partition whose owner has a namesake in the successor, until it is decided', async () => {
+    const { scene, old, a, crash } = await setUp()
+    await scene.finish(old[0]!.parts.own({ partition: 1, instanceId: 'owner' }).joined)
+    const next = await scene.server('new', '10.0.2.1:7946', [])
+    await scene.finish(next.parts.own({ partition: 1, instanceId: 'owner' }).joined)
+    await scene.wait(40_000)
+    await scene.finish(old[0]!.parts.editor.changeState(1, 'Inactive'))
+    await scene.wait(10_000)
+    crash()
+    await scene.wait(60_000)
+    await scene.finish(a.node.join(['10.0.2.1:7946']))
+    await scene.server('querier', '10.0.2.2:7946', [a.node.address])
+    await scene.wait(60_000)
+    for (const { kv } of [next, a])
+      expect(kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Active)
+  })
+
+  it('are not claimed by a partition owner that starts during the break', async () => {
+    const { scene, old, a, crash } = await setUp()
+    const theirs = new PartitionRing({ key: 'parts', store: old[0]!.kv, system: old[0]!.process.options.system })
+    await scene.finish(theirs.own({ partition: 0, instanceId: 'consumer' }).joined)
+    await scene.wait(40_000)
+    crash()
+    await scene.wait(10_000)
+    await scene.finish(a.node.partitionRing('parts').own({ partition: 3, instanceId: 'mine' }).joined)
+    expect(a.kv.remembered('parts')).toEqual(['0', 'consumer'])
+  })
+
   it("do not become hearsay's when a recent heartbeat is mirrored beside a removal", async () => {
     const { scene, a, crash } = await setUp()
     const other = await scene.server('other', '10.0.1.9:7946', [])

@@ -108,11 +108,20 @@ export class ForeignEntries {
       : !names.some(this.#isRememberedIn(key))
   }
 
-  /** Returns a state of an entry's key without the remembered entries, other than those with pending edits. */
-  withoutRemembered({ key, type }: Entry, state: unknown): unknown {
+  /** Returns an entry's state without the remembered entries, other than those with pending edits. */
+  withoutRemembered(entry: Entry): unknown {
+    const { key, state } = entry
     if (!this.#byKey.has(key)) return state
     const [isRemembered, pending] = [this.#isRememberedIn(key), new Set(this.pending.names(key))]
-    return type.without!(state, (name) => isRemembered(name) && !pending.has(name))
+    return this.#without(entry, (name) => isRemembered(name) && !pending.has(name))
+  }
+
+  /** Omits foreign entries. Only an owner of hearsay's brings an omitted partition along. */
+  #without({ key, type, state }: Entry, isOmitted: (name: string) => boolean): unknown {
+    const rest = type.without!(state, isOmitted, true)
+    if (rest === state) return state
+    const own = type.without!(state, (name) => this.#byKey.get(key)!.has(name))
+    return type.merge(rest, own, this.#replica.wallNow).state
   }
 
   /** Returns an entry as it may be sent, if any of it remains. `isOwnOnly` omits current foreign entries too. */
@@ -120,7 +129,7 @@ export class ForeignEntries {
     const { key, type, deleted } = entry
     const known = this.contact && this.#byKey.get(key)
     if (known === undefined) return entry
-    const state = type.without!(entry.state, isOwnOnly ? (name) => known.has(name) : this.#isRememberedIn(key))
+    const state = this.#without(entry, isOwnOnly ? (name) => known.has(name) : this.#isRememberedIn(key))
     if (isEmpty(type, state)) return undefined
     if (state === entry.state) return entry
     return deleted ? undefined : new Entry({ ...entry, state })
@@ -387,6 +396,8 @@ export class ForeignEntries {
     const entry = this.contact && this.#replica.entry(key)
     this.adopt(key, name)
     if (!entry || !isPartitionRing(entry) || !this.#byKey.has(key)) return
+    // A snapshot is better evidence than names, and the servers' names are unknown in a break.
+    if (this.#hasSharedSnapshot || this.remembered(key).length > 0) return
     const rings = [...this.#byKey.keys()].filter((each) => this.#replica.entry(each)!.type.codecId === 'ringDesc')
     const isServer = (id: string): boolean =>
       id !== name && (this.contact!.hasServer(id) || rings.some((ring) => this.includes(ring, [id])))

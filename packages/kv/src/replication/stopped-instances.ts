@@ -60,9 +60,9 @@ export class StoppedInstances {
     )
     // The local servers may lack the entries that this store only remembers.
     const confirmed: Rings = new Map(
-      [...ours].map(([key, { type, state }]) => [
+      [...ours].map(([key, { type }]) => [
         key,
-        { type, state: machine.foreignEntries.withoutRemembered(machine.entry(key)!, state) },
+        { type, state: machine.foreignEntries.withoutRemembered(machine.entry(key)!) },
       ]),
     )
     const objections = [

@@ -389,9 +389,7 @@ export class KvStore {
     const entry = this.#machine.entry(key)
     if (entry === undefined) throw new KvError('KEY_UNKNOWN', `${JSON.stringify(key)}: no such key`)
     const { type, deleted, deletedAt } = entry
-    const state = entry.isGone
-      ? entry.state
-      : (options.change ?? this.#machine.foreignEntries.withoutRemembered(entry, entry.state))
+    const state = entry.isGone ? entry.state : (options.change ?? this.#machine.foreignEntries.withoutRemembered(entry))
     return this.#cluster.propagations.wait({ key, type, state, deleted, deletedAt: deletedAt || undefined }, options)
   }
 
