@@ -589,6 +589,23 @@ describe("an edit of a server's entry during a cut", () => {
     expect(old[1]!.kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Inactive)
   })
 
+  it('is delivered without a shared instance, if a server with a random name suffix still responds', async () => {
+    const scene = new Scene()
+    const server = await scene.server('server', seeds[0]!, [], 'server-0123abcd')
+    await scene.finish(server.parts.own({ partition: 1, instanceId: 'server' }).joined)
+    await scene.finish(server.ring.leave())
+    // Lets the instance's tombstone expire, which would identify the cluster too.
+    await scene.wait(700_000)
+    const { node } = await scene.ours(1)
+    await scene.wait(10_000)
+    scene.network.cut(seeds[0]!, node.address, 'both')
+    await scene.wait(6000)
+    await scene.finish(node.partitionRing(PARTS).editor.changeState(1, 'Inactive'))
+    scene.network.heal()
+    await scene.wait(20_000)
+    expect(server.kv.get(PARTS, partitionRingDesc)!.partitions.get(1)!.state).toBe(PartitionState.Inactive)
+  })
+
   it('is awaited by whenPropagated', async () => {
     const { scene, a, server } = await editInCut(5000)
     const seen = a.kv.whenPropagated(KEY, { fraction: 0.5 }).then(() => namesIn(server))
