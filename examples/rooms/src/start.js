@@ -81,7 +81,7 @@ async function startReplica() {
   replicas.add(replica)
   child.on('exit', () => replicas.delete(replica))
   lines.on('line', console.log)
-  console.log(`${name} is ready at ${replica.url}, pid ${child.pid}`)
+  console.log(`${name} is ready at ${replica.url}, gossip ${replica.gossip}, pid ${child.pid}`)
 }
 
 /**

@@ -25,6 +25,7 @@ export async function startRooms(databaseUrl = '') {
     livePage: /Live page: (\S+)/.exec(output)[1],
     output: () => output,
     deploy: () => child.stdin.write('\n'),
+    gossipAddress: (name) => new RegExp(`${name} is ready .* gossip (\\S+),`).exec(output)[1],
     kill: (name) => process.kill(Number(new RegExp(`${name} is ready .* pid (\\d+)`).exec(output)[1]), 'SIGKILL'),
     /** Resolves with the exit code. */
     async stop() {

@@ -146,8 +146,9 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
     await livePage.goto(rooms.livePage)
     const before = rooms.output().length
     expect(await rooms.stop()).toBe(0)
-    // A leaving member warns that a recently killed one has not acknowledged its messages.
-    const killed = rooms.output().match(/\S+(?= exited with SIGKILL)/g)
+    // A leaving member warns about killed ones. If one was its seed and they never met, it knows only the address.
+    const names = rooms.output().match(/\S+(?= exited with SIGKILL)/g)
+    const killed = [...names, ...names.map(rooms.gossipAddress)]
     const isAboutCrash = (line) => killed.some((name) => line.includes(`=${name}`)) || line.includes('--trace-warnings')
     const lines = rooms.output().slice(before).trim().split('\n')
     expect(lines.filter((line) => !isAboutCrash(line))).toEqual(Array(3).fill(expect.stringMatching(/exited with 0$/)))
