@@ -1,5 +1,7 @@
 /** Internal exports for the daemon, the CLI and the demo. They may change in any release. */
-export { hostOf, isAuxiliaryRing, isIngesterRing, stableName } from './checks/components.ts'
+
+export { stableName } from '@hearsay/runtime/internal'
+export { hostOf, isAuxiliaryRing, isIngesterRing } from './checks/components.ts'
 export type {
   EntryFacts,
   MemberFacts,

@@ -1,6 +1,6 @@
 /** Queries the seeds before a member starts, to learn whether a server has its name or address. */
 import { type Logger, type Member, observe } from '@hearsay/node'
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
 import { type Config, nodeOptions, warnIgnored } from './config.ts'
 import { isFromFile, type Values } from './flags/flags.ts'
 import { dialsDskitPort, withPort } from './joining.ts'
@@ -70,7 +70,7 @@ function withFreeName(config: Config, members: readonly Member[], log: Logger): 
   const name = isFixed ? nodeOptions(config, log).name : values['memberlist.nodename']
   // Ring instances are matched to members without the random suffix, so a different suffix is not enough.
   const holder = members.find(
-    (member) => isServer(member) && (member.name === name || member.name.replace(/-[0-9a-f]{8}$/, '') === name),
+    (member) => isServer(member) && (member.name === name || stableName(member.name) === name),
   )
   const isUnconfirmed = members.length === 0 && isServerFile && isFixed && isFromFile(config, nameFlagOf(config))
   if (!holder && !isUnconfirmed) return config

@@ -64,9 +64,4 @@ const productsByRing: ReadonlyMap<string, string> = new Map([
 /** Returns the product that uses this ring key, or `undefined` if several or none do. */
 export const productOf = (key: string): string | undefined => productsByRing.get(baseName(key))
 
-/**
- * Strips the random per-start suffix from a member name. By default, the result is the ID of the member's instances.
- */
-export const stableName = (name: string): string => name.replace(/-[0-9a-f]{8}$/, '')
-
 export const hostOf = (address: string): string => address.replace(/:\d+$/, '')

@@ -1,6 +1,7 @@
 /** Compares the member lists of all members, to distinguish a partition from a crash. */
+
+import { stableName } from '@hearsay/runtime/internal'
 import { names } from '../text.ts'
-import { stableName } from './components.ts'
 import type { MemberFacts, MemberView, Survey } from './facts.ts'
 import { counted, type Finding, groupBy, limited } from './findings.ts'
 

@@ -1,7 +1,7 @@
 /** Infers which member runs a ring instance, because dskit's entries do not record it. */
 import type { InstanceView } from '@hearsay/ring'
-import { isClockIncarnation } from '@hearsay/runtime/internal'
-import { hostOf, stableName } from './components.ts'
+import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
+import { hostOf } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { groupBy } from './findings.ts'
 

@@ -1,7 +1,8 @@
 /** Detects two clusters that have merged. Members keep no record of a merge, so it is inferred from their rings. */
 import type { InstanceView } from '@hearsay/ring'
+import { stableName } from '@hearsay/runtime/internal'
 import { names } from '../text.ts'
-import { hostOf, isIngesterRing, productOf, stableName } from './components.ts'
+import { hostOf, isIngesterRing, productOf } from './components.ts'
 import type { RingFacts, Survey } from './facts.ts'
 import { counted, type Finding, groupBy, limited } from './findings.ts'
 

@@ -3,7 +3,7 @@
  * after a break. Failure detection is too slow for this: a cluster can be replaced before any member is suspected.
  */
 
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
 import type { KvHost } from '../contract/delegate.ts'
 import type { Disarm, KvSystem } from '../contract/system.ts'
 import { MAX_STATE_RECEIVERS, stateReceivers } from '../gossip/queue.ts'
@@ -24,8 +24,6 @@ const JOIN_REPLY_DELAY_MS = 1000
 const SLOW_FETCH_MS = 30_000
 /** Time for which entries must have been remembered before a warning is logged. */
 const WARNING_DELAY_MS = 20_000
-/** dskit appends this to a member's name at each start, so that the name identifies one process. */
-const RANDOM_SUFFIX = /-[0-9a-f]{8}$/
 
 export interface DskitContactOptions {
   readonly host: KvHost
@@ -88,7 +86,7 @@ export class DskitContact implements Contact {
   }
 
   hasServer(name: string): boolean {
-    return this.#members.some((member) => member.replace(RANDOM_SUFFIX, '') === name)
+    return this.#members.some((member) => stableName(member) === name)
   }
 
   isSameClusterAs(period: number): boolean {
@@ -236,8 +234,8 @@ export class DskitContact implements Contact {
       this.#confirmed = sent
       if (this.isSettled) this.oldestInputPeriod = this.#period
       this.#setWitnesses(members)
-      // Only a ping checks the name. Other input is attributed by its address, which a replacement may reuse.
-      if (RANDOM_SUFFIX.test(name)) this.provenSameAs(this.#witnesses.get(name) ?? this.#period)
+      // A random suffix identifies one process. Only a ping checks it: other input is attributed by its address.
+      if (stableName(name) !== name) this.provenSameAs(this.#witnesses.get(name) ?? this.#period)
       this.#responder = name
       this.#silentTicks = 0
       if (isInBreak) this.#fetch()

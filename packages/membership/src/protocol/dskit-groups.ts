@@ -2,7 +2,7 @@
  * Keeps rejoins from harming dskit members. They never reconnect by default, so without hearsay the survivor of a
  * replaced cluster would not bring its outdated rings to the new one.
  */
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import type { Inquiries } from './inquiries.ts'
@@ -24,9 +24,6 @@ export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<Pu
 
 const dskitPeers = (context: Context): string[] =>
   context.isDskitTransport ? dskitMembersIn(context, { nodes: context.table.states() }) : []
-
-/** Removes the random suffix that dskit gives a member's name at each start. */
-const serverOf = (name: string): string => name.replace(/-[0-9a-f]{8}$/, '')
 
 /** Approves the joins that this member starts by itself. */
 export class BridgeGuard {
@@ -109,9 +106,9 @@ export class BridgeGuard {
     const running = [...nodes].filter(
       (node) => node.state === StateNumber.alive && !isClockIncarnation(node.incarnation),
     )
-    const servers = new Map(running.map((node) => [serverOf(node.name), node]))
+    const servers = new Map(running.map((node) => [stableName(node.name), node]))
     return known.some(([name, endpoint]) => {
-      const node = servers.get(serverOf(name))
+      const node = servers.get(stableName(name))
       return node !== undefined && this.#inquiries.isAt(node, endpoint) && !out.blocked.has(endpoint)
     })
   }

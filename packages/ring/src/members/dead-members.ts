@@ -1,4 +1,5 @@
 /** Maps ring instances to the members that run them, and tracks whether those members are dead. */
+import { stableName } from '@hearsay/runtime/internal'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import { ENDED_MARK, markOfMember } from './marks.ts'
@@ -14,8 +15,6 @@ type Status = 'alive' | 'suspect' | 'dead'
 
 /** Maximum number of dead members remembered. The heartbeats of the oldest have long since timed out. */
 const MAX_DEAD_MEMBERS = 10_000
-/** The random suffix that a default member name appends to the host name. */
-const RANDOM_SUFFIX = /-[0-9a-f]{8}$/
 /**
  * The entry of a new member can arrive before the gossip about that member. A heartbeat this recent counts as proof of
  * life.
@@ -213,7 +212,6 @@ export class DeadMembers {
 
 const hasDied = ({ status }: Known): boolean => status === 'dead'
 
-const isOursNamed = (id: string, { name, isOurs }: Known): boolean =>
-  isOurs && (name === id || name.replace(RANDOM_SUFFIX, '') === id)
+const isOursNamed = (id: string, { name, isOurs }: Known): boolean => isOurs && (name === id || stableName(name) === id)
 
 const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
