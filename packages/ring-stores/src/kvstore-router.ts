@@ -92,7 +92,7 @@ export function routeKvstores(
         }),
     watch: (key, options) => storeOf(key).watch(key, options),
     entry: (key) => storeOf(key).entry?.(key),
-    adopt: (key, name) => storeOf(key).adopt?.(key, name),
+    adopt: (key, ...rest) => storeOf(key).adopt?.(key, ...rest),
     declare: (type) => gossip.declare?.(type),
     ringKeys: () => all.flatMap((store) => ringKeysOf(store).filter((key) => storeOf(key) === store)),
     start() {

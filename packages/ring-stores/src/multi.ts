@@ -176,8 +176,9 @@ export class MultiRingStore implements RingStore {
     for (const store of this.#stores.values()) store.declare?.(type)
   }
 
-  adopt(key: string, name: string): void {
-    for (const store of this.#stores.values()) store.adopt?.(key, name)
+  /** @internal */
+  adopt(...args: Parameters<Required<RingStore>['adopt']>): void {
+    for (const store of this.#stores.values()) store.adopt?.(...args)
   }
 
   ringKeys(): readonly string[] {

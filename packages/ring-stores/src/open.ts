@@ -54,7 +54,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     update: (key, type, fn) => store.update(key, type, fn),
     watch: (key, options) => store.watch(key, options),
     entry: (key) => store.entry?.(key),
-    adopt: (key, name) => store.adopt?.(key, name),
+    adopt: (...args) => store.adopt?.(...args),
     declare: (type) => store.declare?.(type),
     ringKeys: () => ringKeysOf(store),
     async load(key) {

@@ -56,7 +56,7 @@ export interface RingStore {
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
   ringKeys?(): readonly string[]
   /** @internal Records that an entry is this member's own, although it had no need to write it. */
-  adopt?(key: string, name: string): void
+  adopt?(key: string, name: string, claim?: { hasForeignOwners: boolean | undefined; inheritsUntilMs: number }): void
 }
 
 /** Receives warnings. Any logger with a compatible `warn` method works. */

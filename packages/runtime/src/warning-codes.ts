@@ -126,7 +126,8 @@ export type WarningCode =
   /**
    * This member has had no contact with Mimir, Loki or Tempo for 20 s, or has restored their rings from `dataDir`
    * without reaching them. It still shows their entries, but does not send them. Fix: check that the servers are
-   * reachable. If they are gone for good, forget their instances.
+   * reachable. If they are gone for good, forget their instances. For a partition ring of your own, pass
+   * `hasForeignOwners: false` to `own()`.
    */
   | 'HEARSAY_ENTRIES_REMEMBERED'
   /**

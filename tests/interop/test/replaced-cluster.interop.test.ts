@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ringDesc } from '@hearsay/ring'
+import { partitionRingDesc, ringDesc } from '@hearsay/ring'
 import { describe, it, type TestContext } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { DskitPeer } from '../src/dskit-peer.ts'
@@ -213,6 +213,26 @@ it.for([
   await waitFor('both agree', async () => `${await namesIn(after)}` === `${node.kv.get(KEY, ringDesc)?.names()}`)
   expect(await namesIn(after)).toEqual(expected)
 })
+
+it.for([
+  [true, [1]],
+  [false, [0, 1]],
+] as const)(
+  'with hasForeignOwners: %s, a replacement gets the partitions %j',
+  async ([hasForeignOwners, ids], { expect }) => {
+    await using before = await DskitPeer.start('before', flags)
+    await using after = await DskitPeer.start('after', flags)
+    await before.ownPartition('parts', 'consumer', 0, 1)
+    await using node = await ourNode('ours', { profile: 'mimir', join: [before.address], logger: false })
+    await node.partitionRing('parts').own({ partition: 1, instanceId: 'worker', hasForeignOwners }).joined
+    await before.kill()
+    await node.join([after.address])
+    await sleep(4 * PUSH_PULL_MS)
+    await node.close()
+    await using reader = await ourNode('reader', { profile: 'mimir', join: [after.address], logger: false })
+    expect([...reader.kv.get('parts', partitionRingDesc)!.partitions.keys()].sort()).toEqual(ids)
+  },
+)
 
 it('delivers a removal from a break before it leaves', async ({ expect }) => {
   await using go = await DskitPeer.start('loki', { 'pullpush-interval': '1h' })

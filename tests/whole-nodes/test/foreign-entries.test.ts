@@ -701,6 +701,54 @@ describe("hearsay's own entries", () => {
   })
 })
 
+describe('a partition ring that a restarted owner gets from a server', () => {
+  /** The server stores both owners, as it does whichever program wrote them. It is replaced after ours has started. */
+  async function replaceServer({ other = 'other', mine = 'mine', isLate = false, isNew = false, ...options }) {
+    const scene = new Scene()
+    const server = await scene.server('host-0', seeds[0]!, [])
+    const second = await scene.server('host-1', seeds[1]!, [seeds[0]!])
+    const ownOn = ({ kv, process }: typeof server, partition: number, instanceId: string) =>
+      new PartitionRing({ key: 'parts', store: kv, system: process.options.system }).own({ partition, instanceId })
+    ownOn(server, 0, other)
+    if (!isNew) ownOn(server, 1, mine)
+    await scene.wait(40_000)
+    const { node, kv } = await scene.ours(1, { dataDir: undefined, join: isLate ? [] : seeds })
+    await scene.finish(node.partitionRing('parts').own({ partition: 1, instanceId: mine, ...options }).joined)
+    await scene.finish(node.join(seeds))
+    await scene.wait(10_000)
+    for (const { process } of [server, second]) process.crash()
+    await scene.wait(8000)
+    const next = await scene.server('next', seeds[0]!, [node.address])
+    await scene.wait(60_000)
+    const holders = () => [kv, next.kv].map((each) => each.get('parts', partitionRingDesc)!.partitions.has(0))
+    return { scene, holders, addForeignOwner: () => ownOn(next, 2, 'next') }
+  }
+
+  it.each([{ isLate: true }, { other: 'host-0', mine: 'host-1' }, { other: 'host-0', hasForeignOwners: false }])(
+    "is the application's with %o",
+    async (options) => expect((await replaceServer(options)).holders()).toEqual([true, true]),
+  )
+
+  it('loses the other entries with hasForeignOwners', async () => {
+    expect((await replaceServer({ hasForeignOwners: true })).holders()).toEqual([false, false])
+  })
+
+  it.each([{ other: 'host-0' }, { other: 'host-0', isLate: true }, { isNew: true }])(
+    'is neither sent nor discarded until a foreign owner appears, with %o',
+    async (options) => {
+      const { scene, holders, addForeignOwner } = await replaceServer(options)
+      expect(holders()).toEqual([true, false])
+      addForeignOwner()
+      await scene.wait(60_000)
+      expect(holders()).toEqual([false, false])
+    },
+  )
+
+  it('rejects a hasForeignOwners that is not a boolean', async () => {
+    await expect(replaceServer({ hasForeignOwners: 'false' })).rejects.toMatchObject({ code: 'OPTION_INVALID' })
+  })
+})
+
 it('entries from an earlier release, whose writer is unknown, reach hearsay members but no server', async () => {
   const scene = new Scene()
   const writer = await scene.server('unknown', seeds[0]!, [])

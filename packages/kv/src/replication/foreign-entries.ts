@@ -9,7 +9,7 @@ import { NEVER } from '../rules/type-rules.ts'
 import { type EncodedPair, encodePair, type KvPair } from './codec.ts'
 import { Entry, pairOf } from './entry.ts'
 import type { RemotePair } from './inputs-effects.ts'
-import { isPartitionRing, mayHaveServers, ownPartitions } from './partition-origin.ts'
+import { isPartitionRing, type Namesakes, OwnedRing, ownPartitions, type PartitionClaim } from './partition-origin.ts'
 import { PendingEdits } from './pending-edits.ts'
 import type { Replica, Result } from './replica.ts'
 
@@ -59,6 +59,7 @@ export class ForeignEntries {
   readonly #replica: Replica
   /** The entries that are not known to be hearsay's, by key and name. */
   readonly #byKey = new Map<string, Map<string, Provenance>>()
+  readonly #ownedRings = new Map<string, OwnedRing>()
   #hasSharedSnapshot = false
   #cached: { readonly period: number | undefined; readonly codecIds: ReadonlySet<string> } | undefined
 
@@ -210,6 +211,37 @@ export class ForeignEntries {
     const names = type.names(state)
     const remembered = names.filter(this.#isRememberedIn(key))
     const isSameEntry = (name: string): boolean => !!before && !!type.isSameEntry?.(before.state, state, name)
+    const confirmed = before ? this.#reconcile(input, state, confirms, isSameEntry) : []
+    if (confirmed === undefined) return { outcome: 'unchanged' }
+    const result = merge()
+    const changed = result.change === undefined ? [] : type.names(result.change)
+    // A routed pair that is entirely new is an edit. Otherwise it repeats a whole value for `whenPropagated`.
+    if (source === 'routed' && changed.length === names.length) this.edited(key, changed, before)
+    else {
+      const foreign = this.#newlyForeign(key, changed, before, isFromDskit)
+      this.#add(key, [...foreign, ...confirmed], period, period ?? contact.oldestInputPeriod)
+    }
+    for (const name of changed.filter(this.#isRememberedIn(key)))
+      this.#byKey.get(key)!.get(name)!.isUnverified ||= !isSameEntry(name)
+    for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
+    if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
+    if (confirms) this.#deliver(input, state, [...remembered, ...this.pending.names(key)])
+    return result
+  }
+
+  /**
+   * Resolves conflicts between remembered entries and a received state, before its merge. Returns the entries that it
+   * confirms, or `undefined` if it must not be merged yet.
+   */
+  #reconcile(
+    { pair, source }: RemotePair,
+    state: unknown,
+    confirms: boolean,
+    isSameEntry: (name: string) => boolean,
+  ): readonly string[] | undefined {
+    const { key } = pair
+    const [contact, before] = [this.contact!, this.#replica.entry(key)!]
+    const remembered = before.type.names(state).filter(this.#isRememberedIn(key))
     const provenanceOf = (name: string): Provenance => this.#byKey.get(key)!.get(name)!
     for (const name of confirms ? remembered : [])
       if (!provenanceOf(name).isUnverified && isSameEntry(name)) contact.provenSameAs(provenanceOf(name).since)
@@ -218,37 +250,24 @@ export class ForeignEntries {
     // The proof may be in another key, so nothing is reverted until a whole state has been merged.
     const isDue = (name: string): boolean => provenanceOf(name).missCount > 0
     // The deletion of the key is as doubtful as its entries.
-    const deleted = before?.deleted && !pair.deleted ? this.remembered(key) : []
+    const deleted = before.deleted && !pair.deleted ? this.remembered(key) : []
     if (deleted.length > 0 && !(confirms && deleted.some(isSameCluster))) {
       // Entries that were merged before the decision would make any cluster appear to be the same one.
-      if (!confirms || source !== 'repair' || !deleted.some(isDue)) return { outcome: 'unchanged' }
-      this.#replica.overwrite(before!, { deleted: false, deletedAt: NEVER }, state)
+      if (!confirms || source !== 'repair' || !deleted.some(isDue)) return undefined
+      this.#replica.overwrite(before, { deleted: false, deletedAt: NEVER }, state)
       this.#replica.effects.push({ kind: 'edit-discarded', key })
     }
     const doubtful = new Set(remembered.filter((name) => !isSameCluster(name)))
     const undecided = new Set(confirms ? this.#yieldTo(key, state, doubtful, isDue) : remembered)
     if (doubtful.size > 0) this.#replace(key, state, doubtful)
-    const result = merge()
-    const changed = result.change === undefined ? [] : type.names(result.change)
-    // A routed pair that is entirely new is an edit. Otherwise it repeats a whole value for `whenPropagated`.
-    if (source === 'routed' && changed.length === names.length) this.edited(key, changed, before)
-    else {
-      const untracked = changed.filter((name) => !this.#byKey.get(key)?.has(name))
-      const own = new Set(before && untracked.length > 0 ? type.names(before.visible) : [])
-      const isForeign = (name: string): boolean =>
-        !own.has(name) || (isFromDskit && this.#originOf(key, name) !== 'creator')
-      this.#add(
-        key,
-        [...untracked.filter(isForeign), ...remembered.filter((name) => !undecided.has(name))],
-        period,
-        period ?? contact.oldestInputPeriod,
-      )
-    }
-    for (const name of changed.filter(this.#isRememberedIn(key))) provenanceOf(name).isUnverified ||= !isSameEntry(name)
-    for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
-    if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
-    if (confirms) this.#deliver(input, state, [...remembered, ...this.pending.names(key)])
-    return result
+    return remembered.filter((name) => !undecided.has(name))
+  }
+
+  /** Returns the changed entries that are new, or that another program has taken over. */
+  #newlyForeign(key: string, changed: readonly string[], before: Entry | undefined, isFromDskit: boolean): string[] {
+    const untracked = changed.filter((name) => !this.#byKey.get(key)?.has(name))
+    const own = new Set(before && untracked.length > 0 ? before.type.names(before.visible) : [])
+    return untracked.filter((name) => !own.has(name) || (isFromDskit && this.#originOf(key, name) !== 'creator'))
   }
 
   /** Compares entries with a server's, and gossips those that it lacks and that may be sent. */
@@ -277,7 +296,7 @@ export class ForeignEntries {
       if (isEmpty(type, state)) this.#replica.remove(key)
       else if (known.size === 0) this.#byKey.delete(key)
       const missing = this.remembered(key).filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD)
-      if (missing.length === 0) continue
+      if (missing.length === 0 || !this.#mayDiscard(entry)) continue
       const edited = this.pending.names(key)
       for (const name of missing) this.pending.delete(key, name)
       // A tombstone is left to expire, because servers that are still unreachable may have its entry.
@@ -292,6 +311,13 @@ export class ForeignEntries {
       this.#replica.overwrite(entry, { state: kept }, type.replace(state, kept, this.#replica.wallNow).change ?? kept)
     }
     this.#cached = undefined
+  }
+
+  #mayDiscard(entry: Entry): boolean {
+    const { key } = entry
+    const isRemembered = this.#isRememberedIn(key)
+    const isCurrentForeign = (name: string): boolean => this.includes(key, [name]) && !isRemembered(name)
+    return this.#ownedRings.get(key)?.mayDiscard(entry, isCurrentForeign) ?? true
   }
 
   purged(key: string): void {
@@ -373,7 +399,7 @@ export class ForeignEntries {
 
   #add(key: string, names: readonly string[], period: number | undefined, since = period ?? 0): void {
     const entry = this.#replica.entry(key)
-    if (!entry?.type.without) return
+    if (!entry?.type.without || this.#ownedRings.get(key)?.hasForeignOwners === false) return
     const { type, state } = entry
     const added = new Set(names.filter((name) => type.originOf?.(state, name) !== 'hearsay'))
     if (added.size === 0) return
@@ -388,20 +414,34 @@ export class ForeignEntries {
     if (period === undefined || this.#cached?.codecIds.size) this.#cached = undefined
   }
 
-  /**
-   * Records the entry of a local lifecycler. An application that restarts without a snapshot gets its partition ring
-   * back from a server, so an owner claims the whole ring unless other programs may take part in it.
-   */
-  claim(key: string, name: string): void {
-    const entry = this.contact && this.#replica.entry(key)
+  /** Records the entry of a local lifecycler. */
+  claim(key: string, name: string, partitionClaim?: PartitionClaim): void {
     this.adopt(key, name)
-    if (!entry || !isPartitionRing(entry) || !this.#byKey.has(key)) return
-    // A snapshot is better evidence than names, and the servers' names are unknown in a break.
-    if (this.#hasSharedSnapshot || this.remembered(key).length > 0) return
-    const rings = [...this.#byKey.keys()].filter((each) => this.#replica.entry(each)!.type.codecId === 'ringDesc')
-    const isServer = (id: string): boolean =>
-      id !== name && (this.contact!.hasServer(id) || rings.some((ring) => this.includes(ring, [id])))
-    if (!mayHaveServers(entry, isServer)) this.purged(key)
+    if (partitionClaim === undefined) return
+    const ring = this.#ownedRings.get(key) ?? new OwnedRing(key)
+    this.#ownedRings.set(key, ring)
+    ring.addOwner(name, partitionClaim)
+    if (ring.hasForeignOwners === false) this.purged(key)
+    this.inheritPartitions()
+  }
+
+  /** Adopts the partition rings of an earlier run. Call it regularly, because a ring may arrive after its owner. */
+  inheritPartitions(): void {
+    const { contact } = this
+    // A snapshot is better evidence than names.
+    if (!contact || this.#hasSharedSnapshot) return
+    const hasInstance = (key: string, id: string): boolean =>
+      this.includes(key, [id]) && this.#replica.entry(key)!.type.codecId === 'ringDesc'
+    const namesakes: Namesakes = {
+      isMember: (id) => contact.hasServer(id),
+      isInstance: (id) => [...this.#byKey.keys()].some((key) => hasInstance(key, id)),
+    }
+    for (const [key, ring] of this.#ownedRings) {
+      const [entry, known] = [this.#replica.entry(key), this.#byKey.get(key)]
+      // The servers' names are unknown in a break.
+      if (!entry || !known || !isPartitionRing(entry) || this.remembered(key).length > 0) continue
+      if (ring.inherits(entry, [...known.keys()], namesakes)) this.purged(key)
+    }
   }
 
   /** Records that an entry is hearsay's, and with it the partitions that have only hearsay's owners. */

@@ -210,6 +210,7 @@ export class DskitContact implements Contact {
     this.#disarm = this.#options.system.arm(PING_INTERVAL_MS, () => {
       this.#scheduleTick()
       this.refresh()
+      this.#options.foreign.inheritPartitions()
       this.#fetch()
       if (++this.#silentTicks < BREAK_PING_TICKS || this.#silentTicks % BREAK_PING_TICKS === 0) this.#ping()
       this.#askPeer()

@@ -19,6 +19,7 @@ import { decodeSnapshot, encodeSnapshot, type Snapshot } from '../replication/co
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from '../replication/entry.ts'
 import type { KvEffect, KvInput } from '../replication/inputs-effects.ts'
 import { KvMachine } from '../replication/machine.ts'
+import type { PartitionClaim } from '../replication/partition-origin.ts'
 import { hintOf, type KvHint, type SavedPair, type UndeclaredPair } from '../replication/unmerged-pairs.ts'
 import { MessageHistory } from '../telemetry/message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from '../telemetry/metrics.ts'
@@ -226,8 +227,8 @@ export class KvStore {
   }
 
   /** @internal Records that an entry is this member's own, although it had no need to write it. */
-  adopt(key: string, name: string): void {
-    this.#machine.foreignEntries.claim(storedKey(key), name)
+  adopt(key: string, name: string, claim?: PartitionClaim): void {
+    this.#machine.foreignEntries.claim(storedKey(key), name, claim)
   }
 
   /** Returns the metadata of every key in {@link keys}, without values. */

@@ -89,7 +89,7 @@ const keyWarnings = {
   },
   remembered: {
     message:
-      'no dskit member has confirmed the stored entries of other programs, so they may be outdated and are not sent. Check that the servers are running and reachable. If their cluster was replaced and this member has not joined it, restart this member',
+      'no dskit member has confirmed the stored entries of other programs, so they may be outdated and are not sent. Check that the servers are running and reachable. If their cluster was replaced and this member has not joined it, restart this member. For a partition ring of your own, set hasForeignOwners: false',
     code: 'HEARSAY_ENTRIES_REMEMBERED',
   },
   'remembered-discarded': {

@@ -117,6 +117,12 @@ export interface PartitionOwnerOptions extends PartitionLifecyclerOptions {
   readonly key: string
   /** The store that holds the ring. */
   readonly store: RingStore
+  /**
+   * Whether a Go program has owners in this ring too. If so, entries that hearsay is not known to have written are not
+   * carried into a replacement of its cluster. If not, the whole ring outlives the servers. Give all owners the same
+   * value. Default: true for the keys of Mimir, Loki and Tempo, and otherwise inferred from the ring.
+   */
+  readonly hasForeignOwners?: boolean | undefined
   /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
   readonly logger?: RingLogger | false | undefined
   /** Clocks and timers. Default: those of Node.js. */
@@ -128,6 +134,12 @@ export interface PartitionOwnerMetrics {
   readonly reconciles: number
   readonly ownedPartitionFailures: number
   readonly otherPartitionsFailures: number
+}
+
+/** Whether the ring exists without this owner's partition, so that nothing indicates an earlier run of the owner. */
+function isNewcomer({ store, key, partition }: PartitionOwnerOptions): boolean {
+  const stored = store.entry?.(key)?.state
+  return stored instanceof PartitionRingDesc && !stored.partitions.has(partition)
 }
 
 /** Keeps an instance registered as a partition's owner, from construction until {@link leave} or {@link close}. */
@@ -152,8 +164,11 @@ export class PartitionOwner {
     this.#options = settings
     this.#logger = ringLoggerOf(settings)
     this.joined = this.#joining.promise
-    const { key, store, system = nodeSystem } = settings
+    const { key, store, hasForeignOwners, system = nodeSystem } = settings
+    if (hasForeignOwners !== undefined && typeof hasForeignOwners !== 'boolean')
+      throw new RingError('OPTION_INVALID', 'hasForeignOwners must be true or false')
     store.declare?.(partitionRingDesc)
+    const claim = { hasForeignOwners, inheritsUntilMs: isNewcomer(settings) ? 0 : system.wallNow() }
     const machine = new PartitionLifecycler(settings)
     this.#driver = driveLifecycler({
       key,
@@ -164,7 +179,7 @@ export class PartitionOwner {
       withOwnTombstones: (ring, stored) => withTombstonesOf(machine.ownerName, settings.partition, ring, stored),
       onEffect: (effect) => {
         // A restarted owner finds its entry unchanged, and owners have no heartbeat.
-        if (effect.kind === 'joined') store.adopt?.(key, machine.ownerName)
+        if (effect.kind === 'joined') store.adopt?.(key, machine.ownerName, claim)
         this.#handle(effect)
       },
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
