@@ -33,6 +33,7 @@ it.each([
   [[200, 200, 200], ['a'], 'QUORUM_LOST', ['i0', 'i1', 'i2']],
   [[0, 0, 100], ['i0', 'b'], 'INSTANCES_UNHEALTHY', ['i2']],
   [[275, 280, 285], ['i0', 'i1', 'c'], 'QUORUM_LOST', []],
+  [[0, 211, 211], ['i0', 'b', 'c'], 'QUORUM_LOST', []],
   [[0, 0, 900], ['i0', 'i1', 'c'], 'INSTANCES_UNHEALTHY', ['i2']],
 ])('heartbeat ages %j with the members %j report %s, and allow forgetting %j', async (agesS, names, code, ids) => {
   const { findings, forgettable } = await evaluate(agesS, names)

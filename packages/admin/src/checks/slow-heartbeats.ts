@@ -1,4 +1,6 @@
 /** Distinguishes slow heartbeats from missing ones in a ring whose heartbeat timeout is unknown. */
+import type { InstanceView } from '@hearsay/ring'
+import { stableName } from '@hearsay/runtime/internal'
 import { isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
@@ -27,11 +29,15 @@ export function extendedTimeoutMs(
   if (periodMs + GOSSIP_DELAY_MS <= ring.baseTimeoutMs) return undefined
   if (instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
   const memberOf = memberFinder(ring, liveMembers)
-  const possible = possiblyRunning(ring, liveMembers)
+  const isSlow = ({ heartbeatAtMs }: InstanceView): boolean => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS
+  const names = new Set(liveMembers.map(({ name }) => stableName(name)))
+  const named = instances.filter(({ id }) => names.has(id))
+  // If every instance with a member of its name is punctual, a stranger on a silent one's host is no evidence.
+  const possible = named.length === 0 || named.some(isSlow) ? possiblyRunning(ring, liveMembers) : new Set()
   const withMember = instances.filter((instance) => memberOf(instance) !== undefined || possible.has(instance.id))
   const running =
     requiresMember || instances.some(memberOf) ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
-  const slowCount = withMember.filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS).length
+  const slowCount = withMember.filter(isSlow).length
   const limitMs = (slowCount > 1 ? 2 : 1) * periodMs + GOSSIP_DELAY_MS
   const oldestMs = running
     .filter(({ isHeartbeatHealthy, isDead }) => !isHeartbeatHealthy && !isDead)
