@@ -177,6 +177,11 @@ export class MultiRingStore implements RingStore {
   }
 
   /** @internal */
+  remembered(key: string): readonly string[] {
+    return this.#store.remembered?.(key) ?? []
+  }
+
+  /** @internal */
   adopt(...args: Parameters<Required<RingStore>['adopt']>): void {
     for (const store of this.#stores.values()) store.adopt?.(...args)
   }

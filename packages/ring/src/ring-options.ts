@@ -55,6 +55,8 @@ export interface RingStore {
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
   ringKeys?(): readonly string[]
+  /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
+  remembered?(key: string): readonly string[]
   /** @internal Records that an entry is this member's own, although it had no need to write it. */
   adopt?(key: string, name: string, claim?: { hasForeignOwners: boolean | undefined; inheritsUntilMs: number }): void
 }

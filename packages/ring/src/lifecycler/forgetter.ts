@@ -23,11 +23,21 @@ export class Forgetter {
 
   /** Adds auto-forget to a delegate's heartbeats if the options enable it. */
   wrap(next: LifecyclerDelegate): LifecyclerDelegate {
-    const { instance, system = nodeSystem, autoForgetAfterMs, autoForgetOnlyHearsay, deaths } = this.#options
+    const {
+      key,
+      store,
+      instance,
+      system = nodeSystem,
+      autoForgetAfterMs,
+      autoForgetOnlyHearsay,
+      deaths,
+    } = this.#options
     if (autoForgetAfterMs === undefined) return next
     const watch = new SilenceWatch(system, deaths?.marks)
     const silentFor = (durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> => {
-      const silent = watch.silentFor(durationMs, ring, wallNow)
+      const silent = new Set(watch.silentFor(durationMs, ring, wallNow))
+      // Heartbeats cannot arrive during a break in contact.
+      if (silent.size > 0) for (const id of store.remembered?.(key) ?? []) silent.delete(id)
       return autoForgetOnlyHearsay
         ? new Set([...silent].filter((id) => isOfHearsay(id, ring.get(id)!, deaths?.marks)))
         : silent

@@ -84,6 +84,7 @@ type Phase = 'idle' | 'waiting' | 'joining' | 'running' | 'removing' | 'gone'
  */
 export class PartitionLifecycler {
   readonly #options: PartitionLifecyclerOptions
+  readonly #outdated: () => readonly string[]
   /** The name of this instance's owner entry. */
   readonly ownerName: string
   #phase: Phase = 'idle'
@@ -101,7 +102,9 @@ export class PartitionLifecycler {
   #wallNow = 0 as UnixMs
   #effects: PartitionLifecyclerEffect[] = []
 
-  constructor(options: PartitionLifecyclerOptions) {
+  /** `outdated` returns the names of the entries that may have changed unnoticed. */
+  constructor(options: PartitionLifecyclerOptions, outdated: () => readonly string[] = () => []) {
+    this.#outdated = outdated
     this.#options = options
     this.ownerName = options.ownsSeveral ? ownerName(options.instanceId, options.partition) : options.instanceId
   }
@@ -157,7 +160,10 @@ export class PartitionLifecycler {
     const self = { name: this.ownerName, ageMs: this.#now - this.#joinedAt }
     this.#edit((latest) => {
       const ring = this.#isSuperseded(latest, wallNow) ? this.#registered(latest, wallNow) : latest
-      return withoutAbandoned(activated(ring, options, self, wallNow), options, wallNow)
+      // A decision from an outdated copy would override what other programs have done since.
+      const outdated = this.#outdated()
+      const next = outdated.includes(String(options.partition)) ? ring : activated(ring, options, self, wallNow)
+      return outdated.length > 0 ? next : withoutAbandoned(next, options, wallNow)
     })
   }
 

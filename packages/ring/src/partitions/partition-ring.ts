@@ -169,7 +169,7 @@ export class PartitionOwner {
       throw new RingError('OPTION_INVALID', 'hasForeignOwners must be true or false')
     store.declare?.(partitionRingDesc)
     const claim = { hasForeignOwners, inheritsUntilMs: isNewcomer(settings) ? 0 : system.wallNow() }
-    const machine = new PartitionLifecycler(settings)
+    const machine = new PartitionLifecycler(settings, () => store.remembered?.(key) ?? [])
     this.#driver = driveLifecycler({
       key,
       type: partitionRingDesc,
