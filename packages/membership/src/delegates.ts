@@ -45,6 +45,8 @@ export interface DelegateHost {
   incarnationOf(name: string): number | undefined
   /** Starts a push/pull with the named member immediately, if it is alive or suspect. */
   exchangeWith(name: string): void
+  /** @internal Starts a push/pull with a dskit member that has just acknowledged a ping, without omitting entries. */
+  readonly pushToDskit?: (member: string) => void
   /** Starts push/pulls with `count` random alive members immediately, in addition to the periodic ones. */
   requestPushPull(count: number): void
   /**
@@ -322,6 +324,7 @@ export const delegateHost = (
   memberNames: () => machine()?.peerNames() ?? [],
   incarnationOf: (name) => machine()?.member(name)?.incarnation,
   exchangeWith: (node) => input({ kind: 'exchange', node }),
+  pushToDskit: (node) => input({ kind: 'exchange', node, isIdentified: true }),
   requestPushPull: (count) => input({ kind: 'push-pull', count }),
   sendPacket: (to, payload) => input({ kind: 'send', request: NO_REQUEST, to, payload, reliable: false }),
 })

@@ -234,6 +234,17 @@ it.for([
   },
 )
 
+it('gives the ring to a server that it brings into the cluster', async ({ expect }) => {
+  const quiet = { 'pullpush-interval': '1h', 'gossip-interval': '1h' }
+  await using ingester = await DskitPeer.start('ingester', quiet)
+  await using seed = await DskitPeer.start('seed', quiet)
+  await ingester.register(KEY, 'ingester', [1])
+  await using node = await ourNode('ours', { profile: 'mimir', join: [ingester.address], logger: false })
+  await node.join([seed.address])
+  await waitFor('the seed has a ring', async () => (await namesIn(seed)).length > 0)
+  expect(await namesIn(seed)).toEqual(['ingester'])
+})
+
 it('delivers a removal from a break before it leaves', async ({ expect }) => {
   await using go = await DskitPeer.start('loki', { 'pullpush-interval': '1h' })
   await go.register(KEY, 'dead', [1], { heartbeatAge: 900 })

@@ -447,6 +447,53 @@ describe('the entries of a running cluster', () => {
     expect(namesIn(joiner)).toEqual(['joiner', 'paused'])
   })
 
+  it.each([1, 2, 3])('reach a server as soon as hearsay has joined it to the cluster (seed %i)', async (seed) => {
+    const { scene, old, a } = await setUp(seed)
+    old[0]!.parts.own({ partition: 1, instanceId: 'old-0' })
+    await scene.wait(40_000)
+    const lone = await scene.server('lone', '10.0.1.9:7946', [])
+    await scene.finish(a.node.join(['10.0.1.9:7946']))
+    await scene.wait(200)
+    expect([namesIn(lone), ownersIn(lone)]).toEqual([
+      ['lone', ...generation('old')],
+      ['1', 'old-0'],
+    ])
+  })
+
+  it('are forwarded once confirmed, if they arrived just after a break', async () => {
+    const scene = new Scene()
+    const [from, to] = [await scene.server('from', seeds[0]!, []), await scene.server('to', seeds[1]!, [seeds[0]!])]
+    const { kv, process } = await scene.ours(1)
+    await scene.wait(10_000)
+    process.pause(5000)
+    await scene.wait(8000)
+    scene.network.cut(seeds[0]!, seeds[1]!, 'both')
+    from.parts.own({ partition: 1, instanceId: 'from' })
+    while (!kv.entry(PARTS) || kv.remembered(PARTS).length > 0) await scene.wait(10)
+    await scene.wait(500)
+    expect(ownersIn(to)).toEqual(['1', 'from'])
+  })
+
+  it('are not removed automatically during a break', async () => {
+    const { scene, old, a, b } = await setUp()
+    const { parts } = old[0]!
+    const owner = parts.own({ partition: 1, instanceId: 'old-0', removeOwnerOnLeave: true })
+    await scene.wait(20_000)
+    await scene.finish(Promise.all([owner.leave(), parts.editor.changeState(1, 'Inactive')]))
+    await scene.wait(2000)
+    a.node.partitionRing(PARTS).own({ partition: 2, instanceId: 'mine', deleteInactiveAfterMs: 60_000 })
+    await scene.finish(a.node.ring(KEY, { instanceId: 'mine', autoForgetAfterMs: 120_000 }).join())
+    b.process.crash()
+    for (const address of seeds) scene.network.cut(address, a.node.address, 'both')
+    await scene.finish(parts.editor.changeState(1, 'Active'))
+    await scene.wait(240_000)
+    expect.soft(namesIn(a)).toEqual(['mine', ...generation('old')])
+    scene.network.heal()
+    await scene.wait(90_000)
+    for (const { kv } of [old[1]!, a])
+      expect(kv.get(PARTS, partitionRingDesc)!.partitions.get(1)?.state).toBe(PartitionState.Active)
+  })
+
   it('are deleted with their key once a break has ended', async () => {
     const { scene, old, a, b } = await setUp()
     for (const address of [...seeds, b.node.address]) scene.network.cut(address, a.node.address, 'both')

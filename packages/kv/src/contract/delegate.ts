@@ -66,6 +66,8 @@ export interface KvHost {
   readonly isOfFormerCluster?: (name: string) => boolean
   /** @internal Pings a member by name. Set only if the transport is dskit's, so that its members can join. */
   readonly pingDskit?: ((member: string, onAck: () => void) => void) | undefined
+  /** @internal Starts a push/pull with a dskit member that has just acknowledged a ping, without omitting entries. */
+  readonly pushToDskit?: (member: string) => void
   /** Direct connections. Without them, the store replicates only by gossip and push/pull. */
   readonly peers?: KvPeers | undefined
 }

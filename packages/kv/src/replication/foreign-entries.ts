@@ -50,6 +50,8 @@ interface Provenance {
   missCount: number
   /** Whether this registration arrived unconfirmed, so that it may already be a replacement cluster's. */
   isUnverified?: boolean
+  /** Whether a change has arrived while the entry was remembered, and so was not forwarded. */
+  isUnforwarded?: boolean
 }
 
 export class ForeignEntries {
@@ -213,6 +215,7 @@ export class ForeignEntries {
     const isSameEntry = (name: string): boolean => !!before && !!type.isSameEntry?.(before.state, state, name)
     const confirmed = before ? this.#reconcile(input, state, confirms, isSameEntry) : []
     if (confirmed === undefined) return { outcome: 'unchanged' }
+    const unforwarded = confirmed.filter((name) => this.#byKey.get(key)?.get(name)?.isUnforwarded)
     const result = merge()
     const changed = result.change === undefined ? [] : type.names(result.change)
     // A routed pair that is entirely new is an edit. Otherwise it repeats a whole value for `whenPropagated`.
@@ -221,11 +224,15 @@ export class ForeignEntries {
       const foreign = this.#newlyForeign(key, changed, before, isFromDskit)
       this.#add(key, [...foreign, ...confirmed], period, period ?? contact.oldestInputPeriod)
     }
-    for (const name of changed.filter(this.#isRememberedIn(key)))
-      this.#byKey.get(key)!.get(name)!.isUnverified ||= !isSameEntry(name)
+    for (const name of changed.filter(this.#isRememberedIn(key))) {
+      const provenance = this.#byKey.get(key)!.get(name)!
+      provenance.isUnverified ||= !isSameEntry(name)
+      provenance.isUnforwarded = true
+    }
     for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
     if (confirms) this.#deliver(input, state, [...remembered, ...this.pending.names(key)])
+    this.#rebroadcast(key, unforwarded)
     return result
   }
 
@@ -278,13 +285,20 @@ export class ForeignEntries {
     const newer = entry.deleted && !deleted ? state : type.merge(theirs, state, this.#replica.wallNow).change
     const lacking = new Set(type.names(newer ?? type.empty()))
     for (const name of names) if (!lacking.has(name)) this.pending.delete(key, name)
-    const isRemembered = this.#isRememberedIn(key)
-    const due = new Set(names.filter((name) => lacking.has(name) && !isRemembered(name)))
-    if (due.size > 0 && source === 'repair')
-      this.#replica.rebroadcast(
-        entry,
-        type.without!(state, (name) => !due.has(name), true),
+    if (source === 'repair')
+      this.#rebroadcast(
+        key,
+        names.filter((name) => lacking.has(name)),
       )
+  }
+
+  #rebroadcast(key: string, names: readonly string[]): void {
+    if (names.length === 0) return
+    const [entry, isRemembered] = [this.#replica.entry(key), this.#isRememberedIn(key)]
+    const due = new Set(names.filter((name) => !isRemembered(name)))
+    if (entry === undefined || due.size === 0) return
+    const part = entry.type.without!(entry.state, (name) => !due.has(name), true)
+    this.#replica.rebroadcast(entry, part)
   }
 
   /** Call when the whole state of a dskit member has been merged. It lacked the entries that are still remembered. */

@@ -174,6 +174,7 @@ export class ClusterLink {
           })
         }
         this.receiver.fullState(state, process, period === undefined ? onAnswered : onKeys)
+        if (this.#contact?.pushes.hasPending) void this.receiver.idle().then(() => this.#contact!.pushes.sendDue())
       },
     }
   }

@@ -8,6 +8,7 @@ import type { KvHost } from '../contract/delegate.ts'
 import type { Disarm, KvSystem } from '../contract/system.ts'
 import { MAX_STATE_RECEIVERS, stateReceivers } from '../gossip/queue.ts'
 import { type Contact, type ForeignEntries, STATES_BEFORE_DISCARD } from '../replication/foreign-entries.ts'
+import { FollowUpPushes } from './follow-up-pushes.ts'
 
 const PING_INTERVAL_MS = 1000
 /** Time without an acknowledged ping that counts as a break. It allows for two lost rounds. */
@@ -35,6 +36,7 @@ export interface DskitContactOptions {
 
 export class DskitContact implements Contact {
   oldestInputPeriod: number | undefined
+  readonly pushes: FollowUpPushes
   readonly #options: DskitContactOptions
   /** The dskit members that are alive or suspect. */
   #members: readonly string[] = []
@@ -68,6 +70,7 @@ export class DskitContact implements Contact {
 
   constructor(options: DskitContactOptions) {
     this.#options = options
+    this.pushes = new FollowUpPushes(options.host, options.system, options.foreign)
     this.#scheduleTick()
   }
 
@@ -141,8 +144,10 @@ export class DskitContact implements Contact {
   unlistedBy(member: string): void {
     this.refresh()
     if (!this.#members.includes(member)) return
+    const earlier = this.#members.filter((name) => name !== member && this.#witnesses.has(name))
     this.#witnesses = new Map()
     this.#begin()
+    this.pushes.add(member, earlier)
   }
 
   /**
@@ -213,6 +218,7 @@ export class DskitContact implements Contact {
       this.#options.foreign.inheritPartitions()
       this.#fetch()
       if (++this.#silentTicks < BREAK_PING_TICKS || this.#silentTicks % BREAK_PING_TICKS === 0) this.#ping()
+      this.pushes.sendDue()
       this.#askPeer()
       this.#warn()
     })

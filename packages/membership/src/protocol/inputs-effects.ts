@@ -120,7 +120,7 @@ export type Command =
   /** Starts push/pulls with `count` random members. */
   | { readonly kind: 'push-pull'; readonly count: number }
   /** Starts a push/pull with a member, if it is alive or suspect. */
-  | { readonly kind: 'exchange'; readonly node: string }
+  | { readonly kind: 'exchange'; readonly node: string; readonly isIdentified?: boolean }
   | { readonly kind: 'update-meta'; readonly request: RequestId; readonly meta: Uint8Array; readonly timeoutMs: number }
   | { readonly kind: 'broadcast'; readonly item: Broadcast }
   /** Send a message to a member: in a packet, or reliably on a stream. */

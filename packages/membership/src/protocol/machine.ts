@@ -284,7 +284,7 @@ export class Machine {
       case 'push-pull':
         return this.#pushPulls.syncWith(input.count)
       case 'exchange':
-        return this.#pushPulls.exchangeWith(input.node)
+        return this.#pushPulls.exchangeWith(input.node, input.isIdentified)
       case 'update-meta':
         return this.#commands.updateMeta(input.request, input.meta, input.timeoutMs, now)
       case 'broadcast':

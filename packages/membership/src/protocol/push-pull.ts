@@ -158,17 +158,20 @@ export class PushPulls {
     for (const to of this.#partners(count, undefined)) this.begin({ to })
   }
 
-  /** Starts a push/pull with a member, unless it is not live or one with it is already in flight. */
-  exchangeWith(name: string): void {
+  /**
+   * Starts a push/pull with a live member, unless an equivalent one is in flight. `isIdentified` means that the member
+   * has just acknowledged a ping, so the request may hold what is otherwise only in replies.
+   */
+  exchangeWith(name: string, isIdentified = false): void {
     const { table } = this.#context
     const peer = table.find(name)
     if (peer === NO_PEER || !isLivePeer(table, peer)) return
     const to = table.endpoint(peer)
-    for (const exchange of this.#exchanges.values()) if (exchange.to === to) return
-    this.begin({ to })
+    for (const exchange of this.#exchanges.values()) if (exchange.to === to && !isIdentified) return
+    this.begin({ to }, isIdentified ? 'dskit' : 'unknown')
   }
 
-  begin(options: ExchangeOptions): void {
+  begin(options: ExchangeOptions, recipient: StateRecipient = 'unknown'): void {
     const { to, join = false, onEnd, isPeriodic = false, membersOnly = false } = options
     const { out, tuning } = this.#context
     const exchange = this.#context.nextExchange()
@@ -179,7 +182,7 @@ export class PushPulls {
       this.#stateSource = { exchange, candidates, knownUntil: Number.POSITIVE_INFINITY, isReliedOn: false }
     }
     const timeoutMs = tuning.streamTimeoutMs
-    const message = this.#state(join, membersOnly, 'unknown')
+    const message = this.#state(join, membersOnly, recipient)
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs })
   }
 
