@@ -78,12 +78,15 @@ export class BridgeGuard {
     const { table, tuning } = context
     const ours = dskitPeers(context)
     if (theirs.length === 0) return ours.length === 0 || context.mayBridge(undefined, true)
+    const chosen = this.#chosen && now < this.#chosen.until ? this.#chosen : undefined
+    const isChosen = chosen?.names.some((name) => theirs.includes(name))
     if (ours.length === 0) {
-      const chosen = this.#chosen
-      if (chosen && now < chosen.until && !chosen.names.some((name) => theirs.includes(name))) return false
+      if (isChosen === false) return false
       this.#chosen = { names: theirs, until: now + 2 * tuning.streamTimeoutMs }
       return true
     }
+    // This is another seed of the group that has just been joined.
+    if (isChosen && ours.every((name) => theirs.includes(name))) return true
     if (!state.membersOnly) return context.mayBridge(state.userState, this.#hasKnownServer(state))
     // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
     return [...state.nodes].some((node) => {
