@@ -460,6 +460,18 @@ describe('the entries of a running cluster', () => {
     ])
   })
 
+  it('reach an empty seed that has answered first', async () => {
+    const scene = new Scene()
+    const [lone, server] = [await scene.server('lone', seeds[0]!, []), await scene.server('server', seeds[1]!, [])]
+    server.parts.own({ partition: 1, instanceId: 'server' })
+    await scene.server('peer', seeds[2]!, [seeds[1]!])
+    await scene.wait(40_000)
+    const { node } = await scene.ours(1, { join: [seeds[0]!], tuning: { gossip: { intervalMs: 60_000 } } })
+    await scene.finish(node.join([seeds[1]!]))
+    await scene.wait(200)
+    expect(ownersIn(lone)).toEqual(['1', 'server'])
+  })
+
   it('are forwarded once confirmed, if they arrived just after a break', async () => {
     const scene = new Scene()
     const [from, to] = [await scene.server('from', seeds[0]!, []), await scene.server('to', seeds[1]!, [seeds[0]!])]
@@ -874,6 +886,17 @@ describe('a reconnection with another group of servers', () => {
     expect(node.kv.delegate().mayBridge(undefined, true)).toBe(true)
   })
 
+  it('does not remove an instance that may be running, although the other group has forgotten it', async () => {
+    const { scene, server, node } = await setUpGroup()
+    const other = await scene.server('old', '10.0.1.9:7946', [], 'other')
+    await scene.finish(other.ring.leave())
+    const isApproved = () => node.kv.delegate().mayBridge(other.kv.delegate().localState(false), true)
+    expect(isApproved()).toBe(false)
+    server.process.crash()
+    await scene.wait(160_000)
+    expect(isApproved()).toBe(true)
+  })
+
   it('does not spread an instance that has just crashed', async () => {
     const { server, isApproved } = await setUpGroup()
     server.process.crash()
@@ -900,6 +923,9 @@ it('gossip that arrives just after a break is not forwarded, because it may have
   expect(a.kv.remembered(KEY)).toEqual([])
   a.kv.delegate().onMessage(buffered, { from: seeds[0]!, channel: 'packet', member: 'old-0' })
   await scene.wait(100)
+  expect(a.kv.remembered(KEY)).toEqual(['gone'])
+  // It may also be from a server that has not been asked yet.
+  await scene.wait(15_000)
   expect(a.kv.remembered(KEY)).toEqual(['gone'])
   await scene.wait(60_000)
   for (const each of [...old, a]) expect(namesIn(each)).toEqual(generation('old'))

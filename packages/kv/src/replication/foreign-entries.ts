@@ -227,7 +227,7 @@ export class ForeignEntries {
     for (const name of changed.filter(this.#isRememberedIn(key))) {
       const provenance = this.#byKey.get(key)!.get(name)!
       provenance.isUnverified ||= !isSameEntry(name)
-      provenance.isUnforwarded = true
+      provenance.isUnforwarded ||= source !== 'routed'
     }
     for (const name of changed) if (this.#originOf(key, name) === 'hearsay') this.adopt(key, name)
     if (pair.ownNames && this.#byKey.has(key)) this.#acceptOwn(key, state, pair.ownNames)
@@ -309,7 +309,10 @@ export class ForeignEntries {
       // A key is removed only after the pass that emptied it, so that its watchers can read that change.
       if (isEmpty(type, state)) this.#replica.remove(key)
       else if (known.size === 0) this.#byKey.delete(key)
-      const missing = this.remembered(key).filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD)
+      const missing = this.remembered(key)
+        .filter((name) => ++known.get(name)!.missCount >= STATES_BEFORE_DISCARD)
+        // Servers behind a zone bridge lack a new entry only because this member withholds it.
+        .filter((name) => this.contact!.isSettled || !known.get(name)!.isUnforwarded)
       if (missing.length === 0 || !this.#mayDiscard(entry)) continue
       const edited = this.pending.names(key)
       for (const name of missing) this.pending.delete(key, name)

@@ -7,6 +7,8 @@ import type { KvMachine } from './machine.ts'
 
 /** Age from which a heartbeat no longer suggests a running instance, unless its heartbeats are known to be slower. */
 const RECENT_HEARTBEAT_MS = 20_000
+/** The longest heartbeat period of Grafana's deployments, plus time for gossip. */
+const SLOWEST_HEARTBEAT_MS = 150_000
 /** Time without a check after which earlier heartbeats prove nothing. It covers the next retry of a seed. */
 const BASELINE_MS = 45_000
 
@@ -98,8 +100,7 @@ export class StoppedInstances {
       const owned = new Set(type.names(type.without!(change, isPartition)))
       const judge = (name: string): Liveness => {
         const exists = type.datesOf!(target, name) !== undefined
-        // A running instance registers again after a removal. A partition or its owner does not.
-        if (!type.datesOf!(change, name)) return exists && !hasHeartbeats(type) ? 'stopped' : 'running'
+        if (!type.datesOf!(change, name)) return exists ? this.#judgeRemoval(type, target, name) : 'running'
         if (own.has(name) || type.originOf?.(change, name) === 'hearsay') return 'running'
         // The instances of another deployment are harmful even while they run.
         if (!isRelated) return 'stopped'
@@ -111,6 +112,15 @@ export class StoppedInstances {
       for (const liveness of type.names(change).map(judge))
         if (liveness !== 'running') yield { key, isStopped: liveness === 'stopped' }
     }
+  }
+
+  /**
+   * A removed partition or owner does not return. An instance that may be running must first override the tombstone
+   * with a heartbeat, or it would be missing until then.
+   */
+  #judgeRemoval(type: ValueType<unknown>, ring: unknown, name: string): Liveness {
+    if (!hasHeartbeats(type)) return 'stopped'
+    return this.#wallNow - type.datesOf!(ring, name)!.writtenAtMs < SLOWEST_HEARTBEAT_MS ? 'unproven' : 'running'
   }
 
   /** An owner has no heartbeat of its own. It is named after its instance, optionally with a partition id. */

@@ -144,10 +144,10 @@ export class DskitContact implements Contact {
   unlistedBy(member: string): void {
     this.refresh()
     if (!this.#members.includes(member)) return
-    const earlier = this.#members.filter((name) => name !== member && this.#witnesses.has(name))
+    const known = this.#members.filter((name) => this.#witnesses.has(name))
     this.#witnesses = new Map()
     this.#begin()
-    this.pushes.add(member, earlier)
+    this.pushes.add(member, known)
   }
 
   /**
@@ -263,7 +263,7 @@ export class DskitContact implements Contact {
       host.exchangeWith?.(this.#responder)
       // The next pings then go to random members, so that one lagging member does not supply every state.
       this.#responder = undefined
-      if (++this.#fetchCount > 4 * STATES_BEFORE_DISCARD) this.#fetchAt = system.now() + SLOW_FETCH_MS
+      if (++this.#fetchCount > 4 * STATES_BEFORE_DISCARD && this.isSettled) this.#fetchAt = system.now() + SLOW_FETCH_MS
     }
   }
 

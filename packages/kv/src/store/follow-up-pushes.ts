@@ -31,13 +31,20 @@ export class FollowUpPushes {
     return this.#pending.size > 0
   }
 
-  /** Schedules a push to a server, and fetches the confirmation from the servers that were known before it. */
-  add(server: string, earlier: readonly string[]): void {
-    if (!this.#foreign.hasAny || earlier.length === 0 || this.#joinedAt.has(server)) return
-    const asked = this.hasPending ? [] : stateReceivers(earlier, this.#system.random).slice(0, CONFIRMING_SERVERS)
-    for (const name of asked) this.#host.exchangeWith?.(name)
-    this.#pending.add(server)
+  /** Schedules a push to a server, and fetches the confirmation from the servers that were `known` before its reply. */
+  add(server: string, known: readonly string[]): void {
+    if (this.#joinedAt.has(server)) return
     this.#joinedAt.set(server, this.#system.now())
+    const others = known.filter((name) => name !== server)
+    const isOtherGroup = others.length === known.length
+    if (others.length === 0 || !(isOtherGroup || this.#foreign.hasAny)) return
+    const asked = this.hasPending ? [] : stateReceivers(others, this.#system.random).slice(0, CONFIRMING_SERVERS)
+    for (const name of asked) this.#host.exchangeWith?.(name)
+    // The rings may be in either group, so a seed that has answered first needs the push too.
+    for (const name of isOtherGroup ? [...asked, ...this.#joinedAt.keys()] : [server]) {
+      this.#pending.add(name)
+      this.#joinedAt.set(name, this.#system.now())
+    }
   }
 
   /** Call regularly, and after a state has been merged. */
