@@ -234,6 +234,28 @@ it.for([
   },
 )
 
+it('returns to its running servers after it has met only a restarted seed', async ({ expect }) => {
+  const quiet = { 'pullpush-interval': '1h' }
+  await using ingester = await DskitPeer.start('ingester', quiet)
+  await ingester.takePart(KEY, 'ingester', { zone: '', port: 9000, tokens: 1 })
+  const atPort = { ...quiet, 'memberlist.bind-port': await freePort() }
+  await using before = await DskitPeer.start('seed-0000000a', atPort)
+  await before.join(ingester.address)
+  const tuning = { probe: { intervalMs: 300, timeoutMs: 150 }, rejoin: { intervalMs: 500 }, streamTimeoutMs: 1000 }
+  const join = [before.address, ingester.address]
+  await using node = await ourNode('ours', { profile: 'mimir', join, tuning, logger: false })
+  await before.stop()
+  process.kill(ingester.pid, 'SIGSTOP')
+  const resume = () => void process.kill(ingester.pid, 'SIGCONT')
+  using _ = { [Symbol.dispose]: resume }
+  await waitFor('the ingester is lost', () => node.member('ingester')?.status === 'dead')
+  await using seed = await DskitPeer.start('seed-0000000b', atPort)
+  await waitFor('the seed is joined', () => node.member('seed-0000000b'))
+  resume()
+  await waitFor('the seed has a ring', async () => (await namesIn(seed)).length > 0)
+  expect(await namesIn(seed)).toEqual(['ingester'])
+})
+
 it('gives the ring to a server that it brings into the cluster', async ({ expect }) => {
   const quiet = { 'pullpush-interval': '1h', 'gossip-interval': '1h' }
   await using ingester = await DskitPeer.start('ingester', quiet)

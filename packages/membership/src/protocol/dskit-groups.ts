@@ -34,7 +34,7 @@ export class BridgeGuard {
   /** The attempts that wait for the search for a survivor, which takes at most one stream timeout. */
   readonly #waiting: ((survivor: string | undefined, mustWait: boolean, now: number) => void)[] = []
   /** The group that this member is joining while it has no dskit peer. Concurrent attempts must not join another. */
-  #chosen: { readonly names: readonly string[]; readonly until: number } | undefined
+  #chosen: { readonly names: readonly string[]; readonly until: number; readonly wasKnown: boolean } | undefined
 
   constructor(context: Context, inquiries: Inquiries, contacts: FailedContacts, reaper: Reaper) {
     this.#reaper = reaper
@@ -82,7 +82,7 @@ export class BridgeGuard {
     const isChosen = chosen?.names.some((name) => theirs.includes(name))
     if (ours.length === 0) {
       if (isChosen === false) return false
-      this.#chosen = { names: theirs, until: now + 2 * tuning.streamTimeoutMs }
+      this.#chosen = { names: theirs, until: now + 2 * tuning.streamTimeoutMs, wasKnown: this.#hasKnownServer(state) }
       return true
     }
     // This is another seed of the group that has just been joined.
@@ -110,9 +110,12 @@ export class BridgeGuard {
       (node) => node.state === StateNumber.alive && !isClockIncarnation(node.incarnation),
     )
     const servers = new Map(running.map((node) => [stableName(node.name), node]))
+    // A group with a restarted server of this cluster need not be a replacement, so the lost servers still count.
+    const chosen = this.#chosen
+    const isRestart = chosen?.wasKnown && dskitPeers(this.#context).some((name) => chosen.names.includes(name))
     return known.some(([name, endpoint]) => {
       const node = servers.get(stableName(name))
-      return node !== undefined && this.#inquiries.isAt(node, endpoint) && !out.blocked.has(endpoint)
+      return node !== undefined && this.#inquiries.isAt(node, endpoint) && (isRestart || !out.blocked.has(endpoint))
     })
   }
 
