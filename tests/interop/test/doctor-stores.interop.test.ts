@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Finding } from '@hearsay/admin/internal'
 import { afterAll, test } from 'vitest'
+import { freePort } from '../../../scripts/free-port.mjs'
 import { DskitPeer } from '../src/dskit-peer.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { ringServers } from '../src/ring-servers.ts'
@@ -42,8 +43,8 @@ test.concurrent.for(['etcd', 'consul'] as const)(
     expect(await findings(config)).toEqual([])
     expect((await hearsay('forget', RING, 'ingester-1', config)).status).toBe(4)
 
-    // The port of a stopped member stands for seeds that the servers never use.
-    await using stopped = await DskitPeer.start('go-0')
+    // The port of a stopped member stands for seeds that the servers never use. An ephemeral one could be reassigned.
+    await using stopped = await DskitPeer.start('go-0', { 'memberlist.bind-port': await freePort() })
     await stopped.kill()
     const memberlist = { join_members: [stopped.address] }
     const seedFinding = [{ code: 'SEEDS_UNREACHABLE' }]
