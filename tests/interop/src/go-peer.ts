@@ -30,8 +30,6 @@ interface Reply {
   readonly error?: string
 }
 
-const ended = 'the process has ended'
-
 /** One process. Dispose of it with `await using` or {@link kill}. */
 export class GoPeer {
   /** `ip:port` that members use. */
@@ -41,7 +39,8 @@ export class GoPeer {
   readonly #process: ChildProcess
   readonly #waiting = new Map<number, (reply: Reply) => void>()
   #nextId = 1
-  #hasEnded = false
+  /** Describes how the process has ended, once it has. */
+  #end: string | undefined
 
   protected constructor(process: ChildProcess) {
     this.#process = process
@@ -55,9 +54,9 @@ export class GoPeer {
     })
     // Ignores write errors. Requests to an exiting process are rejected below.
     process.stdin?.on('error', () => {})
-    process.once('close', () => {
-      this.#hasEnded = true
-      for (const id of [...this.#waiting.keys()]) this.#hear({ id, result: null, error: ended })
+    process.once('close', (code, signal) => {
+      this.#end = `the process has ended with ${signal ?? `code ${code}`}: ${process.spawnargs.join(' ')}`
+      for (const id of [...this.#waiting.keys()]) this.#hear({ id, result: null, error: this.#end })
     })
   }
 
@@ -90,7 +89,7 @@ export class GoPeer {
 
   /** Sends a command and awaits its response. Rejects with Go's error, or if the process exits. */
   async ask<T>(command: string, fields: Readonly<Record<string, unknown>> = {}, timeoutMs = PATIENCE_MS): Promise<T> {
-    if (this.#hasEnded) throw new Error(`${command}: ${ended}`)
+    if (this.#end) throw new Error(`${command}: ${this.#end}`)
     const id = this.#nextId++
     const reply = await new Promise<Reply>((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`${command} was not answered within ${timeoutMs} ms`)), timeoutMs)
