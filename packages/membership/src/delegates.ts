@@ -27,7 +27,7 @@ export interface MessageSource {
 
 /**
  * What is known about the recipient of a push/pull state: `unknown` for a request, and `dskit` for a reply to a member
- * that has dskit members in its cluster.
+ * that has dskit members in its cluster, or for a request to a dskit member that has just acknowledged a ping.
  */
 export type StateRecipient = 'unknown' | 'dskit'
 
@@ -45,7 +45,7 @@ export interface DelegateHost {
   incarnationOf(name: string): number | undefined
   /** Starts a push/pull with the named member immediately, if it is alive or suspect. */
   exchangeWith(name: string): void
-  /** @internal Starts a push/pull with a dskit member that has just acknowledged a ping, without omitting entries. */
+  /** @internal Starts a push/pull, with current foreign entries, with a server that has just acknowledged a ping. */
   readonly pushToDskit?: (member: string) => void
   /** Starts push/pulls with `count` random alive members immediately, in addition to the periodic ones. */
   requestPushPull(count: number): void

@@ -66,7 +66,7 @@ export interface KvHost {
   readonly isOfFormerCluster?: (name: string) => boolean
   /** @internal Pings a member by name. Set only if the transport is dskit's, so that its members can join. */
   readonly pingDskit?: ((member: string, onAck: () => void) => void) | undefined
-  /** @internal Starts a push/pull with a dskit member that has just acknowledged a ping, without omitting entries. */
+  /** @internal Starts a push/pull, with current foreign entries, with a server that has just acknowledged a ping. */
   readonly pushToDskit?: (member: string) => void
   /** Direct connections. Without them, the store replicates only by gossip and push/pull. */
   readonly peers?: KvPeers | undefined
@@ -74,7 +74,7 @@ export interface KvHost {
 
 /**
  * What is known about the recipient of a push/pull state: `unknown` for a request, and `dskit` for a reply to a member
- * that has dskit members in its cluster.
+ * that has dskit members in its cluster, or for a request to a dskit member that has just acknowledged a ping.
  */
 export type StateRecipient = 'unknown' | 'dskit'
 
