@@ -52,7 +52,7 @@ export interface ContenderOptions {
  */
 export const RELIABLE_PART = 0.8 // mutant: reliable-part
 /** Fraction of the lease duration after which the lease is renewed. */
-const RENEWAL_PART = 1 / 3 // mutant: renewal-part
+const RENEWAL_PART = 1 / 3
 /** Request timeout, as a fraction of the lease duration. */
 const TIMEOUT_PART = 1 / 5
 /** Initial retry delay after a failed request, as a fraction of the lease duration. */
@@ -63,9 +63,9 @@ const LONGEST_RETRY_PART = 1 / 2
  * Jitter window for attempts on a free lease. The first contender acquires it, and the others are notified before they
  * try.
  */
-export const SPREAD_MS = 30 // mutant: spread
+export const SPREAD_MS = 30
 /** Head start that the other contenders give to the preferred one. */
-export const HEAD_START_MS = 20 // mutant: head-start
+export const HEAD_START_MS = 20
 /** Interval at which the preferred contender polls the lease if the store sends no change notifications. */
 const POLL_MS = 1000
 /** Maximum number of attempts to release a lease. After that, the lease is left to expire. */
@@ -179,7 +179,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
       this.#effects.push({ kind: 'request', id: this.#sent('renew', now), operation: 'renew', fence: phase.fence })
     } else if (phase.name === 'releasing' && now >= phase.tryAt) this.#sendRelease(now)
     // Release a lost lease, because a renewal whose response came too late may have extended it.
-    else if (phase.name === 'lost' && now >= phase.until) this.#end(now) // mutant: end-lost
+    else if (phase.name === 'lost' && now >= phase.until) this.#end(now)
   }
 
   #acquire(now: number): void {
@@ -216,7 +216,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
       // mutant: is-taken
       if (!isOurs || state.fence < phase.fence) this.#onTakenOver(state.holder)
       else if (state.fence === phase.fence) {
-        this.#hold(state.fence, request.sentAt) // mutant: renewed
+        this.#hold(state.fence, request.sentAt)
       } else {
         // A delayed request of ours reacquired the lease with a new fencing token. No other holder intervened, so renew
         // with the new token.
@@ -232,10 +232,9 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
 
   #won(fence: number, sentAt: number, now: number): void {
     // Acquire again if the response took so long that the lease may have expired.
-    // mutant: answered-in-time
     if (now >= sentAt + this.#part(RELIABLE_PART)) this.#acquire(now)
     else {
-      this.#hold(fence, sentAt) // mutant: won-since
+      this.#hold(fence, sentAt)
       this.#effects.push({ kind: 'acquired', fence })
     }
   }
@@ -252,7 +251,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
   #failed(cause: unknown, isFinal: boolean, now: number): void {
     const phase = this.#phase
     this.#request = undefined
-    if (isFinal && phase.name === 'waiting') this.#mayHold = false // mutant: may-hold
+    if (isFinal && phase.name === 'waiting') this.#mayHold = false
     this.#failures++
     const retryAt = now + this.#retryDelay()
     if (phase.name !== 'releasing') this.#effects.push({ kind: 'store-failed', cause, isFinal })
@@ -284,7 +283,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     // Notifications can be stale, but a greater fencing token proves that another holder acquired the lease after us.
     if (phase.name === 'holding' && !isFree && !isOurs && state.fence > phase.fence) this.#onTakenOver(state.holder)
     if (phase.name !== 'waiting') return
-    if (isFree) this.#isFreed = true // mutant: freed-meanwhile
+    if (isFree) this.#isFreed = true
     if (isFree || isOurs) this.#phase = { name: 'waiting', tryAt: Math.min(phase.tryAt, now + this.#delay()) }
     else this.#refused(state, now + this.#waitFor(state))
   }

@@ -269,7 +269,6 @@ export class Caller {
 
   #failed(lane: Lane, call: Call, error: MessagingError): void {
     const { code, message, cause } = error
-    // mutant: retry-unsent
     if (notHandled.has(code)) {
       this.#holders[lane.shard] = undefined
       lane.reason = message
@@ -325,7 +324,6 @@ export class Caller {
     // Such a call would hold up the remaining saves of its host.
     const isFutile = lane.source?.isDraining && !hasOwners && lane.attempts > 2 * hosts.length
     const calls: Call[] = []
-    // mutant: resend-in-order
     for (const call of lane.waiting!.sort((a, b) => a.order - b.order))
       if (this.isClosed) this.#fail(lane, call, 'CLOSED', 'the node is closed')
       else if (isFutile) this.#fail(lane, call, 'UNAVAILABLE', 'all hosts are leaving, and none has the key any more')

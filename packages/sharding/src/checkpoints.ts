@@ -164,7 +164,7 @@ export class Checkpoints {
       const delayMs = Math.max(FIRST_RETRY_MS * 2 ** failures, system.now() - startMs)
       await pause(system, FIRST_RETRY_MS, this.#closed, false)
       const retryAtMs = system.now() + Math.min(delayMs, LAST_RETRY_MS, saveIntervalMs / 2)
-      this.#schedule(entry, retryAtMs, FIRST_RETRY_MS) // mutant: retry-save
+      this.#schedule(entry, retryAtMs, FIRST_RETRY_MS)
     }
     if (queue === this.#due) this.#active.delete(worker)
     else this.#retryCount--

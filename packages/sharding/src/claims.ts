@@ -46,7 +46,7 @@ export class Claims {
     if (this.#isRunning) return
     this.#isRunning = true
     for (let missing = this.#missing(); missing.length > 0 && !this.#closed.aborted; missing = this.#missing()) {
-      for (const shard of missing) shard.isClaiming = true // mutant: mark-claiming
+      for (const shard of missing) shard.isClaiming = true
       await this.#claim(missing)
       for (const shard of missing) shard.isClaiming = false
       if (this.#missing().length > 0) await pause(system, this.#nextDelayMs(), this.#closed, false)
@@ -61,7 +61,7 @@ export class Claims {
     // All shards are reported as busy unless the requester is a live member here and is polling every live member.
     // Otherwise it could overlook a holder, or a member that later acquires the same shard could overlook it.
     const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
-    const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
+    const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
     const kept = busy.filter((index) => all[index]!.isKept)
     const isHost = this.#settings.host && !this.#shards.isLeaving
@@ -124,7 +124,6 @@ export class Claims {
       if (shard.keptBy !== undefined && !shard.isHeld) shard.refuseWaiting({ refused: 'moved', to: shard.keptBy })
     }
     if (this.#isStarting) return
-    // mutant: ask-twice
     if (free.size > 0) await Promise.all(others.map((member, at) => poll(member, replies[at])))
     const asked = new Set(members)
     if (!placement.hasQuorum || !placement.liveMembers().every((member) => asked.has(member))) return

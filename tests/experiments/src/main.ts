@@ -25,7 +25,7 @@ const summaries: Readonly<Record<string, string>> = {
   month: 'a rate limiter and a ban list on whole nodes, through a month of daily deploys',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
   replay: 'one run of the swarm again, from what it printed',
-  mutants: 'injected bugs, each of which the invariants must catch; --replay for the recorded seeds only',
+  mutants: 'injected bugs, which show that the invariants can fail',
   e0: 'rate of the simulator, determinism, scale',
   e1: 'how soon a member that hangs is noticed (Lifeguard, table V)',
   e2: 'false accusations and load (Lifeguard, tables IV and VI)',

@@ -1,21 +1,21 @@
-// Goal: only a violated invariant catches a mutant, and a stale seed fails until it is recorded again.
+// Goal: a mutant passes only if it violates its own invariants, in a case that the unmodified code passes.
 // Method: a tiny simulation, whose mutants are caught by known seeds, hang or crash.
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { Tally } from '../src/command-line/tally.ts'
-import { type Check, replay, search } from '../src/mutants/checks.ts'
-import { code, condition, drop, type Mutant, operator } from '../src/mutants/mutant.ts'
-import { withProgram } from '../src/mutants/program.ts'
+import { code, condition, drop, type Mutant, markedFiles, operator } from '../src/mutants/mutant.ts'
+import { Runner, withProgram } from '../src/mutants/program.ts'
+import { replay } from '../src/mutants/replay.ts'
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-mutants-')))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 // The unmodified code fails only seed 9.
 writeFileSync(
-  join(folder, 'search.ts'),
-  `import { answerSearch } from ${JSON.stringify(join(import.meta.dirname, '../src/mutants/search.ts'))}
+  join(folder, 'trials.ts'),
+  `import { serveTrials } from ${JSON.stringify(join(import.meta.dirname, '../src/mutants/serve.ts'))}
 const LIMIT = 3 // mutant: limit
 function isLarge(n) {
   while (n < 0) {} // mutant: loop
@@ -23,21 +23,33 @@ function isLarge(n) {
   if (n > LIMIT) return true // mutant: compare
   return false
 }
-answerSearch((seed) => (isLarge(seed) === seed > 3 && seed !== 9 ? [] : [{ checker: 'size', what: 'wrong' }]))
+const isRight = (seed) => isLarge(seed) === seed > 3 && seed !== 9
+serveTrials({ toy: (seed) => ({ violations: isRight(seed) ? [] : [{ checker: 'size' }] }) })
 `,
 )
 
-const mutant = (name: string, at: string, change: Mutant['change']): Mutant => ({ name, wrong: name, at, change })
-const inclusive = mutant('inclusive', 'compare', operator('>', '>='))
-const dropped = mutant('dropped', 'compare', drop)
-const constant = mutant('constant', 'limit', code('1'))
+const mutant = (name: string, at: string, change: Mutant['change'], seed: number): Mutant => ({
+  name,
+  wrong: name,
+  at,
+  change,
+  seed,
+  invariants: ['size'],
+})
+const inclusive = mutant('inclusive', 'compare', operator('>', '>='), 3)
+const dropped = mutant('dropped', 'compare', drop, 4)
+const constant = mutant('constant', 'limit', code('1'), 2)
 
-async function outputOf(mutants: readonly Mutant[], run: (check: Check) => Promise<void>): Promise<string> {
+async function outputOf(mutants: readonly Mutant[], timeoutMs?: number): Promise<string> {
   const log = vi.spyOn(console, 'log').mockImplementation(() => {})
   try {
     const tally = new Tally()
-    const target = { mutants, sources: [folder], search: join(folder, 'search.ts'), seeds: 5, maxNodes: 2 }
-    await withProgram(target, (program) => run({ of: 'toy', program, tally, from: 1 }))
+    const source = { entry: join(folder, 'trials.ts'), files: markedFiles(folder), switches: mutants }
+    await withProgram(source, async (program) => {
+      const runner = new Runner(program, timeoutMs)
+      await replay('toy', mutants, runner, tally)
+      runner.stop()
+    })
     tally.finish()
     return log.mock.calls.join('\n').replaceAll(/\s+/g, ' ')
   } finally {
@@ -45,55 +57,32 @@ async function outputOf(mutants: readonly Mutant[], run: (check: Check) => Promi
   }
 }
 
-describe.each([
-  ['a search', (check: Check) => search(check, 1)],
-  ['a replay', (check: Check) => replay(check, { constant: 2, inclusive: 3, dropped: 4, hang: 1, crash: 1 })],
-])('%s of mutants', (_, run) => {
+describe('a replay of mutants', () => {
   it('activates one mutant at a time, also on a shared line or in a module constant', async () => {
-    const output = await outputOf([dropped, constant, inclusive], run)
-    expect(output).toContain('constant caught by size, seed 2')
-    expect(output).toContain('inclusive caught by size, seed 3')
-    expect(output).toContain('dropped caught by size, seed 4')
-    expect(output).toMatch(/ 4 passed, 0 failed$/)
+    expect(await outputOf([dropped, constant, inclusive])).toMatch(/ 6 passed, 0 failed$/)
   })
 
   it('fails a mutant that times out', async () => {
-    const output = await outputOf([mutant('hang', 'loop', condition(true))], (check) =>
-      run({ ...check, timeoutMs: 200 }),
-    )
-    expect(output).toContain('FAIL toy: hang seed 1 timed out')
+    const output = await outputOf([mutant('hang', 'loop', condition(true), 1)], 200)
+    expect(output).toContain('FAIL toy: "hang" violates size (seed 1) the run timed out')
   })
 
   it('fails a mutant that ends the process, and continues with the next', async () => {
-    const output = await outputOf([mutant('crash', 'exit', condition(true)), dropped], run)
-    expect(output).toContain('FAIL toy: crash seed 1 ended the process with status 1')
+    const output = await outputOf([mutant('crash', 'exit', condition(true), 4), dropped])
+    expect(output).toContain('FAIL toy: "crash" violates size (seed 4) the run ended the process with status 1')
     expect(output).toMatch(/ 2 passed, 1 failed$/)
   })
 
-  it('fails a mutant that violates only invariants other than its own', async () => {
-    expect(await outputOf([{ ...dropped, invariant: 'other' }], run)).toContain('FAIL toy: dropped not caught')
-  })
-})
-
-describe('the recorded seed of a mutant', () => {
-  it('fails with the command that records it if it is stale or missing', async () => {
-    const output = await outputOf([inclusive, dropped], (check) => replay(check, { inclusive: 1 }))
-    const remedy = 'run: npm run simulate -- mutants --record --of toy'
-    expect(output).toContain(`FAIL toy: inclusive not caught the recorded seed 1 is stale; ${remedy}`)
-    expect(output).toContain(`FAIL toy: dropped not caught no seed is recorded; ${remedy}`)
-  })
-
-  it('fails if the unmodified code violates an invariant with it', async () => {
-    const output = await outputOf([dropped], (check) => replay(check, { dropped: 9 }))
-    expect(output).toContain('FAIL toy: unmodified code seed 9 violated size')
-  })
-
-  it('is replaced only if it is stale or missing, preferably by a seed that is in use', async () => {
-    const record = vi.fn()
-    await outputOf([dropped, inclusive, constant], (check) => replay(check, { dropped: 5, inclusive: 1 }, record))
-    expect(record.mock.calls).toEqual([
-      ['inclusive', 3],
-      ['constant', 3],
+  it('fails a mutant that does not violate each of its invariants', async () => {
+    const output = await outputOf([
+      { ...dropped, invariants: ['size', 'other'] },
+      { ...inclusive, seed: 1 },
     ])
+    expect(output).toContain('FAIL toy: "dropped" violates size, other (seed 4) the run violated size')
+    expect(output).toContain('FAIL toy: "inclusive" violates size (seed 1) the run violated nothing')
+  })
+
+  it('fails if the unmodified code violates an invariant in the case of a mutant', async () => {
+    expect(await outputOf([{ ...dropped, seed: 9 }])).toContain('FAIL toy: unmodified code passes (seed 9)')
   })
 })

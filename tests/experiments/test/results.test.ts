@@ -125,7 +125,7 @@ describe('the seeds in a file of results', () => {
 
   it.each(files.map((spans) => [spans]))('are counted once, and only missing seeds are run: %j', (spans) => {
     const known = disjoint(lines(...spans))
-    const pieces = gaps([3, 260], known, 50)
+    const pieces = [...gaps([3, 260], known, 50)]
     const counts = new Map<number, number>()
     for (const [first, last] of [...known.map(({ seeds }) => seeds), ...pieces])
       for (let seed = first; seed <= last; seed++) counts.set(seed, (counts.get(seed) ?? 0) + 1)
@@ -133,7 +133,7 @@ describe('the seeds in a file of results', () => {
     expect(Math.max(...counts.values())).toBe(1)
     for (const [first, last] of pieces) expect(last - first).toBeLessThan(50)
     // The next invocation finds no missing seeds.
-    expect(gaps([3, 260], disjoint(lines(...spans, ...pieces)), 50)).toEqual([])
+    expect([...gaps([3, 260], disjoint(lines(...spans, ...pieces)), 50)]).toEqual([])
   })
 
   it('are formatted as ranges that omit the seeds that were not run', () =>

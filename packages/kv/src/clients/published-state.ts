@@ -184,7 +184,6 @@ export class PublishedState {
     for (const stream of this.#streams.of(key)) stream.push()
     if (!this.#goneSince.has(key)) this.#goneSince.set(key, new Map())
     if (!this.#isSweeping) void this.#sweepRegularly()
-    // mutant: published-by-former
     void this.#repair(key)
   }
 

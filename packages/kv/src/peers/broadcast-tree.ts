@@ -111,12 +111,12 @@ export class BroadcastTree {
       const size = (next ?? span.end) - (index === 0 ? span.start : position)
       const range: NameRange = { from, to }
       const onOverdue = (isAcknowledged: boolean): void => {
-        if (!isAcknowledged) this.#unacknowledged(broadcast, member) // mutant: unacknowledged
+        if (!isAcknowledged) this.#unacknowledged(broadcast, member)
         const current = this.#links.overlay
         const again = { failed: member, count: (reroute?.count ?? 0) + 1 }
-        for (const rest of current.spans(range)) this.#route(broadcast, current, rest, again) // mutant: reroute
+        for (const rest of current.spans(range)) this.#route(broadcast, current, rest, again)
       }
-      const relayHops = size > 1 ? hopsFor(size - 1) : 0 // mutant: await-relay
+      const relayHops = size > 1 ? hopsFor(size - 1) : 0
       if (!this.#deliver(broadcast, member, { range, relayHops, onOverdue })) onOverdue(false)
     }
   }
@@ -150,7 +150,7 @@ export class BroadcastTree {
         ? undefined
         : (isAcknowledged: boolean) => isAcknowledged || this.#unacknowledged(broadcast, member)
       const isSent = this.#deliver(broadcast, member, { relayHops: 0, onOverdue })
-      if (isStalled || !isSent) onUnreached?.(member) // mutant: unreachable-leaf
+      if (isStalled || !isSent) onUnreached?.(member)
     }
   }
 

@@ -220,7 +220,6 @@ export class DirectReplicator {
   /** Whether a member has answered a push/pull during the leave with a value of each of these types. */
   hasShownTypes(member: string, codecIds: readonly string[]): boolean {
     const shown = this.#handover?.shownCodecIds.get(member)
-    // mutant: require-shown-types
     return codecIds.every((codecId) => shown?.has(codecId))
   }
 
@@ -386,7 +385,7 @@ export class DirectReplicator {
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
   clockStepped(): void {
-    this.#comparisonDriver.input({ kind: 'clock-stepped' }) // mutant: resync-after-step
+    this.#comparisonDriver.input({ kind: 'clock-stepped' })
   }
 
   /** Must be called after a rejection was added to the store's `unapplied` pairs. */

@@ -124,7 +124,7 @@ export class Dissemination {
     else if (source === 'unrouted') {
       // No broadcast tree covers this change. Gossip it, and also forward it to the successor, which reaches members
       // that gossip misses.
-      gossip(change) // mutant: retransmit-gossip
+      gossip(change)
       this.#unrouted.push(change) // mutant: forward-to-successor
       this.#flushSoon()
     } else {
@@ -142,7 +142,7 @@ export class Dissemination {
   receivedByGossip(payload: Uint8Array): void {
     // Skip this if the queue is full: a backlog of changes that most members have would keep gossip busy long after the
     // fault.
-    if (!this.#options.isGossipSaturated()) this.#gossipRecent(payload) // mutant: join-epidemic
+    if (!this.#options.isGossipSaturated()) this.#gossipRecent(payload)
   }
 
   /**
@@ -181,7 +181,7 @@ export class Dissemination {
       onUnreached,
       onRouted: isDetour ? undefined : onRouted,
     }
-    this.#tree.broadcast(batch, spans) // mutant: relay-range
+    this.#tree.broadcast(batch, spans)
     return true
   }
 
@@ -376,7 +376,7 @@ export class Dissemination {
     const { host, system } = this.#options
     let isGossiped = false
     const gossipOnce = (): void => {
-      if (!isGossiped && !this.#isClosed) gossip?.() // mutant: start-gossip
+      if (!isGossiped && !this.#isClosed) gossip?.()
       isGossiped = true
     }
     return (member) => {

@@ -161,7 +161,6 @@ export class EntryTable {
     for (const key of this.#deletedKeys) {
       const entry = this.byKey.get(key)
       // The key has been written again since its deletion.
-      // mutant: written-again
       if (!entry?.deleted) this.#deletedKeys.delete(key)
       else if (isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)) purged.push(entry)
     }
@@ -225,7 +224,7 @@ export class EntryTable {
   #sweep(before: Entry, now: number, wallNow: UnixMs, swept: Swept[]): void {
     const { key, type } = before
     try {
-      const isSetBack = before.updatedAt > wallNow // mutant: revisit-expiry
+      const isSetBack = before.updatedAt > wallNow
       const isDue = isSetBack || (before.expiresAt ?? NONE) <= wallNow
       const { state = before.state, change } = (isDue ? type.expire?.(before.state, wallNow) : undefined) ?? {}
       const retentionMs = this.#retentionOfSwept(before)

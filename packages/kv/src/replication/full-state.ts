@@ -71,7 +71,6 @@ export class FullStates {
   /** Returns the entries that can be encoded. By default, only types that may be sent are included. */
   encodable(onSkipped?: OnSkipped, wants: (codecId: string) => boolean = this.#maySend): Entry[] {
     const entries: Entry[] = []
-    // mutant: full-state
     for (const entry of this.#entries.byKey.values()) {
       if (!wants(entry.type.codecId)) continue
       try {

@@ -51,7 +51,7 @@ export class LocalWriter {
   #knownOf(key: string, { type, logs }: TypeRules): Known | undefined {
     if (logs === 'nothing') return undefined
     const { clock, staleData, tombstoneTimeoutOf } = this.#replica
-    const afterMs = clock.purgedUpTo(tombstoneTimeoutOf(type)) // mutant: stamp-after-purged
+    const afterMs = clock.purgedUpTo(tombstoneTimeoutOf(type))
     const { keyDeletedAt, find, latestMs } = staleData.deletionsOf(key, type, clock.times.plausibleNow)
     return { keyDeletedAt, find, latestMs, afterMs }
   }

@@ -57,7 +57,7 @@ export function mergeEntry(
   // When only the deletion is new, other members need the whole value with it.
   const isWhole = recentNames.length === 0 && isDeletionNew
   const change = isWhole ? state : recent
-  const delta = isShrunk ? (isWhole ? joined.state : joined.change) : change // mutant: notify-shrunk
+  const delta = isShrunk ? (isWhole ? joined.state : joined.change) : change
   const full =
     removed === undefined ? delta : isWhole && !isShrunk ? removed : mergeAt(type, removed, delta, times).state
   const names = removed === undefined && !isWhole ? recentNames : type.names(full)

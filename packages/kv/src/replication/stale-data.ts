@@ -101,7 +101,7 @@ export class StaleData {
     })
     const find: FindRemoval = (part) => this.log.find(key, partOf(type, part))
     if (hasRecord && this.#tombstoneTimeoutOf(type) > 0 && type.tombstonesFor?.(state, find, END_OF_TIME) !== undefined)
-      this.pending.add(key) // mutant: pending-records
+      this.pending.add(key)
     const { withoutPremature } = rulesOf(type).traits
     if (!correction || !withoutPremature || current?.type !== type || correction.deletedAt > NEVER) return correction
     const due = withoutPremature(correction.state, current.state, find)
@@ -218,7 +218,7 @@ export class StaleData {
   #find(key: string, part: string, wallNow: UnixMs, covers = (_atMs: number) => true): LoggedRemoval | undefined {
     const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
     if (removal === undefined || isPlausible(removal.atMs, wallNow)) return removal
-    if (covers(removal.atMs)) this.log.remove(key, part) // mutant: drop-refused
+    if (covers(removal.atMs)) this.log.remove(key, part)
     return undefined
   }
 
@@ -260,7 +260,7 @@ export function withReplacements(correction: Correction, current: Entry | undefi
   const { replacementsFor } = rulesOf(type).traits
   if (!replacementsFor || current?.type !== type || deletedAt > NEVER) return correction
   const live = replacementsFor(current.visible, state)
-  return { ...correction, state: mergeAt(type, state, live, times).state } // mutant: correction-with-addition
+  return { ...correction, state: mergeAt(type, state, live, times).state }
 }
 
 /** Converts a correction to an input for `mergeEntry`. */

@@ -22,7 +22,7 @@ export type ClusterClock = Pick<KvSystem, 'clusterOffsetMs' | 'isClockOutvoted'>
 
 function timesIn(cluster: ClusterClock | undefined, wallNow: UnixMs): Times {
   const offsetMs = cluster?.clusterOffsetMs?.() ?? 0
-  if (Math.abs(offsetMs) <= MAX_ORDER_SKEW_MS) return timesAt(wallNow) // mutant: order-by-cluster
+  if (Math.abs(offsetMs) <= MAX_ORDER_SKEW_MS) return timesAt(wallNow)
   const orderNow = asUnixMs(wallNow + offsetMs)
   return { wallNow, orderNow, plausibleNow: offsetMs > 0 || cluster?.isClockOutvoted?.() ? orderNow : wallNow }
 }
@@ -67,7 +67,7 @@ export class StoreClock {
    * have been purged.
    */
   get logNow(): UnixMs {
-    return asUnixMs(Math.max(this.#latestMs, this.times.plausibleNow)) // mutant: log-time-set-back
+    return asUnixMs(Math.max(this.#latestMs, this.times.plausibleNow))
   }
 
   /**

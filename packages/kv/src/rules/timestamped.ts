@@ -126,7 +126,7 @@ function isPurgeable({ type, state, deletedAt }: StoredValue, limit: UnixMs, isI
   if (isEmpty(type, state)) return deletedAt < limit
   // Keep the key while it has recent tombstones. Clock skew can date them after the deletion, and the deletion log
   // applies only later.
-  return isIdle && !hasTombstonesSince(type, state, limit) // mutant: purge-future-tombstones
+  return isIdle && !hasTombstonesSince(type, state, limit)
 }
 
 function hasTombstonesSince(type: AnyValueType, state: unknown, time: UnixMs): boolean {

@@ -85,7 +85,7 @@ export function keepConcurrentAdds(
     if (own?.epochMs === id.epochMs && own.resetAtMs === 0) raise(id.writer, { ...own, resetAtMs }) // mutant: implied-reset
     // A reset count includes concurrent increments. Send the `cleared` entry with it, or the receiver would log those
     // as cleared too.
-    if (cleared && news.get(id.writer)?.epochMs === id.epochMs) news.set(clearedName, cleared) // mutant: cleared-with-count
+    if (cleared && news.get(id.writer)?.epochMs === id.epochMs) news.set(clearedName, cleared)
     for (const count of [state.get(id.writer), arrived.get(id.writer)])
       if (count?.epochMs === id.epochMs && (!cleared || exceeds(count, cleared)))
         raise(reachedName, { ...count, resetAtMs })

@@ -203,7 +203,7 @@ function merge(
   for (const [from, count] of tableOf(incoming).entriesUnlike(stored)) {
     if (stored.get(from) === count) continue
     const checked = checkExpiry(count, expiryNow)
-    const [name, theirs] = restoredLine(stored, from, checked, context) ?? [from, checked] // mutant: count-write-back
+    const [name, theirs] = restoredLine(stored, from, checked, context) ?? [from, checked]
     // A count that is written back after its removal must not also be treated as a concurrent increment.
     if (name === from) arrived.set(name, count)
     const ours = news.get(name) ?? stored.get(name)
@@ -252,7 +252,7 @@ const without = (table: CountTable, counts: readonly (readonly [string, Count])[
 
 function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
   const table = tableOf(state)
-  const isUnused = ([name]: readonly [string, Count]): boolean => !isInUse(table, name) // mutant: lines-in-use
+  const isUnused = ([name]: readonly [string, Count]): boolean => !isInUse(table, name)
   const kept =
     olderThan === undefined
       ? table.withoutTombstones()

@@ -100,7 +100,7 @@ export class Written<T> implements Part<Written<T>> {
    * later timestamp.
    */
   get buriedAtMs(): UnixMs {
-    return asUnixMs(Math.max(this.expiresAtMs ?? 0, this.timestampMs)) // mutant: outlast-stamp
+    return asUnixMs(Math.max(this.expiresAtMs ?? 0, this.timestampMs))
   }
 
   /** Whether a store has assigned the timestamp. */
@@ -211,7 +211,7 @@ export class Written<T> implements Part<Written<T>> {
 
   writtenAfter(time: UnixMs, wallNow: UnixMs): Written<T> | undefined {
     const { isStamped, timestampMs } = this
-    const isLater = !isStamped || (timestampMs > time && isPlausible(timestampMs, wallNow)) // mutant: written-later
+    const isLater = !isStamped || (timestampMs > time && isPlausible(timestampMs, wallNow))
     return isLater ? this : undefined
   }
 
@@ -324,7 +324,7 @@ function afterKnown<T>(
   const currentMs = plausibleStamp(current, wallNow)
   if (isStamped && (bytes === undefined || (currentMs > 0 && current?.isVisible))) return written
   const knownMs = Math.max(currentMs, removedUpTo(name, isStamped ? timestampMs : context.stampMs, context))
-  if (isStamped && timestampMs > knownMs) return written // mutant: stamp-write-back
+  if (isStamped && timestampMs > knownMs) return written
   const deadline = isStamped ? expiresAtMs : expiresAtMs && expiryOf(expiresAtMs, context.expiryNow)
   return new Written<T>(stampAfter(knownMs, context), encodedWriter(written, writer), bytes, deadline)
 }

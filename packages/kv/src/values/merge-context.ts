@@ -26,5 +26,5 @@ export function removedUpTo(part: string, writtenAtMs: number, { deletions }: Me
   const { keyDeletedAt, find, latestMs } = deletions
   if (latestMs < Math.floor(writtenAtMs)) return keyDeletedAt
   const replacedMs = Math.max(find(`superseded ${part}`)?.atMs ?? 0, find(`replaced ${part}`)?.atMs ?? 0)
-  return Math.max(keyDeletedAt, find(`deleted ${part}`)?.upTo ?? 0, replacedMs) // mutant: stamp-after-log
+  return Math.max(keyDeletedAt, find(`deleted ${part}`)?.upTo ?? 0, replacedMs)
 }

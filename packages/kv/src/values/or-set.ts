@@ -200,7 +200,7 @@ class Element implements Part<Element> {
       const ours = current?.additions.get(from)
       // Ignore an early expiry from a peer with a fast clock, unless it replaces an older addition.
       const isReplacing = ours !== undefined && ours.addedAtMs < addition.addedAtMs
-      if (isExpiredEarly(addition, expiryNow) && !isReplacing) continue // mutant: believe-set-expiry
+      if (isExpiredEarly(addition, expiryNow) && !isReplacing) continue
       const theirs = expireAddition(addition, expiryNow)
       if (theirs === ours) continue
       if (
@@ -208,7 +208,7 @@ class Element implements Part<Element> {
         isLive(theirs) &&
         theirs.addedAtMs <= knownRemoval(name, from, ours, theirs.addedAtMs, context)
       ) {
-        if (!current?.isVisible && lasts(theirs) > (renewed ? lasts(renewed) : 0)) renewed = theirs // mutant: add-write-back
+        if (!current?.isVisible && lasts(theirs) > (renewed ? lasts(renewed) : 0)) renewed = theirs
         continue
       }
       const joined = ours === undefined ? theirs : join(beforeEarlyExpiry(ours, theirs, expiryNow), theirs)
@@ -580,7 +580,7 @@ function withoutPremature(tombstones: Any, stored: Any, find: FindRemoval): Any 
       addedAtMs <= (removed.additions.get(writer)?.removedUpToMs ?? 0)
     const isOutlived = ([writer]: [string, Addition]): boolean =>
       find(outlivedPart(name, writer))?.upTo === (find(`deleted ${loggedPart(name, writer)}`)?.upTo ?? -1)
-    if (live.every(isRemoved) && live.some(isOutlived)) premature.push([name, undefined]) // mutant: outlived-addition
+    if (live.every(isRemoved) && live.some(isOutlived)) premature.push([name, undefined])
   }
   return premature.length === tombstones.parts.size ? undefined : withParts<Element, Any>(tombstones, premature)
 }

@@ -226,7 +226,6 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
   ): Merged<State> => {
     const all: News<P> = []
     const parts: News<P> = []
-    // mutant: merge-entries
     for (const [name, part] of incoming) {
       const current = state.parts.get(name)
       const news = part === current ? undefined : part.newsFor(current, wallNow, writer, context, name)

@@ -20,7 +20,7 @@ const STEPS_PER_DOUBLING = 48
  */
 export function replacement(part: string, writtenAtMs: number, expiresAtMs: number): Removal {
   const steps = Math.floor(Math.log2(Math.max(1, expiresAtMs - writtenAtMs)) * STEPS_PER_DOUBLING)
-  const upTo = writtenAtMs * LIFETIME_STEPS + Math.min(steps, LIFETIME_STEPS - 1) // mutant: latest-replacement
+  const upTo = writtenAtMs * LIFETIME_STEPS + Math.min(steps, LIFETIME_STEPS - 1)
   return { part: `superseded ${part}`, upTo, atMs: writtenAtMs - 1 }
 }
 

@@ -78,7 +78,7 @@ export function withClaim(record: TickRecord, claim: Claim, nowMs: number): Tick
   const claimed = [...record.claimed, [claim.tick, claim.tick] as const].sort(([a], [b]) => a - b)
   while (claimed.length > MAX_TICK_RANGES) {
     const index = leastUsefulGap(claimed, nowMs)
-    const joined: Range = [claimed[index]![0], claimed[index + 1]![1]] // mutant: joined-range
+    const joined: Range = [claimed[index]![0], claimed[index + 1]![1]]
     claimed.splice(index, 2, joined)
   }
   return { claimed, latest: claim }
@@ -90,5 +90,5 @@ export function withClaim(record: TickRecord, claim: Claim, nowMs: number): Tick
  */
 function leastUsefulGap(claimed: readonly Range[], nowMs: number): number {
   const values = claimed.slice(1).map(([end], index) => (end - claimed[index]![1]) / Math.max(1, nowMs - end))
-  return values.indexOf(Math.min(...values)) // mutant: closed-gap
+  return values.indexOf(Math.min(...values))
 }

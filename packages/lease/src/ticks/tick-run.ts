@@ -143,7 +143,7 @@ export class TickRun<Value> {
     if (reason || options.onOverlap === 'wait' || latest?.status !== 'running' || latest.tick === tick) return reason
     // The status also stays `running` after a crash, so skip this tick only if the previous run still holds the lease.
     const { holder, isOverdue } = await this.#store.readLease(signal)
-    return holder?.endsWith(latest.runner) && !isOverdue ? 'overlap' : undefined // mutant: runner-is-alive
+    return holder?.endsWith(latest.runner) && !isOverdue ? 'overlap' : undefined
   }
 
   #reasonToSkip(record: TickRecord): SkipReason | undefined {
@@ -207,7 +207,7 @@ export class TickRun<Value> {
         await this.#finish(hold, record, { ...claim, status: 'failed' }).catch(() => {})
       throw error
     }
-    await this.#finish(hold, record, { ...claim, status: 'completed' }) // mutant: record-completion
+    await this.#finish(hold, record, { ...claim, status: 'completed' })
     return { ran: true, tick, value }
   }
 

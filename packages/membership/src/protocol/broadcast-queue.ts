@@ -145,7 +145,7 @@ export class BroadcastQueue {
     const item = this.#item(broadcast.class, NO_PEER, key, names, version, part, onFinished)
     const others = this.#lanes[broadcast.class].payloads
     const superseded = others.supersededBy(item)
-    this.#lanes[item.class].put(item) // mutant: queue-payload
+    this.#lanes[item.class].put(item)
     others.add(item)
     if (broadcast.isObsolete) this.#perishable.set(item, broadcast.isObsolete)
     for (const old of superseded) this.#finish(old, 'superseded')
@@ -343,7 +343,7 @@ export class BroadcastQueue {
   #finish(item: QueuedItem, end: BroadcastEnd): void {
     if (!this.#lanes[item.class].take(item)) return
     this.#forget(item)
-    item.onFinished?.(end) // mutant: tell-end
+    item.onFinished?.(end)
   }
 
   #forget(item: QueuedItem): void {

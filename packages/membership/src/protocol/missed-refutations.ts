@@ -52,7 +52,7 @@ export class MissedRefutations {
       if (entry?.state !== StateNumber.alive) return
       const { incarnation, address, port, meta, versions } = entry
       const alive = { type: 'alive', incarnation, node, address, port, meta, versions } as const
-      this.#changes.alive(alive, 'push-pull', answeredAt, from) // mutant: fetch-refutation
+      this.#changes.alive(alive, 'push-pull', answeredAt, from)
     })
   }
 

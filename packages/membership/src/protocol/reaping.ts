@@ -45,7 +45,6 @@ export class Reaper {
     const at = now + this.#context.tuning.gossip.toTheDeadMs + LONGER_MS
     this.#removals.delete(peer)
     this.#removals.set(peer, at)
-    // mutant: forget-the-dead
     if (this.#nextAt === NEVER) this.#tickNext(Math.max(this.#notBefore, at))
   }
 

@@ -178,12 +178,12 @@ export class Suspicions {
     const { confirmedBy, times } = suspicion
     if (
       confirmedBy.length >= times.expectedConfirmations ||
-      accuser === suspicion.accuser || // mutant: first-accuser
+      accuser === suspicion.accuser ||
       confirmedBy.includes(accuser) // mutant: accuser-counted
     )
       return false
     suspicion.confirmedBy = [...confirmedBy, accuser]
-    this.#timeouts.move(suspicion, Math.min(suspicion.at, regularEndOf(suspicion))) // mutant: confirmation-shortens
+    this.#timeouts.move(suspicion, Math.min(suspicion.at, regularEndOf(suspicion)))
     return true
   }
 

@@ -177,7 +177,7 @@ export class Inbox<Source extends { readonly member: string }> {
   #removeIfEmpty(member: string, backlog: Backlog<Source>): boolean {
     if (backlog.entries.length > 0) return false
     this.#backlogs.delete(member)
-    if (backlog.flow !== Flow.open) this.#host.setFlow(member, Flow.open) // mutant: resume-sender
+    if (backlog.flow !== Flow.open) this.#host.setFlow(member, Flow.open)
     return true
   }
 

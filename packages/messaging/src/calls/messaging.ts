@@ -623,7 +623,7 @@ export class Messaging {
 
   /** Keeps the send order: messages that are being batched go before any later input. */
   #sendPendingBatch(): void {
-    if (!this.#batcher.isEmpty) this.#batcher.send() // mutant: gathered-first
+    if (!this.#batcher.isEmpty) this.#batcher.send()
   }
 
   #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {

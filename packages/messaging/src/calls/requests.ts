@@ -191,7 +191,7 @@ export class Requests {
     else this.#counts.delete(member)
     asked.disarm?.()
     asked.stopListening?.()
-    if (!this.#slots.remove(member, id)) this.sendWaiting(member) // mutant: next-request
+    if (!this.#slots.remove(member, id)) this.sendWaiting(member)
     const hasFailed = outcome instanceof MessagingError
     this.#host.counters.sent.of(asked.name)?.record(Math.max(0, this.#host.clock.recent() - asked.startMs), hasFailed)
     if (!hasFailed) return asked.caller.answered(outcome)

@@ -107,9 +107,9 @@ export class Undelivered {
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
   released(member: string): void {
     this.#cutOffFrom ??= this.#findCutOff()
-    this.#warnOf(this.#cutOffFrom) // mutant: warn-retained
+    this.#warnOf(this.#cutOffFrom)
     if (!isLive(this.#host.memberlist.member(member)?.status)) return
-    this.#warnOf([member]) // mutant: warn-released
+    this.#warnOf([member])
     if (this.#released.has(member)) return
     this.#released.add(member)
     // The caller may end the process before the watch repeats this.
@@ -119,7 +119,7 @@ export class Undelivered {
 
   /** Called for each broadcast and topic message, even if no call waits for it. */
   addressed(hasRecipients = true): void {
-    if (!this.#hasAddressed) this.#warnOfSeeds() // mutant: warn-unreached-seeds
+    if (!this.#hasAddressed) this.#warnOfSeeds()
     if (!this.#isAging) void this.#age()
     if (this.#neverListed.length > 0) this.#warnOfUnlisted()
     this.#cutOffFrom ??= this.#findCutOff()
@@ -129,9 +129,8 @@ export class Undelivered {
     }
     this.#unsentAtMs = Number.NEGATIVE_INFINITY
     const counts = this.#addressedWhileCutOff
-    // mutant: count-unknown-subscribers
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
-    this.#warnOf(this.#cutOffFrom) // mutant: warn-minority
+    this.#warnOf(this.#cutOffFrom)
   }
 
   /** The dead and suspect members, if the others have no majority without one of them. A joiner lists neither kind. */
@@ -145,7 +144,7 @@ export class Undelivered {
 
   /** Records members that were cut off before this one joined. All witnesses may crash before they return. */
   skipped(members: readonly string[]): void {
-    this.#skipped = members // mutant: warn-skipped-half
+    this.#skipped = members
   }
 
   /** Like {@link skipped}, for a member that has yet to send. It may crash before it can report them in a leave. */
@@ -198,7 +197,6 @@ export class Undelivered {
     const live = this.#liveMembers()
     // With up to three members, any recipient's acknowledgement is the answer of a majority.
     const isAcknowledged = live.length <= 2 && system.now() - this.#unsentAtMs >= UNNOTICED_MS
-    // mutant: confirm-contact
     if (isAcknowledged || this.#settledCount === topics.publishedCount || signal.aborted) return
     this.#settledCount = topics.publishedCount
     // The leave may end before the poll does.
@@ -235,7 +233,6 @@ export class Undelivered {
       this.#warnedOf = new Set(counts.keys())
       this.#warnedAtMs = this.#host.system.now()
       void this.#watch()
-      // mutant: warn-early
       if (counts.size > 0) this.#host.reports.unacknowledged(counts)
     })
   }
@@ -265,7 +262,6 @@ export class Undelivered {
         else this.#released.delete(member)
       // The end of an outage re-arms the warning.
       const cutOff = this.#findCutOff()
-      // mutant: rearm-warning
       for (const member of this.#warnedOf)
         if (isListed(member) && !lacking.has(member) && !cutOff.includes(member)) this.#warnedOf.delete(member)
     }
@@ -273,7 +269,6 @@ export class Undelivered {
   }
 
   #announceBacklog(member: string): void {
-    // mutant: announce-backlog
     this.#host.memberlist.sendNotice(member, this.#host.messaging.notice('backlog'))
   }
 
@@ -301,8 +296,7 @@ export class Undelivered {
     const lacking = Array.from(counts.keys())
     const { hasSender, addresses } = this.#host.unreachedSeeds
     // A sender cannot rely on the members that it lists, which may have crashed or be stopping too.
-    const mustReport = this.#hasAddressed || (hasSender && this.#liveMembers().length === 0) // mutant: warn-at-any-stop
-    // mutant: warn-never-joined
+    const mustReport = this.#hasAddressed || (hasSender && this.#liveMembers().length === 0)
     if (mustReport) for (const address of addresses) counts.set(address, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return lacking
@@ -339,7 +333,6 @@ export class Undelivered {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     const { memberlist, messaging, topics } = this.#host
-    // mutant: test-reachability
     if (type === 'suspect' && this.#hasAddressed) void this.#reachability.test()
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
     this.#cutOffFrom = undefined
@@ -379,10 +372,11 @@ export class Undelivered {
   /** The other live members that may be receivers or witnesses. */
   #liveMembers(): string[] {
     const { memberlist, messaging } = this.#host
-    return memberlist.members().flatMap(({ name, isSelf, status }) =>
-      // mutant: exclude-go-witnesses
-      !isSelf && isLive(status) && !messaging.isMemberlistOnly(name) ? [name] : [],
-    )
+    return memberlist
+      .members()
+      .flatMap(({ name, isSelf, status }) =>
+        !isSelf && isLive(status) && !messaging.isMemberlistOnly(name) ? [name] : [],
+      )
   }
 }
 

@@ -70,7 +70,7 @@ export class UnreachedSeeds {
     const { size } = this.#inherited
     for (const [address, seed] of unreached.slice(0, MAX_SHARED_SEEDS).map(decodeNames))
       if (address && seed && !seeds.has(seed) && !known.has(address) && this.#inherited.size < MAX_SHARED_SEEDS)
-        this.#inherited.set(address, seed) // mutant: inherit-unreached-seeds
+        this.#inherited.set(address, seed)
     // The other member may not know that this one has sent.
     const mustReply = this.hasSender && hasSender !== true && this.#inherited.size > size
     this.hasSender ||= hasSender === true

@@ -37,7 +37,6 @@ export class UnwitnessedAbsence {
     this.#host = host
     host.memberlist.on('member', (event) => this.#memberChanged(event))
     // A joiner does not list the members that its seed suspects.
-    // mutant: doubt-refuted-suspicion
     host.memberlist.onSuspected = (by) => this.returned(by)
   }
 
@@ -53,7 +52,6 @@ export class UnwitnessedAbsence {
     this.#disarm ??= system.arm(SETTLING_MS, () => {
       this.#disarm = undefined
       const named = known ?? find()
-      // mutant: gap-among-go-members
       if (named !== undefined) gap(named)
     })
   }
@@ -67,7 +65,6 @@ export class UnwitnessedAbsence {
     const suspects = live.filter((name) => memberlist.member(name)?.status === 'suspect')
     const lost = [...new Set([...suspects, ...this.#cutOffFrom, ...this.#recentlyDead()])]
     const isCutOff = lost.length >= live.length - suspects.length && !lost.some((name) => messaging.process(name))
-    // mutant: warn-among-go-members
     if (isCutOff && !this.#hasWarned) unacknowledged(new Map(lost.map((name) => [name, 1])))
     this.#hasWarned = isCutOff
   }
@@ -95,7 +92,6 @@ export class UnwitnessedAbsence {
       (await withTimeout(system, CONTACT_TIMEOUT_MS, signal, (limit) =>
         memberlist.exchangeWith(peer, { signal: limit }),
       ).catch(() => false))
-    // mutant: confirm-go-contact
     return reached !== undefined || isExchanged ? [] : [...live, ...this.#cutOffFrom]
   }
 
@@ -112,7 +108,6 @@ export class UnwitnessedAbsence {
     if (type === 'fail') this.#died(name)
     if (type !== 'join') return
     // A memberlist-only member does not say whether it has restarted, or has had other company meanwhile.
-    // mutant: doubt-returned-go-member
     if (this.#deaths.delete(name) && !this.#host.messaging.process(name)) this.returned(name)
     if (this.#cutOffFrom.size === 0) return
     // A new name may be on either side, so the partition ends with a known one, or once the dead are outnumbered.

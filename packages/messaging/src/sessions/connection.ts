@@ -134,7 +134,6 @@ export class Connection<Call> {
     if (this.#mustRetransmit && this.isWriting)
       for (const batch of session.inFlight()) if (batch.sequence > this.#written) written.push(this.#encode(batch, now))
     this.#mustRetransmit = false
-    // mutant: wait-for-slow
     while (this.isWriting && this.#unconfirmedBytes + MAX_GATHERED_BYTES <= MAX_UNCONFIRMED_BYTES) {
       const batch = session.nextBatch(sequences.last + 1, this.peerFlow !== Flow.open)
       if (batch === undefined) break
@@ -184,7 +183,7 @@ export class Connection<Call> {
       this.#epoch = epoch
       return
     }
-    this.#mustRetransmit = true // mutant: retransmit
+    this.#mustRetransmit = true
     this.#isReplacement = isReplacement
     if (isReplacement) this.#isFlowSent = false
   }
@@ -265,7 +264,7 @@ export class Connection<Call> {
   #encode({ sequence, parts, sizeBytes }: Batch<Call>, now: number): Uint8Array {
     const writer = new BatchWriter(sizeBytes + BATCH_OVERHEAD_BYTES)
     if (this.session.isResumable) writer.write({ kind: 'sequence', count: sequence })
-    if (this.#epoch !== undefined) writer.write({ kind: 'epoch', count: this.#epoch }) // mutant: tell-epoch
+    if (this.#epoch !== undefined) writer.write({ kind: 'epoch', count: this.#epoch })
     this.#epoch = undefined
     for (const { bytes, chunk } of parts)
       if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })

@@ -39,7 +39,7 @@ export function judge<Call>(
   const { isUnconfirmed, isQuiet, isClosing, usedAtMs, waitsSinceMs } = connection
   if (overdueMs(connection, now) >= STALL_MS) return 'stalled'
   if (isQuiet && now - usedAtMs >= (isClosing ? STALL_MS : IDLE_MS)) return isClosing ? 'idle' : 'unused'
-  const isSilent = !isUnconfirmed && !isQuiet && now - waitsSinceMs >= KEEPALIVE_MS // mutant: ask-the-silent
+  const isSilent = !isUnconfirmed && !isQuiet && now - waitsSinceMs >= KEEPALIVE_MS
   return isSilent ? 'silent' : undefined
 }
 
@@ -59,7 +59,7 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
  * TCP's retransmissions queue behind that data and are lost again.
  */
 export function toleranceMs<Call>({ roundTripMs = 0, session }: Connection<Call>, now: number): number {
-  const isCongested = now - session.congestedAtMs < CONGESTED_MS // mutant: tolerate-congestion
+  const isCongested = now - session.congestedAtMs < CONGESTED_MS
   return isCongested ? MAX_TOLERANCE_MS : Math.min(2 * roundTripMs, MAX_TOLERANCE_MS)
 }
 

@@ -254,7 +254,7 @@ export class Outbox<Call> {
   /** Returns the lane in which a segment must wait, or `undefined` if it can be sent now. */
   #laneFor({ traffic, bytes }: Segment<Call>, splits: boolean, isPaused: boolean): Fifo<Segment<Call>> | undefined {
     const own = traffic === 'store' ? STORE_LANE : isMessage(traffic) ? MESSAGE_LANE : undefined
-    const isBehind = own !== undefined && (this.#lanes?.[own]?.length ?? 0) > 0 // mutant: stay-behind-large
+    const isBehind = own !== undefined && (this.#lanes?.[own]?.length ?? 0) > 0
     const isLarge = splits && bytes.length > MAX_GATHERED_BYTES // mutant: split-large
     if (!isBehind && !isLarge && !(isPaused && own === MESSAGE_LANE)) return undefined
     this.#lanes ??= Array.from({ length: LANE_COUNT }, () => new Fifo())

@@ -98,7 +98,7 @@ export class Retention<Call> {
 
   /** Called when membership lists a member as alive again. */
   joined(peer: Peer<Call>): void {
-    if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer) // mutant: gap-after-expiry
+    if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
     // That close belongs to the process that has left, and says nothing about the link to its successor.
     if (peer.hasLeft) peer.closedAtMs = undefined
     peer.hasLeft = false

@@ -136,7 +136,7 @@ export class PauseWaits {
     const awaited = new Map<string, Set<string>>()
     for (const [origin, topic] of local.concat(remote)) addTo(awaited, origin, topic)
     for (const [origin, topic] of local) {
-      if (!leadsTo(awaited, topic, origin)) continue // mutant: break-cycle
+      if (!leadsTo(awaited, topic, origin)) continue
       addTo(this.#cycles, origin, topic)
       this.#release(topic, origin)
     }

@@ -329,7 +329,7 @@ export class Routes {
   }
 
   #syncMs({ member }: Route): number {
-    return TOPIC_SYNC_MS + Math.floor(this.#host.toleranceMs(member)) // mutant: tolerate-slow-sync
+    return TOPIC_SYNC_MS + Math.floor(this.#host.toleranceMs(member))
   }
 
   #awaitUpdate(route: Route): void {
@@ -392,7 +392,7 @@ export class Routes {
     if (error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
     // The gap arrives only if this process survives until then.
-    this.#host.released(route.member) // mutant: warn-discarded-topic
+    this.#host.released(route.member)
     // When the send queue is full, the session itself replaces the frame with a gap.
     if (error.code === 'MEMBER_SLOW') return
     route.loss = 'unreported'

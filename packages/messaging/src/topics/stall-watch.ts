@@ -43,6 +43,6 @@ export class StallWatch {
     this.#disarm = Number.isFinite(nextMs)
       ? this.#system.arm(Math.max(nextMs, CHECK_INTERVAL_MS), () => this.#check())
       : undefined
-    for (const each of stalled) each.stall() // mutant: report-stall
+    for (const each of stalled) each.stall()
   }
 }

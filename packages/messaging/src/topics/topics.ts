@@ -123,7 +123,7 @@ export class Topics implements TopicsPort {
   }
 
   connected(member: string): void {
-    this.#subscriptions.feeds.connected(member) // mutant: resume-updates
+    this.#subscriptions.feeds.connected(member)
   }
 
   /** The number of messages that this member has published. */

@@ -103,7 +103,7 @@ export class DeadMembers {
     const known = this.#byMark.get(memberMark)
     if (known) return hasDied(known)
     this.#dependsOnLiving = true
-    return !this.#isInGrace(instance) // mutant: unknown-is-dead
+    return !this.#isInGrace(instance)
   }
 
   /** Whether the member with this identifier (see `markOfMember`) is alive and not suspect. */

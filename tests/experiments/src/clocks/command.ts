@@ -1,5 +1,6 @@
 /** `npm run simulate -- clocks`: tests the store of whole nodes under clock skew, deletions, expiry and write-backs. */
 import { parseArgs } from 'node:util'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
 import { grouped } from '../swarm/report.ts'
 import { type ClocksCase, type Key, keys, typeOf } from './case.ts'
@@ -8,9 +9,10 @@ import { timeText } from './history.ts'
 import type { ClocksViolation } from './invariants.ts'
 import { clocksTrial } from './trial.ts'
 
+const DEFAULT_SEEDS = 100
+
 const usage = `npm run simulate -- clocks [options]
-  --seeds N     runs, one a seed (100)
-  --from S      the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
   --brief       omit the history of each violation
   --seed S      instead: one run
   --shrink KEY  with --seed: remove every step that the violation on this key does not need`
@@ -20,8 +22,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seeds: { type: 'string', default: '100' },
-      from: { type: 'string', default: '1' },
+      ...seedOptions,
       brief: { type: 'boolean', default: false },
       seed: { type: 'string' },
       shrink: { type: 'string' },
@@ -32,10 +33,9 @@ export async function run(args: readonly string[]): Promise<number> {
     console.log(usage)
     return 0
   }
-  if (values.seed === undefined)
-    return many(wholeNumber('from', values.from, 0), wholeNumber('seeds', values.seeds, 1), values.brief)
+  if (values.seed === undefined) return many(new SeedBudget(values, DEFAULT_SEEDS), values.brief)
   const seed = wholeNumber('seed', values.seed, 0)
-  if (values.shrink === undefined) return many(seed, 1, values.brief)
+  if (values.shrink === undefined) return many(new SeedBudget({ from: values.seed }, 1), values.brief)
   return shrink(drawClocksCase(seed), oneOf('shrink', values.shrink, keys))
 }
 
@@ -47,10 +47,10 @@ function report({ seed, size, hasDataDir }: ClocksCase, violation: ClocksViolati
   console.error(`  again: npm run simulate -- clocks --seed ${seed}${key ? ` --shrink ${key}` : ''}\n`)
 }
 
-async function many(from: number, seeds: number, isBrief: boolean): Promise<number> {
+async function many(seeds: SeedBudget, isBrief: boolean): Promise<number> {
   const sums = new Map<string, number>()
   let failedCount = 0
-  for (let seed = from; seed < from + seeds; seed++) {
+  for (const seed of seeds) {
     const each = drawClocksCase(seed)
     const { violations, counts } = await clocksTrial(each)
     for (const [name, count] of Object.entries(counts)) sums.set(name, (sums.get(name) ?? 0) + count)
@@ -60,7 +60,7 @@ async function many(from: number, seeds: number, isBrief: boolean): Promise<numb
   console.log('What happened:')
   for (const name of [...sums.keys()].sort())
     console.log(`  ${name.padEnd(24)} ${grouped(sums.get(name)!).padStart(15)}`)
-  console.log(`\n${grouped(seeds)} runs, ${grouped(failedCount)} violated an invariant`)
+  console.log(`\n${grouped(seeds.usedCount)} runs, ${grouped(failedCount)} violated an invariant`)
   return failedCount > 0 ? 1 : 0
 }
 

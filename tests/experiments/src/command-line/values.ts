@@ -10,6 +10,14 @@ export function wholeNumber(name: string, text: string, least: number): number {
   return value
 }
 
+/** Parses a number above zero, which may be a fraction. */
+export function positiveNumber(name: string, text: string): number {
+  const value = numberOf(text)
+  if (!Number.isFinite(value) || value <= 0)
+    throw new UsageError(`--${name} must be a number above 0, not ${quoted(text)}`)
+  return value
+}
+
 /** Parses a virtual time in milliseconds. */
 export function worldTime(name: string, text: string): number {
   const value = numberOf(text)

@@ -2,7 +2,8 @@
  * `npm run simulate -- delivery`: tests the messaging of whole nodes under broken links, partitions, pauses and
  * misbehaving listeners.
  */
-import { runCommand } from '../nodes/seeds.ts'
+import { parseArgs } from 'node:util'
+import { commandOptions, runCommand } from '../nodes/seeds.ts'
 import { drawDeliveryCase } from './case.ts'
 import { timeText } from './history.ts'
 import type { DeliveryViolation } from './invariants.ts'
@@ -12,11 +13,19 @@ const replayUsage = `  --seed S      instead: one run, with its trace of faults,
   --about TEXT  with --seed: also trace the calls and messages whose line contains this, such as "m1#1" or "call 42)"`
 
 /** Returns 0 if no invariant was violated. */
-export const run = (args: readonly string[]): Promise<number> =>
-  runCommand(
-    { command: 'delivery', replayUsage, trial: (seed) => deliveryTrial(drawDeliveryCase(seed)), described, replay },
-    args,
+export async function run(args: readonly string[]): Promise<number> {
+  const { values } = parseArgs({ args: [...args], options: { ...commandOptions, about: { type: 'string' } } })
+  return runCommand(
+    {
+      command: 'delivery',
+      replayUsage,
+      trial: (seed) => deliveryTrial(drawDeliveryCase(seed)),
+      described,
+      replay: (seed) => replay(seed, values.about),
+    },
+    values,
   )
+}
 
 const described = ({ checker, atMs, what }: DeliveryViolation): string => `${checker} at ${timeText(atMs)}: ${what}`
 

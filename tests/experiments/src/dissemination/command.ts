@@ -3,15 +3,17 @@
  * with gossip alone.
  */
 import { parseArgs } from 'node:util'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
 import { median } from '../statistics/summary.ts'
 import { type DisseminationCase, describeCase, drawCase } from './case.ts'
 import { check, missed, type Outcome, p99 } from './laws.ts'
 import type { Measurement } from './trial.ts'
 
+const DEFAULT_SEEDS = 60
+
 const usage = `npm run simulate -- dissemination [options]
-  --seeds N     runs, one a seed (60)
-  --from S      the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
   --nodes MAX   members at most (100)
   --size N      instead: one healthy cluster of this size, for its messages and connections`
 
@@ -20,8 +22,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seeds: { type: 'string', default: '60' },
-      from: { type: 'string', default: '1' },
+      ...seedOptions,
       nodes: { type: 'string', default: '100' },
       size: { type: 'string' },
       help: { type: 'boolean', default: false },
@@ -31,19 +32,21 @@ export async function run(args: readonly string[]): Promise<number> {
     console.log(usage)
     return 0
   }
-  const [from, maxNodes] = [wholeNumber('from', values.from, 0), wholeNumber('nodes', values.nodes, 2)]
-  const cases =
-    values.size === undefined
-      ? Array.from({ length: wholeNumber('seeds', values.seeds, 1) }, (_, index) => drawCase(from + index, maxNodes))
-      : [healthyCase(from, wholeNumber('size', values.size, 2))]
+  const maxNodes = wholeNumber('nodes', values.nodes, 2)
+  const size = values.size === undefined ? undefined : wholeNumber('size', values.size, 2)
+  const seeds = new SeedBudget(values, size === undefined ? DEFAULT_SEEDS : 1)
   let brokenCount = 0
-  for (const each of cases) {
+  for (const seed of seeds) {
+    const each = size === undefined ? drawCase(seed, maxNodes) : healthyCase(seed, size)
     const outcome = await check(each)
     console.log(`${describeCase(each)}\n  ${figures(each, outcome)}`)
     for (const { checker, what } of outcome.violations) console.log(`  BROKE ${checker}: ${what}`)
-    if (outcome.violations.length > 0) brokenCount++
+    if (outcome.violations.length === 0) continue
+    brokenCount++
+    const cluster = size === undefined ? `--nodes ${maxNodes}` : `--size ${size}`
+    console.error(`  again: npm run simulate -- dissemination --from ${seed} --seeds 1 ${cluster}`)
   }
-  console.log(`\n${cases.length} seeds, ${brokenCount} broke a law`)
+  console.log(`\n${seeds.usedCount} seeds, ${brokenCount} broke a law`)
   return brokenCount > 0 ? 1 : 0
 }
 

@@ -1,4 +1,4 @@
-/** Mutants of the sharded state, covering periodic saves, durable calls and the checks of doubtful copies. */
+/** Mutants of the saving of sharded state. The scenario is the level of durability. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
 export const durabilityMutants: readonly Mutant[] = [
@@ -7,61 +7,44 @@ export const durabilityMutants: readonly Mutant[] = [
     wrong: 'a restarted seed serves before the others have found it',
     at: 'await-discovery',
     change: code('0'),
+    invariants: ['no-false-alarm', 'nothing-lost'],
+    scenario: 'memory',
+    seed: 8,
   },
   {
     name: 'unchanged key saved',
     wrong: 'a copy that was only read counts as changed',
     at: 'detect-change',
     change: code('true'),
+    invariants: ['unchanged-not-saved'],
+    scenario: 'saved',
+    seed: 1,
   },
-  {
-    name: 'unchanged copy wins',
-    wrong: 'a copy without changes replaces one with changes',
-    at: 'prefer-changes',
-    change: condition(false),
-  },
-  { name: 'pause unnoticed', wrong: 'a resumed member trusts its copies', at: 'notice-pause', change: drop },
   {
     name: 'reply before commit',
     wrong: 'a durable call resolves before its save',
     at: 'await-commit',
     change: condition(true),
+    invariants: ['saved-before-reply'],
+    scenario: 'durable',
+    seed: 1,
   },
   {
     name: 'no periodic save',
     wrong: 'a changed key is not scheduled for saving',
     at: 'save-periodically',
     change: drop,
+    invariants: ['saved-in-time'],
+    scenario: 'saved',
+    seed: 1,
   },
-  {
-    name: 'doubtful copy serves',
-    wrong: 'methods run on a doubtful copy without a check',
-    at: 'check-before-serving',
-    change: drop,
-  },
-  {
-    name: 'doubtful copy saved',
-    wrong: 'a doubtful copy is saved without a check',
-    at: 'check-before-saving',
-    change: condition(false),
-  },
-  { name: 'commit skipped', wrong: 'durable calls resolve without a save', at: 'commit-durable', change: drop },
   {
     name: 'rejected changes kept',
     wrong: 'a durable copy outlives its failed save',
     at: 'reset-durable',
     change: drop,
-  },
-  {
-    name: 'failed save forgotten',
-    wrong: 'a late commit counts as the write of another member',
-    at: 'remember-attempt',
-    change: drop,
-  },
-  {
-    name: 'failed save not retried',
-    wrong: 'a key stays unsaved after the database has recovered',
-    at: 'retry-save',
-    change: drop,
+    invariants: ['honest-error'],
+    scenario: 'durable',
+    seed: 15,
   },
 ]

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'
 import { readCaseText } from '../command-line/case-text.ts'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
 import { isWorker, runPool, type SeedRequest, serve } from '../swarm/pool.ts'
 import { drawKvCase, type KvCase, type KvCaseOptions } from './case.ts'
@@ -12,9 +13,10 @@ import { runKvCase, runKvSeed } from './run.ts'
 import { storeLog } from './store-log.ts'
 import type { KvResult } from './trial.ts'
 
+const DEFAULT_SEEDS = 200
+
 const usage = `npm run simulate -- kv [options]
-  --seeds N     runs, one a seed (200)
-  --from S      the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
   --nodes MAX   members at most (20)
   --workers W   processes that run at the same time (2)
 and one of them again:
@@ -33,8 +35,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seeds: { type: 'string', default: '200' },
-      from: { type: 'string', default: '1' },
+      ...seedOptions,
       nodes: { type: 'string', default: '20' },
       workers: { type: 'string', default: '2' },
       seed: { type: 'string' },
@@ -51,14 +52,13 @@ export async function run(args: readonly string[]): Promise<number> {
   const { seed, case: text, about } = values
   if (text !== undefined) return again(readCaseText(text, kvCaseForm), about)
   if (seed !== undefined) return again(drawKvCase(wholeNumber('seed', seed, 0), options), about)
-  const from = wholeNumber('from', values.from, 0)
-  return many(from, wholeNumber('seeds', values.seeds, 1), wholeNumber('workers', values.workers, 1), options)
+  return many(new SeedBudget(values, DEFAULT_SEEDS), wholeNumber('workers', values.workers, 1), options)
 }
 
-async function many(from: number, count: number, workers: number, options: KvCaseOptions): Promise<number> {
+async function many(seeds: SeedBudget, workers: number, options: KvCaseOptions): Promise<number> {
   let total = nothing
   function* requests(): Generator<SeedRequest<KvCaseOptions>, void> {
-    for (let seed = from; seed < from + count; seed++) yield { seed, options }
+    for (const seed of seeds) yield { seed, options }
   }
   const program = { file: fileURLToPath(new URL('../src/main.mjs', import.meta.url)), args: ['kv'] }
   await runPool<KvCaseOptions, KvResult>(program, workers, requests(), ({ seed, result }) => {
@@ -70,7 +70,7 @@ async function many(from: number, count: number, workers: number, options: KvCas
   console.log(kvReport(total))
   const missing = vacantRows(total)
   for (const each of missing) console.log(each)
-  return total.breaks.length > 0 || (count >= ENOUGH_SEEDS && missing.length > 0) ? 1 : 0
+  return total.breaks.length > 0 || (!seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS && missing.length > 0) ? 1 : 0
 }
 
 /** Replays one case, and prints all of its violations. */

@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'
 import { readCaseText } from '../command-line/case-text.ts'
 import { withFewerSteps } from '../command-line/fewer-steps.ts'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
 import { isWorker, runPool, type SeedRequest, serve } from '../swarm/pool.ts'
 import { grouped } from '../swarm/report.ts'
@@ -14,9 +15,10 @@ import { drawLeaseCase, type LeaseCase, leaseCaseForm } from './case.ts'
 import { type LeaseCounts, noCounts } from './laws.ts'
 import { leaseTrial } from './trial.ts'
 
+const DEFAULT_SEEDS = 100_000
+
 const usage = `npm run simulate -- leases [options]
-  --seeds N     histories, one a seed (100,000)
-  --from S      the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
   --members MAX processes at most (5)
   --workers W   processes that run at the same time (2)
 and one of them again, as small as it can be made:
@@ -45,8 +47,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seeds: { type: 'string', default: '100000' },
-      from: { type: 'string', default: '1' },
+      ...seedOptions,
       members: { type: 'string', default: '5' },
       workers: { type: 'string', default: '2' },
       seed: { type: 'string' },
@@ -61,8 +62,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const maxMembers = wholeNumber('members', values.members, 2)
   if (values.case !== undefined) return again(readCaseText(values.case, leaseCaseForm))
   if (values.seed !== undefined) return again(drawLeaseCase(wholeNumber('seed', values.seed, 0), maxMembers))
-  const from = wholeNumber('from', values.from, 0)
-  return many(from, wholeNumber('seeds', values.seeds, 1), wholeNumber('workers', values.workers, 1), maxMembers)
+  return many(new SeedBudget(values, DEFAULT_SEEDS), wholeNumber('workers', values.workers, 1), maxMembers)
 }
 
 function runBlock({ seed: from, options: { count, maxMembers } }: SeedRequest<Block>): BlockResult {
@@ -73,12 +73,11 @@ function runBlock({ seed: from, options: { count, maxMembers } }: SeedRequest<Bl
   return { ...counts, breaks }
 }
 
-async function many(from: number, seeds: number, workers: number, maxMembers: number): Promise<number> {
+async function many(seeds: SeedBudget, workers: number, maxMembers: number): Promise<number> {
   const sums = noCounts()
   let breaks = 0
   function* requests(): Generator<SeedRequest<Block>, void> {
-    for (let seed = from; seed < from + seeds; seed += BLOCK)
-      yield { seed, options: { count: Math.min(BLOCK, from + seeds - seed), maxMembers } }
+    for (const { seed, count } of seeds.blocks(BLOCK)) yield { seed, options: { count, maxMembers } }
   }
   const program = { file: fileURLToPath(new URL('../src/main.mjs', import.meta.url)), args: ['leases'] }
   await runPool<Block, BlockResult>(program, workers, requests(), ({ result }) => {
@@ -98,9 +97,9 @@ async function many(from: number, seeds: number, workers: number, maxMembers: nu
     for (const [name, count] of Object.entries(counts).sort(([a], [b]) => a.localeCompare(b)))
       console.log(`  ${name.padEnd(34)} ${grouped(count).padStart(15)}`)
   }
-  console.log(`\n${grouped(seeds)} histories, ${grouped(breaks)} broke a law`)
+  console.log(`\n${grouped(seeds.usedCount)} histories, ${grouped(breaks)} broke a law`)
   const isIdle = Object.values(sums.evaluations).includes(0)
-  return breaks > 0 || (seeds >= ENOUGH_SEEDS && isIdle) ? 1 : 0
+  return breaks > 0 || (!seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS && isIdle) ? 1 : 0
 }
 
 /** Replays one history, and prints its violation. */

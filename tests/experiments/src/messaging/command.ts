@@ -5,6 +5,7 @@
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { readCaseText } from '../command-line/case-text.ts'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
 import { isWorker, runPool, type SeedRequest, serve } from '../swarm/pool.ts'
 import { drawMessagingCase, type MessagingCase, messagingCaseForm } from './case.ts'
@@ -12,9 +13,10 @@ import { messagingLaws } from './journal.ts'
 import { guardedMessagingTrial, smallerCase } from './run.ts'
 import type { MessagingResult } from './trial.ts'
 
+const DEFAULT_SEEDS = 500
+
 const usage = `npm run simulate -- messaging [options]
-  --seeds N     runs, one a seed (500)
-  --from S      the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
   --nodes MAX   members at most (5)
   --workers W   processes that run at the same time (2)
 and one of them again, as small as it can be made:
@@ -33,8 +35,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seeds: { type: 'string', default: '500' },
-      from: { type: 'string', default: '1' },
+      ...seedOptions,
       nodes: { type: 'string', default: '5' },
       workers: { type: 'string', default: '2' },
       seed: { type: 'string' },
@@ -49,17 +50,16 @@ export async function run(args: readonly string[]): Promise<number> {
   const maxNodes = wholeNumber('nodes', values.nodes, 2)
   if (values.case !== undefined) return again(readCaseText(values.case, messagingCaseForm))
   if (values.seed !== undefined) return again(drawMessagingCase(wholeNumber('seed', values.seed, 0), maxNodes))
-  const from = wholeNumber('from', values.from, 0)
-  return many(from, wholeNumber('seeds', values.seeds, 1), wholeNumber('workers', values.workers, 1), maxNodes)
+  return many(new SeedBudget(values, DEFAULT_SEEDS), wholeNumber('workers', values.workers, 1), maxNodes)
 }
 
-async function many(from: number, count: number, workers: number, maxNodes: number): Promise<number> {
+async function many(seeds: SeedBudget, workers: number, maxNodes: number): Promise<number> {
   const counts = new Map<string, number>()
   const evaluations = new Map<string, number>(Object.keys(messagingLaws).map((law) => [law, 0]))
   const broken: number[] = []
   let events = 0
   function* requests(): Generator<SeedRequest<number>, void> {
-    for (let seed = from; seed < from + count; seed++) yield { seed, options: maxNodes }
+    for (const seed of seeds) yield { seed, options: maxNodes }
   }
   const program = { file: fileURLToPath(new URL('../src/main.mjs', import.meta.url)), args: ['messaging'] }
   await runPool<number, MessagingResult>(program, workers, requests(), ({ seed, result }) => {
@@ -85,9 +85,9 @@ async function many(from: number, count: number, workers: number, maxNodes: numb
   }
   const idle = Array.from(evaluations).filter(([law, value]) => value === 0 && law !== 'no-exception')
   console.log(
-    `\n${count} seeds, ${events} events, ${broken.length} broke a law${broken.length > 0 ? `: ${broken}` : ''}`,
+    `\n${seeds.usedCount} seeds, ${events} events, ${broken.length} broke a law${broken.length > 0 ? `: ${broken}` : ''}`,
   )
-  return broken.length > 0 || (count >= ENOUGH_SEEDS && idle.length > 0) ? 1 : 0
+  return broken.length > 0 || (!seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS && idle.length > 0) ? 1 : 0
 }
 
 /** Replays one case, and prints all of its violations. */

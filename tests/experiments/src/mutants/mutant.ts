@@ -3,21 +3,30 @@
  * a mutant changes, at its end or on the line above. The target is located by syntax, so the line may be edited and
  * moved.
  */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
+import { checkoutRoot } from '../../../released/sources.ts'
 
-export interface Mutant {
+/** A change to one marked line, which is activated by its name. */
+export interface Switch {
   readonly name: string
-  /** A human-readable description of the injected bug. */
-  readonly wrong: string
   /** The name in the comment that marks the line. */
   readonly at: string
   readonly change: Change
-  /** A second safeguard that would hide the bug, and is disabled with it. */
-  readonly fallback?: Pick<Mutant, 'at' | 'change'>
-  /** The invariant that must catch it. Default: any. */
-  readonly invariant?: string
+}
+
+/** A case of a simulation. `trials.ts` defines which scenarios each simulation has. */
+export interface CaseId {
+  readonly seed: number
+  readonly scenario?: string | undefined
+}
+
+export interface Mutant<Invariant extends string = string> extends Switch, CaseId {
+  /** A human-readable description of the injected bug. */
+  readonly wrong: string
+  /** The invariants that the bug must violate in its case. No other mutant of the simulation names them. */
+  readonly invariants: readonly [Invariant, ...Invariant[]]
 }
 
 /** Selects a replacement from the syntax nodes that begin on the marked line, which are passed outermost first. */
@@ -46,6 +55,15 @@ export const markedFiles = (folder: string): readonly MarkedFile[] =>
     })
     .filter(({ marks }) => marks.length > 0)
 
+/** All marked files of the packages. */
+export function markedSources(): readonly MarkedFile[] {
+  const packages = join(checkoutRoot(), 'packages')
+  return readdirSync(packages)
+    .map((name) => join(packages, name, 'src'))
+    .filter(existsSync)
+    .flatMap(markedFiles)
+}
+
 /** A mutant's replacement for one whole expression or statement. */
 export interface Mutation extends Replacement {
   readonly name: string
@@ -55,7 +73,7 @@ export interface Mutation extends Replacement {
 }
 
 /** Locates the code that a mutant changes. Throws unless its marker occurs exactly once. */
-export function locate(files: readonly MarkedFile[], { name, at, change }: Mutant): Mutation {
+export function locate(files: readonly MarkedFile[], { name, at, change }: Switch): Mutation {
   const places = files.flatMap((file) => file.marks.filter((mark) => mark === at).map(() => file))
   const [file] = places
   if (!file || places.length > 1)

@@ -1,9 +1,11 @@
 /**
  * `npm run simulate -- nodes`: whole nodes, as `createNode` makes them, under the operations of an ordinary deployment.
  */
+
+import { parseArgs } from 'node:util'
 import { drawNodesCase } from './case.ts'
 import type { NodesViolation } from './laws.ts'
-import { runCommand } from './seeds.ts'
+import { commandOptions, runCommand } from './seeds.ts'
 import { nodesTrial } from './trial.ts'
 
 const replayUsage = `  --seed S      instead: one run, with its case and its violations`
@@ -12,7 +14,7 @@ const replayUsage = `  --seed S      instead: one run, with its case and its vio
 export const run = (args: readonly string[]): Promise<number> =>
   runCommand(
     { command: 'nodes', replayUsage, trial: (seed) => nodesTrial(drawNodesCase(seed)), described, replay },
-    args,
+    parseArgs({ args: [...args], options: commandOptions }).values,
   )
 
 const described = ({ checker, after, atMs, what }: NodesViolation): string =>

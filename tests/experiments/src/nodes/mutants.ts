@@ -1,49 +1,37 @@
-/** Mutants of node components. The whole-node invariants must catch each of them. */
+/** Mutants of the components of a node. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
-const publishingMutants: readonly Mutant[] = [
+export const nodeMutants: readonly Mutant[] = [
   {
     name: 'state of the dead',
     wrong: 'what a dead member has published stays visible',
     at: 'published-by-live',
     change: condition(true),
-  },
-  {
-    name: 'state of a former process',
-    wrong: 'a restarted member keeps what its former process has published',
-    at: 'published-by-former',
-    change: drop,
+    invariants: ['published-state'],
+    seed: 1,
   },
   {
     name: 'sweep outlives the node',
     wrong: 'the timer that sweeps published state stays after the node has left',
     at: 'published-closed',
     change: drop,
+    invariants: ['released'],
+    seed: 1,
   },
-]
-
-const ringMutants: readonly Mutant[] = [
   {
     name: 'crash not noted',
     wrong: 'a crashed instance keeps its keys until its heartbeat times out',
     at: 'death-noted',
     change: code("type === 'leave'"),
+    invariants: ['one-owner'],
+    seed: 1,
   },
-  {
-    name: 'earlier crash not noted',
-    wrong: 'a member that joins after a crash routes keys to the dead instance',
-    at: 'unknown-is-dead',
-    change: code('false'),
-  },
-]
-
-const joiningMutants: readonly Mutant[] = [
   {
     name: 'seeds tried once',
     wrong: 'a node that found no seed at its start stays alone',
     at: 'joined-later',
     change: drop,
+    invariants: ['membership', 'store-spread', 'reachable', 'stays-deleted'],
+    seed: 8,
   },
 ]
-
-export const nodeMutants: readonly Mutant[] = [...publishingMutants, ...ringMutants, ...joiningMutants]

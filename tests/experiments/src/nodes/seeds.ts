@@ -1,9 +1,11 @@
 /** The command line of a whole-node simulation: runs many seeds and reports their violations, or replays one. */
-import { parseArgs } from 'node:util'
+import type { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'
-import { UsageError } from '../command-line/usage-error.ts'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
 import { grouped } from '../swarm/report.ts'
+
+const DEFAULT_SEEDS = 100
 
 /** One seed in this many runs twice, to check determinism. */
 const TWICE_EVERY = 16
@@ -11,7 +13,7 @@ const TWICE_EVERY = 16
 export interface Simulation<Found extends Violation> {
   /** The name of the simulation's `npm run simulate` command. */
   readonly command: string
-  /** The help text of `--seed`, and of `--about` if the simulation has it. */
+  /** The help text of `--seed`, and of the simulation's own options. */
   readonly replayUsage: string
   trial(seed: number): Promise<{
     readonly violations: readonly Found[]
@@ -20,48 +22,43 @@ export interface Simulation<Found extends Violation> {
   }>
   described(violation: Found): string
   /** Runs one seed and prints its details. Resolves with the exit status. */
-  replay(seed: number, about: string | undefined): Promise<number>
+  replay(seed: number): Promise<number>
 }
+
+/** The options for `parseArgs`. */
+export const commandOptions = {
+  ...seedOptions,
+  seed: { type: 'string' },
+  help: { type: 'boolean' },
+} as const
+
+type CommandValues = ReturnType<typeof parseArgs<{ options: typeof commandOptions }>>['values']
 
 /** Returns 0 if no invariant was violated. */
 export async function runCommand<Found extends Violation>(
   simulation: Simulation<Found>,
-  args: readonly string[],
+  values: CommandValues,
 ): Promise<number> {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      seeds: { type: 'string', default: '100' },
-      from: { type: 'string', default: '1' },
-      seed: { type: 'string' },
-      about: { type: 'string' },
-      help: { type: 'boolean', default: false },
-    },
-  })
   if (values.help) {
     console.log(`npm run simulate -- ${simulation.command} [options]
-  --seeds N     number of runs, one for each seed (100)
-  --from S      the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
 ${simulation.replayUsage}`)
     return 0
   }
-  if (values.about !== undefined && !simulation.replayUsage.includes('--about'))
-    throw new UsageError(`--about: ${simulation.command} has no such option`)
-  if (values.seed !== undefined) return simulation.replay(wholeNumber('seed', values.seed, 0), values.about)
-  return runSeeds(simulation, wholeNumber('from', values.from, 0), wholeNumber('seeds', values.seeds, 1))
+  if (values.seed !== undefined) return simulation.replay(wholeNumber('seed', values.seed, 0))
+  return runSeeds(simulation, new SeedBudget(values, DEFAULT_SEEDS))
 }
 
 async function runSeeds<Found extends Violation>(
   { command, trial, described }: Simulation<Found>,
-  from: number,
-  seeds: number,
+  seeds: SeedBudget,
 ): Promise<number> {
   const sums = new Map<string, number>()
   const add = (name: string, count: number): unknown => sums.set(name, (sums.get(name) ?? 0) + count)
   let failedCount = 0
-  for (let seed = from; seed < from + seeds; seed++) {
+  for (const seed of seeds) {
     const { violations, counts, digest } = await trial(seed)
-    const second = (seed - from) % TWICE_EVERY === 0 ? (await trial(seed)).digest : digest
+    const second = (seed - seeds.first) % TWICE_EVERY === 0 ? (await trial(seed)).digest : digest
     const texts = violations.map(described)
     if (second !== digest) texts.push(`determinism: two runs have the digests ${digest} and ${second}`)
     for (const [name, count] of Object.entries(counts)) add(name, count)
@@ -74,6 +71,6 @@ async function runSeeds<Found extends Violation>(
   console.log('What happened:')
   for (const name of [...sums.keys()].sort())
     console.log(`  ${name.padEnd(28)} ${grouped(sums.get(name)!).padStart(15)}`)
-  console.log(`\n${grouped(seeds)} runs, ${grouped(failedCount)} violated an invariant`)
+  console.log(`\n${grouped(seeds.usedCount)} runs, ${grouped(failedCount)} violated an invariant`)
   return failedCount > 0 ? 1 : 0
 }

@@ -1,7 +1,7 @@
 /** Outages during which processes start and stop on both sides, so that a sender and a receiver may never meet. */
 import type { World } from '@hearsay/simulator'
 import { advance, finish } from '../nodes/time.ts'
-import type { Outage, OutageCase } from './case.ts'
+import type { Between, Outage, OutageCase, Scenario } from './case.ts'
 import type { GoMember } from './go-member.ts'
 import type { Proxies } from './proxy.ts'
 import type { Channel, Replica } from './replica.ts'
@@ -65,16 +65,25 @@ export function churnCase(between: (min: number, max: number) => number): ChurnC
 }
 
 /** Losses without a surviving witness. An earlier gap, warning or verdict must not silence them. */
-export function lateLossCase(between: (min: number, max: number) => number): ChurnCase {
-  const variants: readonly (Partial<Churn> & { readonly sendAtMs: number })[] = [
-    { sendAtMs: between(10_000, 40_000), channel: 'broadcast', notifies: true },
-    { sendAtMs: between(10, 500), hasEarlierOutage: true },
-    { sendAtMs: between(80_000, 160_000), receiver: 'joiner', receiverAtMs: 15_000, endsSide: true },
-    { sendAtMs: between(10, 400), sender: 'job', channel: 'broadcast', witness: 'crash' },
-  ]
+export const lateLossCases = {
+  'late-notification': (between) =>
+    lateLossCase(between, { sendAtMs: between(10_000, 40_000), channel: 'broadcast', notifies: true }),
+  'second-outage': (between) => lateLossCase(between, { sendAtMs: between(10, 500), hasEarlierOutage: true }),
+  'side-ends': (between) =>
+    lateLossCase(between, {
+      sendAtMs: between(80_000, 160_000),
+      receiver: 'joiner',
+      receiverAtMs: 15_000,
+      endsSide: true,
+    }),
+  'job-and-witness-crash': (between) =>
+    lateLossCase(between, { sendAtMs: between(10, 400), sender: 'job', channel: 'broadcast', witness: 'crash' }),
+} satisfies Record<string, Scenario>
+
+function lateLossCase(between: Between, variant: Partial<Churn> & Pick<Churn, 'sendAtMs'>): ChurnCase {
   const churn: Churn = {
     ...{ farCount: 1, receiver: 'member', receiverAtMs: 0, sender: 'warm member', channel: 'topic', witness: 'stay' },
-    ...variants[between(0, variants.length - 1)]!,
+    ...variant,
   }
   const durationMs = churn.sendAtMs + 5000
   return {

@@ -1,8 +1,5 @@
 /** Cases in which a single safeguard prevents a loss or a false death. Random cases almost always have a second one. */
-import type { Complication, Outage, OutageCase } from './case.ts'
-
-type EdgeCase = Pick<OutageCase, 'size' | 'outage' | 'ending' | 'endingAfterMs'> & Partial<OutageCase>
-type Between = (min: number, max: number) => number
+import type { Between, Complication, Outage, PartialCase, Scenario } from './case.ts'
 
 const outageOf = (mode: Outage['mode'], protocol: Outage['protocol']): Outage => ({
   mode,
@@ -13,9 +10,9 @@ const outageOf = (mode: Outage['mode'], protocol: Outage['protocol']): Outage =>
 })
 const lateSubscribers: Complication = { cutOffCount: 1, stopping: 'one cut off', subscribeAfterMs: 0 }
 
-export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
+export const edgeCases = {
   // The leave message arrives, but the packets that report the sender's losses do not.
-  (between) => ({
+  'lost-loss-report': (between) => ({
     size: between(2, 3),
     outage: outageOf('refuse', 'tcp'),
     ending: 'leave',
@@ -23,7 +20,7 @@ export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
     passingPackets: 'deaths',
   }),
   // The receiver sends nothing, so only its suspicion tells the outage from a crash.
-  (between) => ({
+  'silent-receiver': (between) => ({
     size: 2,
     outage: outageOf('drop', 'both'),
     ending: 'crash',
@@ -31,7 +28,7 @@ export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
     senderCount: 1,
   }),
   // Two members lose their network and each other, and only one returns.
-  (between) => ({
+  'split-neighbors': (between) => ({
     size: between(5, 6),
     outage: { ...outageOf('refuse', 'both'), durationMs: between(2000, 4000), splitsNeighbors: true },
     complication: { cutOffCount: 2, stopping: 'one cut off', subscribeAfterMs: undefined },
@@ -39,14 +36,14 @@ export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: between(1000, 2000),
   }),
   // A publisher without known subscribers awaits no acknowledgement that would reveal the outage.
-  (between) => ({
+  'unaware-publisher-crash': (between) => ({
     size: between(4, 6),
     outage: outageOf('drop', 'both'),
     complication: lateSubscribers,
     ending: 'crash',
     endingAfterMs: between(6000, 8000),
   }),
-  (between) => ({
+  'unaware-publisher-leave': (between) => ({
     size: between(2, 6),
     outage: outageOf('drop', 'both'),
     complication: lateSubscribers,
@@ -55,7 +52,7 @@ export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
     leaveTimeoutMs: between(500, 1500),
   }),
   // Accusations and refutations can travel only over TCP.
-  (between) => ({
+  'no-udp': (between) => ({
     size: between(3, 4),
     outage: { ...outageOf('refuse', 'both'), durationMs: between(5000, 30_000), isOneLink: between(0, 1) === 1 },
     complication: { cutOffCount: 1, stopping: 'one cut off', subscribeAfterMs: undefined },
@@ -63,7 +60,7 @@ export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: 0,
     passingPackets: 'none',
   }),
-]
+} satisfies Record<string, Scenario>
 
 const staying = { ending: 'stay', endingAfterMs: 0 } as const
 const cutOff = (cutOffCount: number, stopping: Complication['stopping'] = 'one other'): Complication => ({
@@ -83,11 +80,11 @@ const blackhole = (durationMs: number): Outage => ({
 })
 
 /** Cases without a reliable witness: the other members are Go programs, have just joined, or stop too. */
-export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
+export const witnessCases = {
   // A suspicion from the outage times out just after it, and Go members would accept the verdict.
-  (between) => ({ ...staying, size: 1, goCount: 2, outage: totalOutage(between, between(4000, 7000)) }),
+  'late-verdict': (between) => ({ ...staying, size: 1, goCount: 2, outage: totalOutage(between, between(4000, 7000)) }),
   // The members of a minority confirm each other's suspicions.
-  () => ({
+  'minority-verdict': () => ({
     ...staying,
     size: 3,
     goCount: 4,
@@ -95,7 +92,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     complication: cutOff(3),
   }),
   // A job meets only Go members, which suspect the subscriber or have declared it dead.
-  (between) => ({
+  'job-among-go': (between) => ({
     ...staying,
     size: 1,
     goCount: between(2, 3),
@@ -103,7 +100,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     job: { afterMs: between(0, 1) * between(0, 90_000), ending: 'leave' },
   }),
   // A job meets a single Go member, which has forgotten the majority.
-  (between) => ({
+  'job-with-one-go': (between) => ({
     ...staying,
     size: 3,
     goCount: 1,
@@ -113,7 +110,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     job: { afterMs: between(60_000, 90_000), ending: 'leave' },
   }),
   // A writer, or a publisher without known subscribers, reaches only Go members when it leaves.
-  (between) => ({
+  'leave-among-go': (between) => ({
     size: 2,
     goCount: 3,
     outage: totalOutage(between, 30_000),
@@ -122,7 +119,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: between(0, 1) * between(0, 5000),
   }),
   // The only witness of a job crashes.
-  (between) => ({
+  'witness-crash': (between) => ({
     size: 2,
     outage: totalOutage(between, 0),
     complication: cutOff(1),
@@ -131,7 +128,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: between(0, 1000),
   }),
   // The only witness of a crashed job is replaced before it can declare the job dead.
-  (between) => ({
+  'witness-replaced': (between) => ({
     size: 2,
     senderCount: 0,
     outage: totalOutage(between, 30_000),
@@ -141,7 +138,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: between(200, 1000),
   }),
   // A sender outlives the gap from early in a one-way outage.
-  (between) => ({
+  'crash-after-gap': (between) => ({
     size: 3,
     outage: blackhole(between(8600, 9000)),
     complication: cutOff(1),
@@ -149,7 +146,7 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: between(8300, 8600),
   }),
   // A publisher crashes within a second of the start of a subscriber that is refused, and restarts.
-  (between) => ({
+  'crash-at-join': (between) => ({
     size: 3,
     senderCount: 0,
     outage: { ...outageOf('refuse', 'both'), durationMs: between(1000, 2000), startsAtJoin: true },
@@ -159,9 +156,9 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     restartAfterMs: between(1000, 3000),
   }),
   // A one-way outage may outlast the verdicts of both sides, and every member keeps running.
-  (between) => ({ ...staying, size: 3, outage: blackhole(between(5000, 30_000)) }),
+  blackhole: (between) => ({ ...staying, size: 3, outage: blackhole(between(5000, 30_000)) }),
   // Half of the hosts vanish, so the verdicts of the survivors stay local.
-  () => ({
+  'half-vanish': () => ({
     size: 10,
     senderCount: 0,
     outage: outageOf('drop', 'both'),
@@ -170,10 +167,10 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     endingAfterMs: 0,
     detectionLimitMs: 15_000,
   }),
-]
+} satisfies Record<string, Scenario>
 
 /** A member crashes, and restarts at a new address while its peers still list the old one. The network never fails. */
-export const movedCase = (between: Between): EdgeCase => ({
+export const movedCase = (between: Between): PartialCase => ({
   size: between(2, 4),
   senderCount: 0,
   outage: undefined,
@@ -183,39 +180,57 @@ export const movedCase = (between: Between): EdgeCase => ({
   movedEnding: between(0, 1) === 1 ? 'leave' : 'crash',
 })
 
+const untilVerdict = {
+  ...staying,
+  senderCount: 0,
+  outage: { ...outageOf('drop', 'both'), durationMs: 60_000, endsAtVerdict: true },
+}
+const lastMessage = (between: Between) =>
+  ({ delayMs: between(20, 300), ending: between(0, 1) === 1 ? 'leave' : 'crash' }) as const
+
 /** The network works again, but member lists and subscription tables have not caught up. */
-export function healCase(between: Between): EdgeCase {
-  const common = { ...staying, size: between(3, 5), senderCount: 0 }
-  const last = { delayMs: between(20, 300), ending: between(0, 1) === 1 ? 'leave' : 'crash' } as const
-  const kind = between(0, 3)
-  // The outage ends just as a verdict is gossiped, to members that verify it or to members that do not.
-  const atVerdict = {
+export const healCases = {
+  // The outage ends just as a verdict is gossiped, to members that do not verify it or to members that do.
+  'verdict-to-go': () => ({ ...untilVerdict, size: 1, goCount: 2 }),
+  'verdict-to-many-go': () => ({ ...untilVerdict, size: 1, goCount: 48 }),
+  'verdict-from-go': () => ({ ...untilVerdict, size: 2, goCount: 1, isGoCutOff: true }),
+  'go-minority': (between) => ({
     ...staying,
     senderCount: 0,
-    outage: { ...outageOf('drop', 'both'), durationMs: 60_000, endsAtVerdict: true },
-  }
-  if (kind === 0) return { ...atVerdict, size: 1, goCount: between(0, 9) === 0 ? 48 : 2 }
-  if (kind === 1 && last.delayMs % 3 === 0)
-    return { ...common, size: 7, goCount: 2, isGoCutOff: true, outage: totalOutage(between, between(5000, 7000)) }
-  if (kind === 1) return { ...atVerdict, size: 2, goCount: 1, isGoCutOff: true }
-  if (kind === 2) {
-    const channel = between(0, 2) === 0 ? 'topic' : 'broadcast'
-    return {
-      ...common,
-      outage: totalOutage(between, between(2000, 5000)),
-      afterHeal: { ...last, sender: 'job', channel },
-    }
-  }
-  return {
-    ...common,
+    size: 7,
+    goCount: 2,
+    isGoCutOff: true,
+    outage: totalOutage(between, between(5000, 7000)),
+  }),
+  'job-after-heal': (between) => ({
+    ...staying,
+    senderCount: 0,
+    size: between(3, 5),
+    outage: totalOutage(between, between(2000, 5000)),
+    afterHeal: { ...lastMessage(between), sender: 'job', channel: between(0, 2) === 0 ? 'topic' : 'broadcast' },
+  }),
+  'publish-after-heal': (between) => ({
+    ...staying,
+    senderCount: 0,
+    size: between(3, 5),
     outage: { ...outageOf('refuse', 'tcp'), durationMs: between(20, between(0, 1) === 1 ? 200 : 8000) },
     complication: lateSubscribers,
-    afterHeal: { ...last, sender: 'member', channel: 'topic' },
-  }
-}
+    afterHeal: { ...lastMessage(between), sender: 'member', channel: 'topic' },
+  }),
+} satisfies Record<string, Scenario>
+
+/** A single replica leaves while a proxy delays its successor's request. */
+export const lateRequestCase = (between: Between): PartialCase => ({
+  size: 1,
+  slowValueCount: between(1, 100),
+  requestLagMs: between(100, 1500),
+  outage: undefined,
+  ending: 'replace',
+  endingAfterMs: 50,
+})
 
 /** Refusals end at about the time at which the affected member would declare the others dead. */
-export const recoveryCase = (between: Between): EdgeCase => ({
+export const recoveryCase = (between: Between): PartialCase => ({
   ...staying,
   size: 4,
   senderCount: 0,

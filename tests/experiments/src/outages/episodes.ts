@@ -1,7 +1,7 @@
 /** Scripted sequences of events that random cases do not reach. Each has random durations. */
 import { LoadBalancer } from '@hearsay/simulator'
 import { advance, finish } from '../nodes/time.ts'
-import type { Outage, OutageCase } from './case.ts'
+import type { Outage, Scenario } from './case.ts'
 import type { Stage } from './churn.ts'
 import type { Replica } from './replica.ts'
 
@@ -25,9 +25,6 @@ export interface EpisodeOutcome {
 /** Longer than the silence after which a member is presumed to have stopped. */
 const SETTLING_MS = 150_000
 
-/** Each episode has its own seeds, so that a new one does not change the cases of recorded seeds. */
-const SEEDS_PER_EPISODE = 6
-
 const PINNING_BALANCER = '10.0.1.3:7946'
 
 const REFUSAL: Outage = { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs: 0 }
@@ -43,7 +40,7 @@ const lastWarnings = (last: Replica): [Replica, string][] => [
 
 const scripts = {
   /** The receiver's outage has caused a gap already. Then the witness leaves, and the sender sends and crashes. */
-  async 'loss after a gap'({ world, network, replicas, start }, pace) {
+  async 'loss-after-a-gap'({ world, network, replicas, start }, pace) {
     const [sender, witness, receiver] = replicas as [Replica, Replica, Replica]
     await finish(world, 'a message', sender.send('topic'))
     for (const { address } of [sender, witness]) network.cut(receiver.address, address)
@@ -59,7 +56,7 @@ const scripts = {
   },
 
   /** A member restarts before its proxy, and is sent a retained notification. */
-  async 'notification before a rejoin'(stage, pace) {
+  async 'notification-before-a-rejoin'(stage, pace) {
     const { world, proxies, replicas, start } = stage
     const [sender, crashed] = [replicas[0]!, replicas.at(-1)!]
     await finish(world, 'a notification', sender.send('broadcast', crashed.name))
@@ -75,7 +72,7 @@ const scripts = {
   },
 
   /** A replica crashes in a loop, with a new name each time. */
-  async 'crash loop'({ world, replicas, start }, pace) {
+  async 'crash-loop'({ world, replicas, start }, pace) {
     for (let count = 0; count < 5; count++) {
       const looping = await finish(world, 'a start', start(`loop-${count}`, replicas[0]!.address, false))
       await advance(world, 200 + 1000 * pace)
@@ -85,7 +82,7 @@ const scripts = {
   },
 
   /** A firewall resets each of a member's connections at its next write, so some close after others are suspected. */
-  async 'gradual resets'(stage, pace) {
+  async 'gradual-resets'(stage, pace) {
     const { world, proxies, replicas } = stage
     const affected = replicas.at(-1)!
     for (const replica of replicas) await finish(world, 'a message', replica.send('topic'))
@@ -114,7 +111,7 @@ const scripts = {
   },
 
   /** Two new replicas reach only each other, although a third seed is running. Both stop before they have met it. */
-  async 'lost island'({ world, proxies, replicas, start, addressOf }, pace) {
+  async 'lost-island'({ world, proxies, replicas, start, addressOf }, pace) {
     const addresses = [addressOf('first'), addressOf('second')]
     const seeds = [replicas[0]!.address, ...addresses]
     proxies.set({ ...REFUSAL, addresses, peer: replicas[0]!.address })
@@ -131,7 +128,7 @@ const scripts = {
   },
 
   /** A load balancer pins the only replica to itself, and its two successors to each other. */
-  async 'client affinity'({ world, network, replicas, start, addressOf }, pace) {
+  async 'client-affinity'({ world, network, replicas, start, addressOf }, pace) {
     const [old, first, second] = ['old', 'first', 'second'].map(addressOf) as [string, string, string]
     const pinned = { [old]: pace < 0.5 ? old : replicas[0]!.address, [first]: second, [second]: first }
     new LoadBalancer(network, PINNING_BALANCER, (client) => pinned[client]!)
@@ -147,7 +144,7 @@ const scripts = {
   },
 
   /** A process that has sent to only one member crashes, and restarts at a new address after it is suspected. */
-  async 'move after a notification'({ world, replicas, start, move }, pace) {
+  async 'move-after-a-notification'({ world, replicas, start, move }, pace) {
     const [notified, bystander, crashed] = replicas as [Replica, Replica, Replica]
     await finish(world, 'a notification', crashed.send('broadcast', notified.name))
     crashed.crash()
@@ -158,7 +155,7 @@ const scripts = {
   },
 
   /** A new replica cannot reach its seed. A second one has only the first as its seed, and outlasts it. */
-  async 'chain of seeds'({ world, proxies, replicas, start, addressOf }, pace) {
+  async 'chain-of-seeds'({ world, proxies, replicas, start, addressOf }, pace) {
     proxies.set({ ...REFUSAL, addresses: [addressOf('first'), addressOf('second')], peer: replicas[0]!.address })
     const first = await finish(world, 'a start', start('first', undefined, false))
     await advance(world, 60_000 * pace)
@@ -170,7 +167,7 @@ const scripts = {
   },
 
   /** A member crashes after a time without messages that outlasts the idle timeout of connections. */
-  async 'crash after silence'({ world, replicas }, pace) {
+  async 'crash-after-silence'({ world, replicas }, pace) {
     await finish(world, 'a message', replicas.at(-1)!.send('topic'))
     await advance(world, 70_000 + 100_000 * pace)
     replicas.at(-1)!.crash()
@@ -178,7 +175,7 @@ const scripts = {
   },
 
   /** A member's own messages fill its link, so that only the open connections make progress. */
-  async 'congested link'(stage, pace) {
+  async 'congested-link'(stage, pace) {
     const { world, proxies, replicas } = stage
     const sender = replicas.at(-1)!
     sender.work()
@@ -191,28 +188,27 @@ const scripts = {
 } satisfies Record<string, (stage: Stage, pace: number) => Promise<EpisodeOutcome>>
 
 const sizes: Readonly<Record<Episode['name'], number>> = {
-  'loss after a gap': 3,
-  'notification before a rejoin': 3,
-  'crash loop': 2,
-  'gradual resets': 5,
+  'loss-after-a-gap': 3,
+  'notification-before-a-rejoin': 3,
+  'crash-loop': 2,
+  'gradual-resets': 5,
   island: 2,
-  'lost island': 1,
-  'client affinity': 1,
-  'move after a notification': 3,
-  'chain of seeds': 1,
-  'crash after silence': 6,
-  'congested link': 3,
+  'lost-island': 1,
+  'client-affinity': 1,
+  'move-after-a-notification': 3,
+  'chain-of-seeds': 1,
+  'crash-after-silence': 6,
+  'congested-link': 3,
 }
 
-export function episodeCase(
-  index: number,
-  pace: number,
-): Omit<OutageCase, 'seed' | 'maxDelayMs' | 'slowValueCount' | 'dnsLagMs'> {
-  const names = Object.keys(scripts) as Episode['name'][]
-  const name = names[Math.floor(index / SEEDS_PER_EPISODE) % names.length]!
-  const quiet = { isBalanced: false, senderCount: 0, outage: undefined, ending: 'stay', endingAfterMs: 0 } as const
-  return { ...quiet, size: sizes[name], episode: { name, pace } }
-}
+const quiet = { senderCount: 0, outage: undefined, ending: 'stay', endingAfterMs: 0 } as const
+
+export const episodeCases = Object.fromEntries(
+  (Object.keys(scripts) as Episode['name'][]).map((name): [string, Scenario] => [
+    name,
+    (_, { random }) => ({ ...quiet, size: sizes[name], episode: { name, pace: random() } }),
+  ]),
+) as Record<Episode['name'], Scenario>
 
 export async function runEpisode({ name, pace }: Episode, stage: Stage): Promise<EpisodeOutcome> {
   const outcome = await scripts[name](stage, pace)

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../command-line/values.ts'
+import { markedSources } from '../mutants/mutant.ts'
 import { withProgram } from '../mutants/program.ts'
 import { routeSwitches } from './switches.ts'
 
@@ -27,8 +28,8 @@ export async function run(args: readonly string[]): Promise<number> {
   }
   const seeds = wholeNumber('seeds', values.seeds, 1)
   const routes = routeSwitches.map(({ name }) => name).filter((name) => name.includes(values.only))
-  const target = { mutants: routeSwitches, sources: ['packages/kv/src'], search: 'routes/table.ts', seeds, maxNodes: 0 }
-  return withProgram(target, async ({ file }) => {
+  const source = { entry: 'routes/table.ts', files: markedSources(), switches: routeSwitches }
+  return withProgram(source, async ({ file }) => {
     // The first argument of a bundle names its initial mutant.
     const parameters = ['', values.scenario, `${seeds}`, ...routes]
     return spawnSync(process.execPath, [file, ...parameters], { stdio: 'inherit' }).status ?? 1

@@ -1,9 +1,9 @@
 /** The routes of a store change, each as a mutant that switches it off. */
-import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
+import { code, condition, drop, type Switch } from '../mutants/mutant.ts'
 
-const off = (name: string, at: string, change: Mutant['change']): Mutant => ({ name, wrong: `no ${name}`, at, change })
+const off = (name: string, at: string, change: Switch['change']): Switch => ({ name, at, change })
 
-export const routeSwitches: readonly Mutant[] = [
+export const routeSwitches: readonly Switch[] = [
   off('broadcast tree', 'broadcast-local', code(`source === 'local' && gossip(change) && false`)),
   off('detour', 'detour', condition(false)),
   off('packets', 'fallback-packet', code('[]')),

@@ -4,6 +4,7 @@
  * A seed generates the same case (settings, faults and workload) until its generator changes, which `caseChange` notes.
  * Message timing also depends on the protocol, so a row does not replace a regression test for the bug.
  */
+import type { ScenarioName } from '../outages/scenarios.ts'
 
 export interface FailedSeeds {
   /** The arguments of `npm run simulate` that repeat one run, with `SEED` in place of the seed. */
@@ -19,21 +20,34 @@ const swarm = 'replay --seed SEED --profile improved --nodes 20'
 const kv = 'kv --seed SEED --nodes 8'
 const nodes = 'nodes --seed SEED'
 const delivery = 'delivery --seed SEED'
+const outages = (scenario: ScenarioName): string => `outages --scenario ${scenario} --seed SEED`
 const clocks = 'clocks --seed SEED'
 
 export const failedSeeds: readonly FailedSeeds[] = [
-  { command: 'outages --seed SEED', seeds: [189, 224], reason: 'healthy members declared each other dead' },
-  { command: 'outages --seed SEED', seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
-  { command: 'outages --seed SEED', seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
-  { command: 'outages --seed SEED', seeds: [564, 836], reason: 'a stalled sender crashed, and caused no gap' },
-  { command: 'outages --seed SEED', seeds: [1657], reason: 'a sender caused a gap just before it refuted its death' },
-  { command: 'outages --seed SEED', seeds: [2302, 2324], reason: 'Go members accepted the verdicts of a minority' },
-  { command: 'outages --seed SEED', seeds: [2449, 2460], reason: 'a job skipped a suspect member without a warning' },
-  { command: 'outages --seed SEED', seeds: [1722, 1787], reason: 'a member missed a takeover, and declared a death' },
+  { command: outages('one-fault'), seeds: [189, 224], reason: 'healthy members declared each other dead' },
+  { command: outages('one-fault'), seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
+  { command: outages('one-fault'), seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
+  { command: outages('one-fault'), seeds: [564, 836], reason: 'a stalled sender crashed, and caused no gap' },
+  { command: outages('one-fault'), seeds: [1657], reason: 'a sender caused a gap just before it refuted its death' },
+  {
+    command: outages('minority-verdict'),
+    seeds: [2302, 2324],
+    reason: 'Go members accepted the verdicts of a minority',
+  },
+  {
+    command: outages('witness-crash'),
+    seeds: [2449, 2460],
+    reason: 'a job skipped a suspect member without a warning',
+  },
+  {
+    command: outages('several-moves'),
+    seeds: [1722, 1787],
+    reason: 'a member missed a takeover, and declared a death',
+  },
   { command: kv, seeds: [589], reason: 'the model expected two changes of one input to report different versions' },
   { command: kv, seeds: [136], reason: 'the model expected an expiry to be replicated' },
   { command: clocks, seeds: [784], reason: 'the model took a change and its reversal for a repeated notification' },
-  { command: 'outages --seed SEED', seeds: [34], reason: 'a single replica left while its store was in transit' },
+  { command: outages('one-fault'), seeds: [34], reason: 'a single replica left while its store was in transit' },
   {
     command: swarm,
     seeds: [
@@ -169,9 +183,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [15],
     reason: "a field named version made a discarded copy's late commit count as another writer's",
   },
-  { command: 'outages --seed SEED', seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
+  { command: outages('one-fault'), seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
   {
-    command: 'outages --seed SEED',
+    command: outages('long-partition'),
     seeds: [2750],
     reason: 'a gap early in a one-way partition was the only one',
   },

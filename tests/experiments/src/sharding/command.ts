@@ -1,5 +1,6 @@
 /** `npm run simulate -- sharding`: a sharded state on whole nodes, through deploys, crashes, pauses and partitions. */
-import { runCommand } from '../nodes/seeds.ts'
+import { parseArgs } from 'node:util'
+import { commandOptions, runCommand } from '../nodes/seeds.ts'
 import { described, printTrace } from './journal.ts'
 import { shardingTrial } from './trial.ts'
 
@@ -9,4 +10,7 @@ const replay = async (seed: number): Promise<number> => printTrace(await shardin
 
 /** Returns 0 if no invariant was violated. */
 export const run = (args: readonly string[]): Promise<number> =>
-  runCommand({ command: 'sharding', replayUsage, trial: shardingTrial, described, replay }, args)
+  runCommand(
+    { command: 'sharding', replayUsage, trial: shardingTrial, described, replay },
+    parseArgs({ args: [...args], options: commandOptions }).values,
+  )

@@ -35,34 +35,35 @@ export async function run(args: readonly string[]): Promise<number> {
     console.log(swarmUsage)
     return 0
   }
-  const { from, seeds, profile, maxNodes, results } = options
+  const { seeds, profile, maxNodes, results } = options
   const key = { sources: fingerprint(), profile, maxNodes }
   const before = disjoint(readResults(results, key))
-  const lines = gaps([from, from + seeds - 1], before, SEEDS_A_LINE)
+  const lines = gaps([seeds.first, seeds.last], before, SEEDS_A_LINE)
   const entries = before.concat(await runLines(lines, options, key))
   const all = total(entries, key)
   console.log(report(all, spansText(entries)))
   tellBreaks(all.breaks, options)
   const missing = vacant(all)
   for (const each of missing) console.log(each)
-  const isLong = all.nodeHours >= ENOUGH_HOURS && profile === 'improved'
+  const isLong = !seeds.isTimed && all.nodeHours >= ENOUGH_HOURS && profile === 'improved'
   return all.breaks.length > 0 || (isLong && missing.length > 0) ? 1 : 0
 }
 
 /** Runs all seeds in the given ranges, and writes each line of results as soon as it is complete. */
-async function runLines(lines: readonly Span[], options: SwarmOptions, key: SwarmKey): Promise<SwarmResults[]> {
-  const { minutes, workers, results } = options
+async function runLines(lines: Iterable<Span>, options: SwarmOptions, key: SwarmKey): Promise<SwarmResults[]> {
+  const { seeds, workers, results } = options
   const caseOptions: CaseOptions = { profile: options.profile, maxNodes: options.maxNodes }
-  const endsAtMs = minutes === undefined ? Number.POSITIVE_INFINITY : performance.now() + minutes * 60_000
-  const open = new Map(lines.map((line) => [line, { entry: emptyEntry(key), left: line[1] - line[0] + 1 }]))
+  const open = new Map<Span, { entry: SwarmResults; left: number }>()
   const done: SwarmResults[] = []
   let hours = 0
   function* requests(): Generator<SeedRequest<CaseOptions>, void> {
-    for (const [first, last] of lines)
+    for (const [first, last] of lines) {
+      open.set([first, last], { entry: emptyEntry(key), left: last - first + 1 })
       for (let seed = first; seed <= last; seed++) {
-        if (performance.now() > endsAtMs) return
         yield { seed, options: caseOptions }
+        if (seeds.isExpired) return
       }
+    }
   }
   const close = (entry: SwarmResults): void => {
     done.push(entry)
@@ -71,7 +72,7 @@ async function runLines(lines: readonly Span[], options: SwarmOptions, key: Swar
   }
   const program = { file: fileURLToPath(new URL('../src/main.mjs', import.meta.url)), args: ['swarm'] }
   await runPool<CaseOptions, TrialResult>(program, workers, requests(), ({ seed, result }) => {
-    const span = lines.findLast(([first]) => first <= seed)!
+    const span = [...open.keys()].findLast(([first]) => first <= seed)!
     const line = open.get(span)!
     line.entry = withTrial(line.entry, seed, result)
     hours += result.nodeHours

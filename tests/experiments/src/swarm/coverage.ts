@@ -19,9 +19,8 @@ export function disjoint<Line extends Spanning>(lines: readonly Line[]): Line[] 
   return chosen.sort((a, b) => a.seeds[0] - b.seeds[0])
 }
 
-/** Returns the ranges of seeds that `known` does not cover, each of at most `longest` seeds. */
-export function gaps([from, to]: Span, known: readonly Spanning[], longest: number): Span[] {
-  const pieces: Span[] = []
+/** Yields the ranges of seeds that `known` does not cover, each of at most `longest` seeds. `to` may be infinite. */
+export function* gaps([from, to]: Span, known: readonly Spanning[], longest: number): Generator<Span, void> {
   for (let first = from; first <= to; ) {
     const there = known.find(({ seeds }) => seeds[0] <= first && first <= seeds[1])
     if (there) {
@@ -30,10 +29,9 @@ export function gaps([from, to]: Span, known: readonly Spanning[], longest: numb
     }
     const starts = known.map(({ seeds }) => seeds[0]).filter((start) => start > first)
     const last = Math.min(to, first + longest - 1, ...starts.map((start) => start - 1))
-    pieces.push([first, last])
+    yield [first, last]
     first = last + 1
   }
-  return pieces
 }
 
 /** Formats the covered ranges for display, such as `1 to 60, 101 to 150`. */

@@ -3,14 +3,16 @@
  * an unreliable network.
  */
 import { parseArgs } from 'node:util'
+import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
 import type { Counts } from '../leases/laws.ts'
 import { grouped } from '../swarm/report.ts'
 import { TICKS, tickTrial } from './trial.ts'
 
+const DEFAULT_SEEDS = 12
+
 const usage = `npm run simulate -- ticks [options]
-  --seeds N      histories of ${TICKS} ticks, one a seed (12)
-  --from S       the first seed (1)
+${seedUsage(DEFAULT_SEEDS)}
   --replicas MAX replicas at most, besides one with a wrong clock (5)`
 
 /** Returns 0 if no invariant was violated. */
@@ -18,8 +20,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      seeds: { type: 'string', default: '12' },
-      from: { type: 'string', default: '1' },
+      ...seedOptions,
       replicas: { type: 'string', default: '5' },
       help: { type: 'boolean', default: false },
     },
@@ -28,12 +29,11 @@ export async function run(args: readonly string[]): Promise<number> {
     console.log(usage)
     return 0
   }
-  const from = wholeNumber('from', values.from, 0)
-  const seeds = wholeNumber('seeds', values.seeds, 1)
+  const seeds = new SeedBudget(values, DEFAULT_SEEDS)
   const maxReplicas = wholeNumber('replicas', values.replicas, 3)
   const counts: Counts = {}
   let breaks = 0
-  for (let seed = from; seed < from + seeds; seed++)
+  for (const seed of seeds)
     for (const { checker, atMs, what } of await tickTrial(seed, maxReplicas, counts)) {
       breaks++
       console.error(`seed ${seed} broke ${checker} at ${atMs.toFixed(3)} ms: ${what}`)
@@ -41,6 +41,6 @@ export async function run(args: readonly string[]): Promise<number> {
     }
   for (const [name, count] of Object.entries(counts).sort(([a], [b]) => a.localeCompare(b)))
     console.log(`  ${name.padEnd(34)} ${grouped(count).padStart(15)}`)
-  console.log(`\n${grouped(seeds)} histories of ${grouped(TICKS)} ticks, ${grouped(breaks)} broke a law`)
+  console.log(`\n${grouped(seeds.usedCount)} histories of ${grouped(TICKS)} ticks, ${grouped(breaks)} broke a law`)
   return breaks > 0 ? 1 : 0
 }

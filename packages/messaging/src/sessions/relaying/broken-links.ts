@@ -123,8 +123,8 @@ export class BrokenLinks {
       if (verdict === 'blocked') link.blockedDials++
     }
     link.dials++
-    if (link.isBlackHole) return testPath(member) // mutant: retest-path
-    dialDirectly(member, judged) // mutant: redial-directly
+    if (link.isBlackHole) return testPath(member)
+    dialDirectly(member, judged)
     if (isBroken) this.#report(member, link)
   }
 

@@ -154,7 +154,6 @@ export class Hops {
     const now = this.#context.system.now()
     const latest = this.#dials.get(member)
     const waiting = latest?.waiting ?? new Set()
-    // mutant: share-hop-dial
     if (latest && now - latest.startedAtMs < SHARED_DIAL_MS) waiting.add(request)
     else {
       const dial = { startedAtMs: now, waiting }

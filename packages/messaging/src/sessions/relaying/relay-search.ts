@@ -56,7 +56,7 @@ export class RelaySearch {
 
   #widen(count: number): void {
     for (let asked = 0; asked < count; asked++) if (!this.#tryNext()) return
-    this.#disarmWiden = this.#options.system.arm(WIDEN_MS, () => this.#widen(2 * count)) // mutant: widen-search
+    this.#disarmWiden = this.#options.system.arm(WIDEN_MS, () => this.#widen(2 * count))
   }
 
   #tryNext(): boolean {
@@ -67,7 +67,6 @@ export class RelaySearch {
     const cancelDial = hops.dial(relay, (hop) => {
       if (hop === undefined) return this.#failed(relay)
       this.#inFlight.set(relay, () => hop.destroy())
-      // mutant: test-relay-path
       if (testsPath) hop.test((outcome) => (outcome === 'passed' ? this.#request(relay, hop) : this.#failed(relay)))
       else this.#request(relay, hop)
     })

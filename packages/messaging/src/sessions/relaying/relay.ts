@@ -88,7 +88,7 @@ export class Relay {
         },
         onEnd: () => to.hop.end(),
         onClose: (error) => {
-          if (error) to.hop.destroy() // mutant: relay-close-both
+          if (error) to.hop.destroy()
           if (--openCount === 0) this.#release(origin)
         },
       }

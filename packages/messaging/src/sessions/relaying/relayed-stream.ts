@@ -87,7 +87,7 @@ export class RelayedStream implements TransportStream {
   #credit(sizeBytes: number): void {
     this.#uncreditedBytes += sizeBytes
     if (this.#uncreditedBytes < CREDIT_BYTES) return
-    this.#hop.send({ kind: 'credit', sizeBytes: this.#uncreditedBytes }) // mutant: relay-credit
+    this.#hop.send({ kind: 'credit', sizeBytes: this.#uncreditedBytes })
     this.#uncreditedBytes = 0
   }
 }

@@ -254,7 +254,7 @@ export class Router {
     const finish = (hop?: Hop): void => {
       stop()
       if (hop) hop.destroy()
-      else if (!isKnown()) this.connect(member, undefined).catch(() => {}) // mutant: test-link
+      else if (!isKnown()) this.connect(member, undefined).catch(() => {})
     }
     const disarm = system.arm(LINK_TEST_MS, () => finish())
     const cancel = this.#hops.dial(member, finish)
@@ -279,7 +279,7 @@ export class Router {
     const hasFailed = target.attempt?.fail !== undefined
     if (!liveMember(host, member)) return this.#forget(member)
     const dueAtMs = Math.max(target.searchAtMs, (target.slowSinceMs ?? -Infinity) + SLOW_MEMBER_MS)
-    const isDue = dueAtMs <= now // mutant: search-backoff
+    const isDue = dueAtMs <= now
     if (isDue && !target.search) this.#search(member, target)
     const waitMs = (target.search ? target.searchAtMs + SEARCH_WAIT_MS : Math.max(dueAtMs, target.searchAtMs)) - now
     if (hasFailed && (!target.search || waitMs <= 0)) this.#release(target)
@@ -319,7 +319,7 @@ export class Router {
     // A slow member is slow for every relay, and each additional candidate adds to its load.
     if (slowSinceMs !== undefined) return 1
     // The first search is wide, because few members may reach both sides of a link between two zones.
-    if (failedSearches > 0) return FEW_CANDIDATES // mutant: wide-search
+    if (failedSearches > 0) return FEW_CANDIDATES
     const share = Math.floor(SHARED_CANDIDATES / this.#targets.size)
     return Math.max(FEW_CANDIDATES, Math.min(share, MAX_RELAY_CANDIDATES))
   }
@@ -335,7 +335,7 @@ export class Router {
     // Each pair of members has its own pseudorandom order, which spreads the load. Name order would also keep the
     // members of one host or zone together, and they usually fail together.
     const pair = [host.name, target].sort().join('\n')
-    const orderOf = (name: string): number => hash(`${pair}\n${name}`) // mutant: shuffle-candidates
+    const orderOf = (name: string): number => hash(`${pair}\n${name}`)
     const ranked = (host.members?.() ?? [])
       .filter(({ name }) => name !== target && liveMember(host, name) && !this.#hops.hasDeclined(name))
       .map(({ name }) => ({ name, rank: rank(name), order: orderOf(name) }))
@@ -382,7 +382,7 @@ export class Router {
         }
         if (frame.kind === 'black-hole') {
           // Without this notice, the member would answer the relayed connection with a direct one.
-          if (liveMember(host, hop.member)) this.#links.markBlackHole(hop.member, false) // mutant: share-black-hole
+          if (liveMember(host, hop.member)) this.#links.markBlackHole(hop.member, false)
           return hop.destroy()
         }
         if (offer && frame.kind === 'confirm') {

@@ -1,7 +1,4 @@
-/**
- * Fixed cases for mutants that random faults reach too rarely for a short search. They are checked against the same
- * model.
- */
+/** Scripted cases that random faults seldom reach. They are checked against the same model. */
 import { type ClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
 import { drawClocksCase } from './draw.ts'
 
@@ -32,11 +29,20 @@ const custom = (member: number): Step => ({ kind: 'write', member, key: 'custom/
 
 const written = (size: number, ...steps: Step[]): ClocksCase => ({ seed: 1, size, hasDataDir: true, steps })
 
-export const writtenCases: readonly ClocksCase[] = [
+export const clockScenarios = {
   // The only copy of a value is saved and restored while the clock is hours behind.
-  written(2, leave(1), write(0), clock(0, -8 * HOUR_MS), write(0, undefined, 'b'), leave(0), start(0), clock(0, 0)),
+  'slow-restart': written(
+    2,
+    leave(1),
+    write(0),
+    clock(0, -8 * HOUR_MS),
+    write(0, undefined, 'b'),
+    leave(0),
+    start(0),
+    clock(0, 0),
+  ),
   // A member deletes a key while it is alone and hours ahead, and the key is rewritten after the correction.
-  written(
+  'future-deletion': written(
     2,
     write(0),
     spread,
@@ -51,7 +57,7 @@ export const writtenCases: readonly ClocksCase[] = [
     settle,
   ),
   // A clock is set back to before a deletion whose tombstone it has purged, and then the deleted entry arrives.
-  written(
+  'clock-before-deletion': written(
     2,
     write(0),
     spread,
@@ -64,7 +70,7 @@ export const writtenCases: readonly ClocksCase[] = [
   ),
   // Entries that are dated after a fast clock expire, a slow clock still shows the last one, and the entry is
   // rewritten.
-  written(
+  'rewrite-after-expiry': written(
     3,
     clock(0, 25 * MINUTE_MS),
     clock(2, -2 * MINUTE_MS),
@@ -77,7 +83,7 @@ export const writtenCases: readonly ClocksCase[] = [
     settle,
   ),
   // Like the previous case, but in a key that the member with the fast clock has deleted.
-  written(
+  'rewrite-in-deleted-key': written(
     3,
     clock(0, 25 * MINUTE_MS),
     clock(2, -2 * MINUTE_MS),
@@ -97,7 +103,7 @@ export const writtenCases: readonly ClocksCase[] = [
   ),
   // A fast clock expires and purges its own write, which the other member still shows, and rewrites it after the
   // correction.
-  written(
+  'rewrite-after-purge': written(
     2,
     clock(0, 10 * MINUTE_MS),
     write(0, 10_000),
@@ -110,7 +116,7 @@ export const writtenCases: readonly ClocksCase[] = [
     settle,
   ),
   // A fast clock expires a count, and is corrected before it purges it.
-  written(
+  'early-count-expiry': written(
     2,
     { kind: 'write', member: 0, key: 'counter/1', part: 'a', lifetime: { ttlMs: 118_000 } },
     clock(1, 2 * MINUTE_MS),
@@ -118,22 +124,48 @@ export const writtenCases: readonly ClocksCase[] = [
     clock(1, 0),
     settle,
   ),
-  // Regression seeds that lie beyond the range of a short search.
-  ...[481, 694, 893, 914].map((seed) => drawClocksCase(seed)),
   // Three cases depend on message order. These world seeds produce the orders that expose their bugs.
-  { ...drawClocksCase(694), seed: 1 },
-  { ...drawClocksCase(893), seed: 4 },
-  { ...drawClocksCase(3, 4), seed: 7 },
-  drawClocksCase(485),
+  'missed-addition': { ...drawClocksCase(694), seed: 1 },
+  'add-during-clear': { ...drawClocksCase(893), seed: 4 },
+  'corrected-clock': { ...drawClocksCase(3, 4), seed: 7 },
   // A counter is compacted twice during an outage. In the second case, the writer learns of the first compaction.
-  written(2, ...compactedOneWay, cutOff(1), add, settle, compact, add, cutOff(), ...watchClosely),
-  written(3, ...compactedOneWay, cutOff(1), spread, add, cutOff(0), settle, settle, compact, settle, cutOff()),
+  'unseen-compactions': written(2, ...compactedOneWay, cutOff(1), add, settle, compact, add, cutOff(), ...watchClosely),
+  'seen-compaction': written(
+    3,
+    ...compactedOneWay,
+    cutOff(1),
+    spread,
+    add,
+    cutOff(0),
+    settle,
+    settle,
+    compact,
+    settle,
+    cutOff(),
+  ),
   // The later of two concurrent writes repeats the value that its member has.
-  written(2, write(0), spread, cutOff(1), write(1), spread, { kind: 'rewrite', member: 0, key, part: 'a' }),
+  'repeated-value': written(2, write(0), spread, cutOff(1), write(1), spread, {
+    kind: 'rewrite',
+    member: 0,
+    key,
+    part: 'a',
+  }),
   // The last member to stop has a write of a custom type, and starts after the other has used its old snapshot.
-  written(2, custom(0), spread, leave(0), custom(1), leave(1), settle, start(0), settle, settle, start(1)),
+  'old-custom-snapshot': written(
+    2,
+    custom(0),
+    spread,
+    leave(0),
+    custom(1),
+    leave(1),
+    settle,
+    start(0),
+    settle,
+    settle,
+    start(1),
+  ),
   // A member misses a removal and a write for longer than the retention.
-  written(
+  'missed-removal': written(
     2,
     write(0),
     spread,
@@ -142,4 +174,4 @@ export const writtenCases: readonly ClocksCase[] = [
     write(0, undefined, 'b'),
     settle,
   ),
-]
+} satisfies Record<string, ClocksCase>

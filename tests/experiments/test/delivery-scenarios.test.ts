@@ -1,15 +1,15 @@
-/** Searches for a case that catches a mutant of delivery. The fixed cases run first, then the seeds from 1. */
-import { answerSearch } from '../mutants/search.ts'
-import { type DeliveryCase, drawDeliveryCase, MAX_NODES } from './case.ts'
-import { deliveryTrial } from './trial.ts'
+// Goal: the invariants of the delivery simulation hold in situations that random cases seldom reach.
+import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
+import type { DeliveryCase } from '../src/delivery/case.ts'
+import { deliveryTrial } from '../src/delivery/trial.ts'
 
 /**
  * A sender gives up on a member that is never declared dead, so only the sender can report the loss. In generated
  * cases `leave()` waits until the member has returned, or has been declared dead and gets a gap for that reason. The
  * link drops silently, because a receiver whose connection was reset raises the gap on its own.
  */
-const timedOutLeave: DeliveryCase = {
-  seed: 1,
+const timedOutLeave: Omit<DeliveryCase, 'seed'> = {
   size: 4,
   maxDelayMs: 2,
   publishes: false,
@@ -27,8 +27,7 @@ const timedOutLeave: DeliveryCase = {
  * A successor's join overtakes the close of its predecessor's connection, which random latencies rarely cause. The
  * paused member later reports the predecessor as stopped.
  */
-const overtakenClose: DeliveryCase = {
-  seed: 1,
+const overtakenClose: Omit<DeliveryCase, 'seed'> = {
   size: 3,
   maxDelayMs: 2,
   publishes: true,
@@ -42,10 +41,11 @@ const overtakenClose: DeliveryCase = {
   ],
 }
 
-/** Seed 41 is a regression seed, whose case would differ with the smaller clusters of a search. */
-const fixedCases: readonly DeliveryCase[] = [timedOutLeave, overtakenClose, drawDeliveryCase(41)]
-
-answerSearch(async (number, maxNodes) => {
-  const each = fixedCases[number - 1] ?? drawDeliveryCase(number - fixedCases.length, Math.min(maxNodes, MAX_NODES))
-  return (await deliveryTrial(each)).violations
+describe.each([1, ...nightlyOnly(2, 3)])('messaging between simulated nodes, seed %i', (seed) => {
+  it.each([
+    ['raises a gap when a leave times out on a broken link', timedOutLeave],
+    ["raises no needless gap when a successor's join overtakes its predecessor's close", overtakenClose],
+  ])('%s', async (_, each) => {
+    expect((await deliveryTrial({ ...each, seed })).violations).toEqual([])
+  })
 })

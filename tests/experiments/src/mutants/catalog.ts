@@ -1,0 +1,29 @@
+/** The mutants of each simulation, by the name of its command. */
+
+import { clockMutants } from '../clocks/mutants.ts'
+import { deliveryMutants } from '../delivery/mutants.ts'
+import { disseminationMutants } from '../dissemination/mutants.ts'
+import { durabilityMutants } from '../durability/mutants.ts'
+import { storeMutants } from '../kv/mutants.ts'
+import { leaseMutants } from '../leases/mutants.ts'
+import { messagingMutants } from '../messaging/mutants.ts'
+import { nodeMutants } from '../nodes/mutants.ts'
+import { outageMutants } from '../outages/mutants.ts'
+import { shardingMutants } from '../sharding/mutants.ts'
+import { membershipMutants } from '../swarm/mutants.ts'
+import { tickMutants } from '../ticks/mutants.ts'
+
+export const mutantsBySimulation = {
+  swarm: membershipMutants,
+  kv: storeMutants,
+  dissemination: disseminationMutants,
+  messaging: messagingMutants,
+  leases: leaseMutants,
+  ticks: tickMutants,
+  nodes: nodeMutants,
+  delivery: deliveryMutants,
+  outages: outageMutants,
+  sharding: shardingMutants,
+  durability: durabilityMutants,
+  clocks: clockMutants,
+}
