@@ -106,7 +106,7 @@ export class BroadcastTree {
       const member = overlay.members[position]!
       const next = relays[index + 1]
       // Each relay covers the members up to the next relay. The first one also covers those before it.
-      const from = index === 0 ? span.from : member // mutant: range-start
+      const from = index === 0 ? span.from : member
       const to = next === undefined ? span.to : overlay.members[next]!
       const size = (next ?? span.end) - (index === 0 ? span.start : position)
       const range: NameRange = { from, to }

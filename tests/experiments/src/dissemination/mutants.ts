@@ -1,12 +1,12 @@
 /** Mutants of the dissemination of store changes. */
-import { code, condition, type Mutant } from '../mutants/mutant.ts'
+import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
 export const disseminationMutants: readonly Mutant[] = [
   {
-    name: 'first members of a range left out',
-    wrong: 'members before the first relay of a range belong to nobody',
-    at: 'range-start',
-    change: code('member'),
+    name: 'change not sent',
+    wrong: 'a writer does not broadcast its changes',
+    at: 'broadcast-local',
+    change: drop,
     invariants: ['every-member'],
     seed: 12,
   },

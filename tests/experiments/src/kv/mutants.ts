@@ -17,7 +17,7 @@ export const storeMutants: readonly Mutant[] = [
     at: 'spread-change',
     change: value((item: KvBroadcast) => ({ ...item, names: [...item.names, String(item.version)] })),
     invariants: ['kv-news-queued'],
-    seed: 8,
+    seed: 1,
   },
   {
     name: 'version not raised',

@@ -1,4 +1,4 @@
-/** The program that runs the cases of mutants. Its clusters are small for speed, and the seeds depend on their sizes. */
+/** Runs the cases of mutants. The clusters are small for speed, and the seeds depend on their sizes. */
 import { drawClocksCase } from '../clocks/draw.ts'
 import { clockScenarios } from '../clocks/scenarios.ts'
 import { clocksTrial } from '../clocks/trial.ts'
