@@ -10,15 +10,14 @@ import { callersFolder } from './caller.mjs'
 import { fingerprint, isFresh, markFresh, newestMtimeMs } from './freshness.mjs'
 import { root, say, withLock } from './lock.mjs'
 
+/** Flags that compile the packages as they are imported, which is much faster than building them all. */
+const fromSource = ['--conditions=@hearsay/source', `--import=${new URL('vitest/register-hooks.mjs', import.meta.url)}`]
 const programs = {
   demo: { app: 'demo', entry: 'apps/demo/bundle/demo.js' },
   hearsayd: { app: 'daemon', entry: 'apps/daemon/bundle/hearsayd.js' },
   hearsay: { app: 'daemon', entry: 'apps/daemon/bundle/hearsay.js' },
-  // Compiles the packages as they are imported, which is much faster than building them all.
-  rooms: {
-    entry: 'examples/rooms/src/start.js',
-    node: ['--conditions=@hearsay/source', `--import=${new URL('vitest/register-hooks.mjs', import.meta.url)}`],
-  },
+  dev: { entry: 'apps/daemon/src/hearsayd.ts', node: ['--watch', '--watch-preserve-output', ...fromSource] },
+  rooms: { entry: 'examples/rooms/src/start.js', node: fromSource },
 }
 /** Runs Vitest in a folder. Without project names, it runs all that the folder's configuration lists. */
 const vitest = (cwd, ...projects) => ({
@@ -97,7 +96,6 @@ async function install() {
     // In the checkout, npx would use the pnpm in node_modules, which deletes itself when it purges an install by
     // another pnpm version.
     const cwd = existsSync(join(root, stamp)) ? tmpdir() : root
-    // At a more verbose log level, pnpm warns about executables that are only built later.
     run('npx', ['--yes', packageManager, '--dir', root, 'install', ...options], env, cwd)
   })
 }
