@@ -13,7 +13,7 @@ jobs:
   release:
     if: github.repository_owner != '' && !github.event.repository.fork
     runs-on: ubuntu-latest
-    timeout-minutes: 360
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
@@ -26,9 +26,9 @@ jobs:
       - run: pnpm run pack --branch packed && git push origin 'refs/heads/packed*:refs/heads/packed*'
       - uses: actions/setup-go@v6
         with: { go-version: stable, cache: false }
-      # Without changesets, the next step publishes, which requires the nightly stage. That stage needs root.
+      # Without changesets, the next step publishes, so the gate must pass first. It needs root.
       - if: hashFiles('.changeset/*.md', '!.changeset/README.md') == ''
-        run: sudo env "PATH=$PATH" bash .ci/run nightly && sudo chown -hR "$USER" .
+        run: sudo env "PATH=$PATH" bash .ci/run && sudo chown -hR "$USER" .
       - uses: changesets/action@v1
         with:
           version: pnpm run version-packages

@@ -23,3 +23,16 @@ export function run(file, args, cwd, more = {}) {
   if (status !== 0) throw new Error(`${file} ${args.join(' ')} ended with ${status}\n${stdout}${stderr}`)
   return stdout
 }
+
+/**
+ * Runs a command in the checkout's root, attached to the terminal so that it can prompt. Exits if the command fails.
+ *
+ * @param {string} file
+ * @param {string[]} args
+ */
+export function runAttached(file, args) {
+  const shell = process.platform === 'win32'
+  const { status, error } = spawnSync(file, args, { cwd: root, env, stdio: 'inherit', shell })
+  if (error) throw error
+  if (status !== 0) process.exit(status ?? 1)
+}

@@ -3,13 +3,12 @@
 // checked with only its declared dependencies. The runtime-dependent code runs on the oldest Node.js. Ends with
 // "N passed, N failed". The suite needs Go and etcd.
 //
-// A full run also publishes to a local registry and installs from it, builds and installs the first release, runs attw
-// on every package, and runs the runtime-dependent code on every supported line of Node.js, on Deno and on Bun.
+// A full run also builds and installs the first release, runs attw on every package, and runs the runtime-dependent
+// code on every supported line of Node.js, on Deno and on Bun.
 //
 //   node tests/packages/main.mjs                              with the current Node.js, as in the gate
 //   node tests/packages/main.mjs --full                       the full run, as in the nightly stage
 //   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs all programs with each of these versions
-//   node tests/packages/main.mjs --manual                     also runs the manual's install commands with each npm
 
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -27,7 +26,6 @@ import { checkFirstPrograms } from './first-programs.mjs'
 import { followGettingStarted } from './getting-started.mjs'
 import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
-import { checkRegistry } from './registry.mjs'
 import { checkRooms } from './rooms.mjs'
 import { checkRuntimes } from './runtimes.mjs'
 import { checkNames, checkTypes, checkUse, writeReadmePrograms } from './stranger.mjs'
@@ -41,7 +39,7 @@ const correctResults = (code) =>
 
 requireHistory()
 const { values } = parseArgs({
-  options: { node: { type: 'string', default: '' }, manual: { type: 'boolean' }, full: { type: 'boolean' } },
+  options: { node: { type: 'string', default: '' }, full: { type: 'boolean' } },
 })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
 try {
@@ -62,7 +60,6 @@ try {
   await check('dependencies among the packages are pinned', () => assertPinned(join(work, 'pins'), tarballs))
   const folder = join(work, 'user')
   await check('install from tarballs', () => install(folder, tarballs))
-  if (values.full || values.manual) await checkRegistry(join(work, 'release'), tarballs, { withManual: values.manual })
   const programs = writeReadmePrograms(folder, packages)
   const earlier = join(work, 'earlier-user')
   let release

@@ -1,0 +1,22 @@
+// Turns the changesets into a version and changelogs. Also sets that version where Changesets does not: in the root
+// manifest, which installs from git read, and in the manual.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from './lock.mjs'
+import { runAttached } from './packages/run.mjs'
+
+runAttached('node', ['scripts/run.mjs', 'install'])
+runAttached('changeset', ['version'])
+const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
+setVersion('package.json', /(?<="version": ")[^"]+/)
+setVersion('docs/install.md', /\d+\.\d+\.\d+\S*(?=\.tgz)/g)
+
+/**
+ * @param {string} file
+ * @param {RegExp} pattern Matches the old version.
+ */
+function setVersion(file, pattern) {
+  const path = join(root, file)
+  writeFileSync(path, readFileSync(path, 'utf8').replace(pattern, version))
+}
