@@ -1,14 +1,14 @@
 // Runs the commands of a checkout. This is plain JavaScript without dependencies, because it runs before anything is
-// installed. It installs and builds whatever is missing or stale, reports that on stderr, and then runs the command,
+// installed. It installs and builds whatever is missing or stale, and then runs the command,
 // passing through stdin, stdout, signals and the exit code.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { callersFolder } from './caller.mjs'
-import { fingerprint, isFresh, markFresh, newestMtimeMs } from './freshness.mjs'
 import { root, say, withLock } from './lock.mjs'
+import { run } from './packages/run.mjs'
 
 /** Flags that compile the packages as they are imported, which is much faster than building them all. */
 const fromSource = ['--conditions=@hearsay/source', `--import=${new URL('vitest/register-hooks.mjs', import.meta.url)}`]
@@ -83,7 +83,8 @@ function requireGo() {
 async function install() {
   const stamp = 'node_modules/.modules.yaml'
   const sources = ['pnpm-lock.yaml', 'pnpm-workspace.yaml', 'package.json']
-  const upToDate = () => existsSync(join(root, stamp)) && newestMtimeMs([stamp]) >= newestMtimeMs(sources)
+  const modifiedAt = (path) => statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0
+  const upToDate = () => sources.every((path) => modifiedAt(path) <= modifiedAt(stamp))
   if (upToDate()) return
   await withLock(() => {
     if (upToDate()) return
@@ -96,40 +97,18 @@ async function install() {
     // In the checkout, npx would use the pnpm in node_modules, which deletes itself when it purges an install by
     // another pnpm version.
     const cwd = existsSync(join(root, stamp)) ? tmpdir() : root
-    run('npx', ['--yes', packageManager, '--dir', root, 'install', ...options], env, cwd)
+    prepare('npx', ['--yes', packageManager, '--dir', root, 'install', ...options], env, cwd)
   })
 }
 
+/** Bundles an app, unless turbo has cached it. Prints only failures. */
 async function bundle(app) {
-  const sources = () =>
-    fingerprint([
-      'packages/*/src',
-      'packages/*/package.json',
-      'apps/*/src',
-      'apps/*/package.json',
-      'apps/*/tsup*.ts',
-      'tsup.shared.ts',
-      'pnpm-lock.yaml',
-    ])
-  const stamp = `apps/${app}/bundle/.sources`
-  if (isFresh(stamp, sources())) return
-  await withLock(() => {
-    const wanted = sources()
-    if (isFresh(stamp, wanted)) return
-    say(`building apps/${app} …`)
-    const bin = join(root, 'node_modules', '.bin')
-    const env = { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}`, TURBO_TELEMETRY_DISABLED: '1' }
-    run(
-      join(bin, 'turbo'),
-      ['run', 'bundle', `--filter=@hearsay/${app}`, '--output-logs=errors-only', '--log-order=stream'],
-      env,
-    )
-    markFresh(stamp, wanted)
-  })
+  const argv = ['run', 'bundle', `--filter=@hearsay/${app}`, '--output-logs=errors-only']
+  await withLock(() => run('turbo', argv, root)).catch((error) => fail(error.message))
 }
 
 /** Runs a preparation step. Its output goes to stderr, because stdout is reserved for the command. */
-function run(file, argv, env, cwd = root) {
+function prepare(file, argv, env, cwd) {
   const windows = process.platform === 'win32'
   const { status, error } = spawnSync(file, argv, {
     cwd,
