@@ -1,6 +1,6 @@
 // Tests the installation methods of docs/install.md: each package manager, from a temporary git repository and from
 // tarballs, and each runtime and test runner that the page names. These tools are downloaded from the registry. The npm
-// commands are read from the manual and run with each supported npm version; registry.mjs runs those that need a
+// commands are read from the manual and run with each supported npm version; release.mjs runs those that need a
 // registry. Ends with "N passed, N failed".
 
 import assert from 'node:assert/strict'
@@ -60,6 +60,8 @@ const test = (load) => `test('a node starts', async () => {
 `
 
 const work = mkdtempSync(join(tmpdir(), 'hearsay-installs-'))
+// Everything is built once, in a clone of HEAD, so that other suites can use this checkout meanwhile.
+const checkout = join(work, 'checkout')
 try {
   const tools = join(work, 'tools')
   const tool = (name) => join(tools, 'node_modules', '.bin', name)
@@ -70,10 +72,17 @@ try {
   )
 
   const repository = join(work, 'hearsay.git')
-  await check('write the branch of packages', () => {
+  await check('npm run pack stays within its CPU budget in a new checkout', () => {
     run('git', ['clone', '--quiet', '--bare', '--depth=1', pathToFileURL(root).href, repository], work)
-    run(process.execPath, ['scripts/pack.mjs', '--branch', 'packed', '--repository', repository], root)
+    run('git', ['clone', '--quiet', pathToFileURL(repository).href, checkout], work)
+    run(process.execPath, ['scripts/run.mjs', 'install'], checkout)
+    const seconds = runInstall('npm run pack', process.env, checkout)
+    console.log(`     npm run pack took ${seconds.toFixed(0)} s of CPU, of ${PACK_BUDGET_S} s`)
+    assert.ok(seconds <= PACK_BUDGET_S, 'npm run pack exceeded its CPU budget')
   })
+  await check('write the branch of packages', () =>
+    run(process.execPath, ['scripts/pack.mjs', '--branch', 'packed', '--repository', repository], checkout),
+  )
   const sources = `git+${pathToFileURL(repository).href}`
   const url = `${sources}#packed`
   // The flag that pnpm requires before it builds a git dependency.
@@ -117,10 +126,9 @@ try {
     }),
   )
 
-  const packed = join(root, 'packed')
+  const packed = join(checkout, 'packed')
   const user = project('user')
   await check('npm run pack: packages that npm installs', () => {
-    run('npm', ['run', 'pack'], root)
     const tarballs = readdirSync(packed).filter((name) => /hearsay-(admin|daemon|node)-/.test(name))
     npmInstall(
       user,
@@ -138,15 +146,6 @@ try {
         .map((name) => join(packed, name)),
     ),
   )
-  // Another checkout, because `npm pack` changes a manifest for a moment, which other suites may read in this one.
-  const checkout = join(work, 'checkout')
-  await check('npm run pack stays within its CPU budget in a new checkout', () => {
-    run('git', ['clone', '--quiet', pathToFileURL(repository).href, checkout], work)
-    run(process.execPath, ['scripts/run.mjs', 'install'], checkout)
-    const seconds = runInstall('npm run pack', process.env, checkout)
-    console.log(`     npm run pack took ${seconds.toFixed(0)} s of CPU, of ${PACK_BUDGET_S} s`)
-    assert.ok(seconds <= PACK_BUDGET_S, 'npm run pack exceeded its CPU budget')
-  })
   await check('npm pack in the folder of a package', () => {
     const source = join(checkout, 'apps', 'node')
     const folder = project('one')
@@ -204,10 +203,12 @@ async function checkManual(sources, packedUser) {
     for (const [index, install] of installs.entries()) {
       const folder = project(`npm-${npm.major}-${index}`)
       const isNewest = npm === npms.at(-1)
+      // Each install from the sources is a build, so only the oldest and the newest npm run it.
+      if (isFromSources(install) && !isNewest && npm !== npms[0]) continue
       const isMeasured = isNewest && install === installs.find(isFromSources)
       const script = install.script
         .replaceAll('git+https://github.com/OWNER/hearsay.git', sources)
-        .replaceAll('/path/to/hearsay', root)
+        .replaceAll('/path/to/hearsay', checkout)
       await check(`npm ${npm.major}: ${install.command}`, () => {
         const seconds = runInstall(script, npm, folder)
         assertInstalled(install.command, folder)

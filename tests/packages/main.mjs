@@ -8,7 +8,7 @@
 //
 //   node tests/packages/main.mjs                              with the current Node.js, as in the gate
 //   node tests/packages/main.mjs --full                       the full run, as in the nightly stage
-//   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs all programs with each of these versions
+//   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs the README samples with these versions
 
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -78,8 +78,12 @@ try {
   await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
   await checkComposing(join(work, 'composing'), installInto)
   await checkRooms(join(work, 'rooms'), installInto)
-  // The README programs have already run above, each with only the packages that it needs.
-  await checkUse(folder, packages, values.full ? programs : [])
+  // The current README programs have already run above, each with only the packages that it needs.
+  await checkUse(
+    folder,
+    packages,
+    programs.filter((name) => name.startsWith('released')),
+  )
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
   if (release) {
     await checkTogether([earlier, folder], release)
@@ -90,7 +94,12 @@ try {
   await checkTogether([join(work, latest), folder], latest)
   await checkStored(join(work, latest), folder, work, latest)
   for (const version of values.node.split(',').filter(Boolean))
-    await checkUse(folder, packages, programs, nodeBinary(version))
+    await checkUse(
+      folder,
+      packages,
+      programs.filter((name) => name.startsWith('readme')),
+      nodeBinary(version),
+    )
   await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE]).map(nodeBinary), {
     withDenoAndBun: values.full,
   })

@@ -7,7 +7,8 @@ import { run } from '../../scripts/packages/run.mjs'
 /** Packs a built package, and returns the path of the tarball. */
 export function pack({ name, version, folder }, into) {
   mkdirSync(into, { recursive: true })
-  run('pnpm', ['pack', '--pack-destination', into], folder)
+  // The package's scripts act only for `npm pack`.
+  run('pnpm', ['--config.ignore-scripts=true', 'pack', '--pack-destination', into], folder)
   return join(into, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`)
 }
 
