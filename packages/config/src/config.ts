@@ -33,7 +33,7 @@ import { kvstoreFlags } from './flags/kvstore.ts'
 import { tlsVersions } from './flags/memberlist.ts'
 import { withServerJoining } from './joining.ts'
 import { kvstoreNote, readKvstores } from './kvstore.ts'
-import { type ComponentRing, componentRings, isFlagOfMimir, otherNames, serverSettings } from './mimir.ts'
+import { type ComponentRing, componentRings, isFlagOfMimir, mayQuoteLoki, otherNames, serverSettings } from './mimir.ts'
 import type { ServerSettings } from './products.ts'
 import { type ConfiguredKeys, configuredKeys, readToken, withoutKey } from './secrets.ts'
 import { hostName, randomSuffix } from './system.ts'
@@ -199,7 +199,10 @@ function readRequest(
   // Problems are sorted by line number, after those that do not come from the file.
   const lineOf = ({ flag }: FlagProblem) => Number(/:(\d+)(: |$)/.exec(flag)?.[1] ?? 0)
   const kind = values['config.check'] ? 'check' : 'run'
-  const isOfServer = file.origin !== 'own' || line.elsewhere.some(({ setting }) => isFlagOfMimir(setting.slice(1)))
+  const isOfServer =
+    file.origin !== 'own' ||
+    mayQuoteLoki(file.root) ||
+    line.elsewhere.some(({ setting }) => isFlagOfMimir(setting.slice(1)))
   if (problems.length === 0) return { request: { kind, config: isOfServer ? withServerJoining(config) : config } }
   const sorted = problems.toSorted((a, b) => lineOf(a) - lineOf(b))
   return { request: { kind: 'invalid', problems: sorted }, isRepaired: file.isRepaired }

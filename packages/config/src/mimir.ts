@@ -107,18 +107,31 @@ const serverMarkers = [
   'storage.trace',
 ]
 
+/** The parts of the servers' `common` block. hearsayd's own file may use that name for other things too. */
+const commonParts = words(`
+  common.compactor_address common.compactor_grpc_address common.embedded_cache common.path_prefix common.persist_tokens
+  common.ring common.scratch_path common.storage
+`)
+
 /** Whom a file describes: hearsayd, a server, or a server with all its defaults, as its `/config` page does. */
 export type Origin = 'own' | 'server' | 'page'
 
 export const hasHearsayKey = (root: Value): boolean => hearsaySettings.some((path) => has(root, path))
 
 /**
- * A file is a server's if it has a setting that only a server reads, even if keys of hearsayd were added to it. Without
- * such keys, the ring settings of Loki's `common` block suffice.
+ * Whether a file has the ring settings of Loki's `common` block and no key of hearsayd. Even if it describes no server,
+ * its seeds and variables may have been copied from one.
  */
+export const mayQuoteLoki = (root: Value): boolean => isReadForRings(root, 'common') && !hasHearsayKey(root)
+
+/** A file is a server's if it has a setting that only a server reads, even if keys of hearsayd were added to it. */
 export function originOf(root: Value): Origin {
   const isSet = (path: string): boolean => has(root, path)
-  const blocks = ['common', 'common.ring', 'ingester.partition_ring', ...ringBlocks.map(([path]) => path)]
+  const blocks = [
+    'common.ring',
+    'ingester.partition_ring',
+    ...ringBlocks.flatMap(([path]) => [path, periodBlockOf(path)]),
+  ]
   const read = Object.keys(settingScopes).flatMap((path) =>
     path.startsWith('*') ? blocks.map((block) => block + path.slice(1)) : path,
   )
@@ -128,16 +141,16 @@ export function originOf(root: Value): Origin {
     if (value.kind !== 'block' || !read.some((each) => each.startsWith(`${path}.`))) return true
     return value.entries().some(({ key }) => hasUnread(`${path}.${key}`))
   }
-  const isServer = serverMarkers.some(isSet) || (serverSettings(root) && [...blocksOfMimir, 'common'].some(hasUnread))
-  const isTrimmed = isReadForRings(root, 'common') && !hasHearsayKey(root)
-  if (!isServer && !isTrimmed) return 'own'
+  const isServer =
+    serverMarkers.some(isSet) || (serverSettings(root) && [...blocksOfMimir, ...commonParts].some(hasUnread))
+  if (!isServer) return 'own'
   return pageSettings.every(isSet) ? 'page' : 'server'
 }
 
 /** Returns the expansion rules of a file's program, or hearsayd's if the program is unknown. */
 export function variableSyntaxOf(root: Value): VariableSyntax {
-  if (originOf(root) === 'own') return 'hearsay'
   const product = productOfFile((path) => valueAt(root, path))
+  if (originOf(root) === 'own') return product === 'loki' && mayQuoteLoki(root) ? 'either' : 'hearsay'
   // A copy that was edited for hearsayd may have variables in both notations.
   const isEdited = hasHearsayKey(root)
   if (product === 'mimir') return isEdited ? 'hearsay' : 'mimir'
@@ -231,15 +244,17 @@ function ringKeyOf(root: Value, block: Value, usualKey: string): string | undefi
   return prefix === undefined ? usualKey : prefix + usualKey.replace(/^.*\//, '')
 }
 
-/** Returns the heartbeat periods that a file sets, by ring key. A lifecycler has its period beside its `ring` block. */
+/** Returns the block that has a ring's heartbeat period. A lifecycler has it beside its `ring` block. */
+const periodBlockOf = (ringPath: string): string => ringPath.replace('lifecycler.ring', 'lifecycler')
+
+/** Returns the heartbeat periods that a file sets, by ring key. */
 function heartbeatPeriods(root: Value): ReadonlyMap<string, number> {
   const periodAt = (path: string): number | undefined => readAt(valueAt(root, path), duration, 'heartbeat_period')
   const periods = new Map<string, number>()
   for (const [path, usualKey] of ringBlocks) {
     const key = ringKeyOf(root, valueAt(root, path), usualKey)
     if (key === undefined) continue
-    const periodMs =
-      periodAt(path.replace('lifecycler.ring', 'lifecycler')) ?? periods.get(key) ?? periodAt('common.ring')
+    const periodMs = periodAt(periodBlockOf(path)) ?? periods.get(key) ?? periodAt('common.ring')
     if (periodMs) periods.set(key, periodMs)
   }
   return periods

@@ -8,8 +8,11 @@ import type { Environment } from './flags/flag.ts'
  */
 const MAX_COMMENT_LENGTH = 256
 
-/** A set of expansion rules. Loki and Tempo use `envsubst`; `mixed` also expands a `$NAME` that is set. */
-export type VariableSyntax = 'hearsay' | 'mimir' | 'envsubst' | 'mixed'
+/**
+ * A set of expansion rules. Loki and Tempo use `envsubst`. `mixed` also expands a `$NAME` that is set, and `either`
+ * adds hearsayd's `${NAME:default}` to that.
+ */
+export type VariableSyntax = 'hearsay' | 'mimir' | 'envsubst' | 'mixed' | 'either'
 
 /** A variable that has neither a value nor a default, and was expanded to the empty string. */
 export interface MissingVariable {
@@ -39,6 +42,8 @@ interface Rules {
   substitute(match: RegExpExecArray, environment: Environment): Substitution | undefined
 }
 
+const MIXED = new RegExp(`${ESCAPE.source}|\\$\\{|\\$(?<name>[A-Za-z_]\\w*)`)
+
 const rules: Readonly<Record<VariableSyntax, Rules>> = {
   hearsay: {
     pattern: /\$\{([^{}:\s]+)(?::[-=]?([^}]*))?\}|\$([A-Za-z_]\w*)/,
@@ -59,11 +64,15 @@ const rules: Readonly<Record<VariableSyntax, Rules>> = {
       token === '${' ? evaluate(input, index, environment) : { value: token[1]!, end: index + 2 },
   },
   mixed: {
-    pattern: new RegExp(`${ESCAPE.source}|\\$\\{|\\$(?<name>[A-Za-z_]\\w*)`),
+    pattern: MIXED,
     substitute: (match, environment) =>
       match.groups?.name
         ? { value: variableIn(environment, match.groups.name) || match[0], end: match.index + match[0].length }
         : rules.envsubst.substitute(match, environment),
+  },
+  either: {
+    pattern: new RegExp(`\\$\\{(\\w+):(?![-=?+])([^}]*)\\}|${MIXED.source}`),
+    substitute: (match, environment) => (match[1] ? rules.hearsay : rules.mixed).substitute(match, environment),
   },
 }
 

@@ -37,20 +37,30 @@ describe.each([
   ['memberlist: {zone_aware_routing: {role: bridge}}', 'memberlist.zone-aware-routing.role'],
   ['server: {http_listen_address: 203.0.113.7}', 'server.http-listen-address'],
 ])('%s', (setting, flag) => {
-  it.each([LOKI, MIMIR, EDITED, COMMON, 'ingester: {ring: {num_tokens: 1}}\n', 'auth_enabled: false\n'])(
-    'is ignored and reported beside %j',
-    (block) => {
-      const { given, ignored } = configOf(block + setting)
-      expect([given.has(flag), ignored[0]]).toEqual([false, expect.stringContaining(`set -${flag}`)])
-    },
-  )
+  it.each([
+    LOKI,
+    MIMIR,
+    EDITED,
+    LOKI + COMMON,
+    'common: {replication_factor: 3, path_prefix: /loki}\n',
+    'common: {ring: {instance_id: a}}\n',
+    'ingester: {ring: {num_tokens: 1}}\n',
+    'auth_enabled: false\n',
+  ])('is ignored and reported beside %j', (block) => {
+    const { given, ignored } = configOf(block + setting)
+    expect([given.has(flag), ignored[0]]).toEqual([false, expect.stringContaining(`set -${flag}`)])
+  })
 
-  it.each(['', RING, `profile: mimir\n${RING}`, `profile: mimir\n${COMMON}`])(
-    "applies in hearsayd's own file, beside %j",
-    (block) => {
-      expect(configOf(block + setting).given.has(flag)).toBe(true)
-    },
-  )
+  it.each([
+    '',
+    RING,
+    COMMON,
+    'common: {replication_factor: 3}\n',
+    `profile: mimir\n${RING}`,
+    `profile: mimir\n${COMMON}`,
+  ])("applies in hearsayd's own file, beside %j", (block) => {
+    expect(configOf(block + setting).given.has(flag)).toBe(true)
+  })
 })
 
 it.each([
