@@ -48,6 +48,34 @@ it('the types of shardedState reject what fails at run time because it is not pl
   expect(await Promise.all(codes)).toEqual(['LOAD_FAILED', 'METHOD_FAILED', 'INVALID_ARGUMENT'])
 })
 
+it('the types of shardedState accept every type that has a plain value', async () => {
+  interface Tree<Leaf> {
+    leaf: Leaf | Map<string, Leaf>
+    next: Tree<Leaf[]> | null
+  }
+  interface State {
+    timer?: NodeJS.Timeout
+    listeners: (() => void)[]
+    groups: Record<string, Set<string>>
+    pair: [string, Set<string>?]
+    names: Iterable<string>
+    tree: Tree<number>
+  }
+  const load = (): State => ({ listeners: [], groups: {}, pair: ['a'], names: [], tree: { leaf: 1, next: null } })
+  const rooms = await shardedState(node, 'rooms', {
+    load,
+    methods: {
+      count: (_, names: string[] | Set<string>, _done?: () => void) => [...names].length,
+      read: async (state) => state,
+    },
+  })
+  expect([await rooms.for('a').count(['x', 'y']), await rooms.for('a').read()]).toEqual([2, load()])
+  await expect(rooms.for('a').count(new Set())).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })
+  const methods = { valid: () => 1, invalid: (_: object, _id: string, _nested: { pair: [1, Set<1> | symbol] }) => 1 }
+  // @ts-expect-error: no value of the second argument is plain data
+  await shardedState(node, 'invalid', { load, methods })
+})
+
 it('the types of shardedState accept generic code, and any state that has a way to move', async () => {
   const wrapped = <S extends object, M extends Methods<S>>(given: ShardedStateOptions<S, M, S>) =>
     shardedState<S, M>(node, 'a', given)
