@@ -10,6 +10,7 @@ export const RELEASED_COMMITS = {
   '46ded5b': '46ded5b2b92dfbd1f6f189794861f3cef09470cc',
   addca39: 'addca391f5292fddafea58223893642e70e2e210',
   ac46a89: 'ac46a8926f668ac94b3c8cb0a03a9fa091e163a4',
+  '9c2d927': '9c2d92785414e257be9ce0eac5728006998d9b2c',
 }
 
 export const RELEASES = Object.keys(RELEASED_COMMITS)

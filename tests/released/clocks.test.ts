@@ -30,7 +30,8 @@ it.each(RELEASES)(
 
     await nodes[0]!.kv.update('flag', register, (flag) => flag.set(true))
     await expect.poll(() => old.kv.get('flag', register)?.value, patience).toBe(true)
-    const expected = release === 'ac46a89' ? [{ code: 'HEARSAY_CLOCK_SKEW', member: 'c' }] : []
+    const expected =
+      RELEASES.indexOf(release) >= RELEASES.indexOf('ac46a89') ? [{ code: 'HEARSAY_CLOCK_SKEW', member: 'c' }] : []
     await expect.poll(() => noticed, patience).toMatchObject(expected)
     // The first release has no connections.
     const { messaging } = old.metrics() as Partial<ReturnType<HearsayNode['metrics']>>

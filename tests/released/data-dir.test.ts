@@ -109,8 +109,13 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
   }
 })
 
-it.each(['kv', 'persistence'])('saves the deletion log in its own files when only %s is of ac46a89', async (name) => {
-  const packages = { DataDir, KvStore, register, ...(await importReleased<object>('ac46a89', name)) }
+it.each([
+  ['kv', 'ac46a89'],
+  ['persistence', 'ac46a89'],
+  ['kv', '9c2d927'],
+  ['persistence', '9c2d927'],
+] as const)('saves the deletion log in its own files when only %s is of %s', async (name, release) => {
+  const packages = { DataDir, KvStore, register, ...(await importReleased<object>(release, name)) }
   const path = await directory()
   const store = new packages.KvStore()
   const dataDir = new packages.DataDir({ path, name: 'a', store })
@@ -125,8 +130,14 @@ it.each(['kv', 'persistence'])('saves the deletion log in its own files when onl
 it.each([
   ['ac46a89', 'today'],
   ['today', 'ac46a89'],
+  ['today', '9c2d927'],
+  ['9c2d927', 'today'],
 ] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
-  const versions = { today, ac46a89: await importReleased<Version>('ac46a89', 'node') }
+  const versions = {
+    today,
+    ac46a89: await importReleased<Version>('ac46a89', 'node'),
+    '9c2d927': await importReleased<Version>('9c2d927', 'node'),
+  }
   const dataDir = await directory()
   const start = async (version: keyof typeof versions) => {
     const purging = { obsoleteEntriesTimeoutMs: 10, leftIngestersTimeoutMs: 10 }

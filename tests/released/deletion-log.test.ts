@@ -125,13 +125,15 @@ describe.each([
   ['today', 'addca39'],
   ['ac46a89', 'today'],
   ['today', 'ac46a89'],
+  ['today', '9c2d927'],
+  ['9c2d927', 'today'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
   it.each(['snapshot', 'full state'])(
     'removes deleted keys from a stale store after it arrives in a %s',
     async (way) => {
       const release = (writer === 'today' ? reader : writer) as Release
       const { world, released, options, tell, old: stale } = await stores(release)
-      const versions = { today: { KvStore, register }, addca39: released, ac46a89: released }
+      const versions = { today: { KvStore, register }, addca39: released, ac46a89: released, '9c2d927': released }
       const deleter = new versions[writer].KvStore(options('deleter'))
       await tell(stale, deleter)
       await deleter.delete('deleted')

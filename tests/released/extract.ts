@@ -18,6 +18,7 @@ const EXTRACTED = /^(docs|examples|scripts)\/|^tests\/packages\/getting-started\
 /** Third-party packages that old programs import, by the workspace folder that installs them. */
 const THIRD_PARTY = {
   docs: ['@opentelemetry/api', '@opentelemetry/sdk-trace-node', 'lru-cache', 'prom-client', 'zod'],
+  'examples/rooms': ['@fastify/websocket', '@types/ws', 'fastify', 'libsql', 'ws'],
   'examples/socket.io-chat': ['socket.io', 'socket.io-client'],
   'tests/deployment': ['express-rate-limit'],
   'tests/leases': ['node-cron', '@kubernetes/client-node', '@types/pg', 'cockatiel', 'etcd3', 'ioredis', 'pg'],

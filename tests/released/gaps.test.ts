@@ -43,6 +43,8 @@ it('a member of addca39 ignores the handover of a leaving sender, which a curren
 it.each([
   ['today', 'ac46a89'],
   ['ac46a89', 'today'],
+  ['today', '9c2d927'],
+  ['9c2d927', 'today'],
 ] as const)('the handover of a leaving sender of %s is passed on by a witness of %s', async (ofSender, ofWitness) => {
   const cluster = new MixedCluster()
   const witness = await cluster.start('witness', ofWitness)
@@ -58,7 +60,7 @@ it.each([
   expect(gaps).toEqual(['sender'])
 })
 
-it.each(['addca39', 'ac46a89'] as const)(
+it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
   'announce() waits for the presence entries of a member of %s, and not for one that has none',
   async (release) => {
     const { start, old } = await mixedCluster(release)
@@ -73,7 +75,7 @@ it.each(['addca39', 'ac46a89'] as const)(
   200_000,
 )
 
-it.each(['addca39', 'ac46a89'] as const)(
+it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
   'a member that restarts at a new address publishes at once to subscribers of %s',
   async (release) => {
     const cluster = new MixedCluster()

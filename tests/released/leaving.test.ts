@@ -10,6 +10,7 @@ it.each([
   ['46ded5b', 'NO_HANDLER'],
   ['addca39', 'NO_HANDLER'],
   ['ac46a89', 'UNKNOWN_MEMBER'],
+  ['9c2d927', 'UNKNOWN_MEMBER'],
 ] as const)(
   'a leaving member refuses the requests of %s with the code that its ring retries',
   async (release, refusal) => {
@@ -40,8 +41,10 @@ it.each([
   ['46ded5b', true],
   ['addca39', true],
   ['ac46a89', true],
+  ['9c2d927', true],
   ['46ded5b', false],
   ['ac46a89', false],
+  ['9c2d927', false],
 ] as const)(
   'a member that leaves its store to %s warns unless that has the value type (%s)',
   async (release, hasType) => {

@@ -34,10 +34,14 @@ declare const udpTcpTransport: typeof import('@hearsay/transport').udpTcpTranspo
 declare const world: import('@hearsay/simulator').World
 declare const network: ReturnType<typeof import('@hearsay/transport').memoryNetwork>
 declare const TicketOffice: typeof import('../examples/failover/src/ticket-office.js').TicketOffice
+declare const ring: ReturnType<typeof node.ring>
+declare const createServer: typeof import('node:http').createServer
+declare const rateLimit: typeof import('express-rate-limit').rateLimit
 declare const describe: typeof import('node:test').describe
 declare const it: typeof import('node:test').it
 // The reader's own code.
 declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: any, Y: any
+declare const accountId: string, charge: any, limit: number, limiter: any, path: string, payment: any, thumbnail: any
 `
 
 /** Errors that say only that JavaScript has no type annotations. */
@@ -83,6 +87,22 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'docs-getting-started.md-2.js(7,',
     'rooms/src/server.js(60,',
     'rooms/src/server.js(71,',
+    'socket.io-chat/src/server.js(17,',
+    'socket.io-chat/src/server.js(18,',
+    'README.md-1.js(23,',
+    'README.md-1.js(24,',
+    'packages-lease-README.md-5.js(4,',
+    'packages-lease-README.md-6.js(6,',
+    'packages-lease-README.md-8.js(4,',
+    'packages-socket.io-adapter-README.md-1.js(8,',
+    'packages-socket.io-adapter-README.md-2.js(6,',
+  ],
+  '9c2d927': [
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    'nightly-job.js(46,',
+    'docs-getting-started.md-2.js(7,',
     'socket.io-chat/src/server.js(17,',
     'socket.io-chat/src/server.js(18,',
     'README.md-1.js(23,',

@@ -1,4 +1,4 @@
-// Goal: an upgrade from ac46a89, and a rollback to it, move sharded state without losing, repeating or reordering a
+// Goal: an upgrade from a release, and a rollback to it, move sharded state without losing, repeating or reordering a
 // call. Method: its real code on virtual time. Nothing is saved, so the state survives only if it is handed over.
 import { expect, it } from 'vitest'
 import * as today from '../../packages/sharding/src/index.ts'
@@ -10,6 +10,8 @@ const KEYS = Array.from({ length: 12 }, (_, at) => `room-${at}`)
 it.each([
   ['ac46a89', 'today'],
   ['today', 'ac46a89'],
+  ['today', '9c2d927'],
+  ['9c2d927', 'today'],
 ] as const)('a host of %s hands its state to one of %s while both versions call it', async (from, to) => {
   const cluster = new MixedCluster()
   const loads: string[] = []
@@ -66,33 +68,36 @@ it.each([
   expect(byCaller).toEqual(byCaller.map((list) => list.toSorted((a, b) => a - b)))
 })
 
-it('unsaved changes from a host of ac46a89 survive a failure of their first save', async () => {
-  const cluster = new MixedCluster()
-  let row = { stock: 100, views: 7 }
-  let hasFailed = false
-  const start = async (name: string, version: Version) => {
-    const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
-    const node = await cluster.start(name, version)
-    const starting = shardedState(node, 'items', {
-      system: cluster.world.system(name),
-      logger: { warn: () => {} },
-      load: () => ({ ...row }),
-      save: (_, item): void => {
-        if (!hasFailed) {
-          hasFailed = true
-          cluster.world.schedule(5, () => void second.items.for('x').view())
-          throw new Error('the table is locked')
-        }
-        row = { ...item }
-      },
-      methods: { sell: (item) => --item.stock, view: (item) => ++item.views },
-    })
-    return { node, items: await cluster.finish(starting) }
-  }
-  const first = await start('first', 'ac46a89')
-  await cluster.finish(first.items.for('x').sell())
-  const second = await start('second', 'today')
-  await cluster.finish(first.node.leave())
-  await cluster.wait(10_000)
-  expect(row).toEqual({ stock: 99, views: 8 })
-})
+it.each(['ac46a89', '9c2d927'] as const)(
+  'unsaved changes from a host of %s survive a failure of their first save',
+  async (release) => {
+    const cluster = new MixedCluster()
+    let row = { stock: 100, views: 7 }
+    let hasFailed = false
+    const start = async (name: string, version: Version) => {
+      const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
+      const node = await cluster.start(name, version)
+      const starting = shardedState(node, 'items', {
+        system: cluster.world.system(name),
+        logger: { warn: () => {} },
+        load: () => ({ ...row }),
+        save: (_, item): void => {
+          if (!hasFailed) {
+            hasFailed = true
+            cluster.world.schedule(5, () => void second.items.for('x').view())
+            throw new Error('the table is locked')
+          }
+          row = { ...item }
+        },
+        methods: { sell: (item) => --item.stock, view: (item) => ++item.views },
+      })
+      return { node, items: await cluster.finish(starting) }
+    }
+    const first = await start('first', release)
+    await cluster.finish(first.items.for('x').sell())
+    const second = await start('second', 'today')
+    await cluster.finish(first.node.leave())
+    await cluster.wait(10_000)
+    expect(row).toEqual({ stock: 99, views: 8 })
+  },
+)

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { checkoutRoot, git, RELEASED_COMMITS, type Release, requireHistory } from '../../scripts/releases.mjs'
 
@@ -33,13 +33,17 @@ export function bundleReleased(release: Release, name: string): string {
   const folder = packagesAt(RELEASED_COMMITS[release])
   const file = join(folder, `${name}-exports.mjs`)
   const flags = ['--bundle', '--platform=node', '--format=esm', '--conditions=@hearsay/source', '--log-level=error']
+  // The `yaml` package is CommonJS, and requires built-in modules.
+  if (name === 'config')
+    flags.push("--banner:js=import Module from 'node:module'; const require = Module.createRequire(import.meta.url);")
+  const thirdParty = ['kv', 'config'].map((owner) => join(root, 'packages', owner, 'node_modules'))
   // Uses the command instead of the library, because the simulator bundles this module.
   if (!existsSync(file))
     intoPlace(file, (fresh) =>
       execFileSync(join(root, 'node_modules', '.bin', 'esbuild'), [...flags, `--outfile=${fresh}`], {
         cwd: folder,
         input: `export * from '@hearsay/${name}'`,
-        env: { ...process.env, NODE_PATH: join(root, 'packages', 'kv', 'node_modules') },
+        env: { ...process.env, NODE_PATH: thirdParty.join(delimiter) },
       }),
     )
   return file

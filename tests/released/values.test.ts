@@ -110,37 +110,40 @@ describe.each(RELEASES)('with a store of %s', (release) => {
   })
 })
 
-it('a counter keeps its total through a compaction after a member of ac46a89 has relayed preserved increments', async () => {
-  const { counter } = today
-  const cluster = new MixedCluster()
-  const [a, b, c] = [
-    await cluster.start('a', 'today'),
-    await cluster.start('b', 'ac46a89'),
-    await cluster.start('c', 'today'),
-  ]
-  const add = (amount: number) => cluster.finish(c.kv.update('hits', counter, (count) => count.add(amount)))
-  const compact = () => cluster.finish(a.kv.update('hits', counter, (count) => count.clear().add(count.value)))
-  const links = [
-    [a, b],
-    [b, c],
-    [a, c],
-  ].map(([one, other]) => [one!.address, other!.address] as const)
-  await add(11)
-  await cluster.wait(2000)
-  for (const link of [links[0]!, links[2]!]) cluster.network.cut(...link, 'both')
-  await add(100)
-  await cluster.wait(2000)
-  cluster.network.cut(...links[1]!, 'both')
-  await add(1000)
-  await cluster.wait(60_000)
-  await compact()
-  await cluster.wait(400_000)
-  for (const [one, other] of links) {
-    cluster.network.heal(one, other)
-    cluster.network.heal(other, one)
-    await cluster.wait(90_000)
-  }
-  await compact()
-  await cluster.wait(60_000)
-  expect([a, c].map(({ kv }) => kv.get('hits', counter)?.value)).toEqual([1111, 1111])
-})
+it.each(['ac46a89', '9c2d927'] as const)(
+  'a counter keeps its total after a member of %s has relayed increments that a compaction preserved',
+  async (release) => {
+    const { counter } = today
+    const cluster = new MixedCluster()
+    const [a, b, c] = [
+      await cluster.start('a', 'today'),
+      await cluster.start('b', release),
+      await cluster.start('c', 'today'),
+    ]
+    const add = (amount: number) => cluster.finish(c.kv.update('hits', counter, (count) => count.add(amount)))
+    const compact = () => cluster.finish(a.kv.update('hits', counter, (count) => count.clear().add(count.value)))
+    const links = [
+      [a, b],
+      [b, c],
+      [a, c],
+    ].map(([one, other]) => [one!.address, other!.address] as const)
+    await add(11)
+    await cluster.wait(2000)
+    for (const link of [links[0]!, links[2]!]) cluster.network.cut(...link, 'both')
+    await add(100)
+    await cluster.wait(2000)
+    cluster.network.cut(...links[1]!, 'both')
+    await add(1000)
+    await cluster.wait(60_000)
+    await compact()
+    await cluster.wait(400_000)
+    for (const [one, other] of links) {
+      cluster.network.heal(one, other)
+      cluster.network.heal(other, one)
+      await cluster.wait(90_000)
+    }
+    await compact()
+    await cluster.wait(60_000)
+    expect([a, c].map(({ kv }) => kv.get('hits', counter)?.value)).toEqual([1111, 1111])
+  },
+)
