@@ -17,7 +17,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89')] as const)(
+  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89', '9c2d927')] as const)(
     'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -52,15 +52,16 @@ describe.concurrent('messaging between real processes', () => {
     using old = await startMessenger('old', { join: a, release: '46ded5b' })
     using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
     using recent = await startMessenger('recent', { join: a, release: 'addca39' })
-    using latest = await startMessenger('latest', { join: a, release: 'ac46a89' })
-    await allSee(6, a, b, old, oldest, recent, latest)
+    using later = await startMessenger('later', { join: a, release: 'ac46a89' })
+    using latest = await startMessenger('latest', { join: a, release: '9c2d927' })
+    await allSee(7, a, b, old, oldest, recent, later, latest)
     using fresh = await startMessenger('fresh', { join: a })
     const { reached, missed } = await fresh.announce()
-    await Promise.all([a.broadcast(1), b.broadcast(2), old.broadcast(3), recent.broadcast(4), latest.broadcast(5)])
-    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'latest', 'old', 'oldest', 'recent'], []])
-    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4, 5]))
-    expect((await oldest.state()).alive).toBe(7)
-    expect((await fresh.broadcastBytes(7)).reached.length).toBe(6)
+    await Promise.all([a, b, old, recent, later, latest].map((member, at) => member.broadcast(at + 1)))
+    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'later', 'latest', 'old', 'oldest', 'recent'], []])
+    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4, 5, 6]))
+    expect((await oldest.state()).alive).toBe(8)
+    expect((await fresh.broadcastBytes(7)).reached.length).toBe(7)
     await soon(async () => expect((await oldest.state()).heard).toEqual([7]))
   })
 
@@ -147,7 +148,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each([...nightlyOnly('46ded5b', 'addca39'), 'ac46a89'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89'), '9c2d927'] as const)(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

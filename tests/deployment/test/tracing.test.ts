@@ -42,7 +42,7 @@ it.for(['esm', 'cjs'] as const)('a trace continues in a process that is bundled 
   ])
 })
 
-it.each(['addca39', 'ac46a89'] as const)(
+it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
   'release %s answers a traced caller that sends explicit headers',
   async (release) => {
     using old = await startMessenger('old', { release })

@@ -1,4 +1,4 @@
-// Goal: Go members and nodes of 607bccd, addca39, ac46a89 and today form one cluster. The last three keep connections
+// Goal: Go members and nodes of the releases and of today form one cluster. Nodes after 607bccd keep connections
 // open, and traffic to the others is unchanged. Method: processes of each kind, over memberlist's and dskit's
 // transports, write, send messages, rotate keys and replace each other. No Go member may log a warning, and no member
 // may be suspected.
@@ -98,9 +98,15 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
     await using go1 = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using go2 = await MemberlistPeer.start({ name: 'go-2', ...theirs })
     await go2.join(go1.address)
-    await using ours = await nodes(go1.address, { label: 'prod', encryptionKeys: [hex(oldKey)] }, 'addca39', 'ac46a89')
+    await using ours = await nodes(
+      go1.address,
+      { label: 'prod', encryptionKeys: [hex(oldKey)] },
+      'addca39',
+      'ac46a89',
+      '9c2d927',
+    )
     const [old, first, second, ...recent] = ours.all
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1', 'recent-2')
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1', 'recent-2', 'recent-3')
     await manyChanges(ours.all)
     await messages(ours.all, 'go-2')
 

@@ -146,6 +146,7 @@ describe.concurrent.each([
   ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
   ['of addca39', RELEASED_COMMITS.addca39],
   ['of ac46a89', RELEASED_COMMITS.ac46a89],
+  ['of 9c2d927', RELEASED_COMMITS['9c2d927']],
 ])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)

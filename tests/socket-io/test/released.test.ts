@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
 import { flush, withHearsay } from '../src/deployment.ts'
 
-it.each([...nightlyOnly('46ded5b', 'addca39'), 'ac46a89'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89'), '9c2d927'] as const)(
   'every operation works between the adapter of %s and the current one',
   (release) =>
     withHearsay(async (deployment) => {
@@ -57,19 +57,21 @@ it('does not report recovery for a client that missed an event from the adapter 
     expect((await current.call('state')).warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
   }))
 
-it.each(['addca39', 'ac46a89'] as const)('recovers a client that missed an event of the adapter of %s', (release) =>
-  withHearsay(async (deployment) => {
-    const current = await deployment.process({ connectionStateRecovery: {} })
-    const released = await deployment.process({ connectionStateRecovery: {} }, release)
-    for (const server of [current, released]) await expect.poll(() => server.call('serverCount')).toBe(2)
-    const [client, witness] = [await deployment.client(current), await deployment.client(current)]
-    await current.call('socketsJoin', 'room')
-    await flush(current, [client, witness])
-    await client.drop()
-    await released.call('emitTo', 'room', 'missed')
-    await flush(released, [witness])
-    expect(await client.reconnect(current.url)).toBe(true)
-    await expect.poll(() => client.events).toContainEqual(['missed', expect.any(String)])
-    expect((await current.call('state')).warnings).toEqual([])
-  }),
+it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
+  'recovers a client that missed an event of the adapter of %s',
+  (release) =>
+    withHearsay(async (deployment) => {
+      const current = await deployment.process({ connectionStateRecovery: {} })
+      const released = await deployment.process({ connectionStateRecovery: {} }, release)
+      for (const server of [current, released]) await expect.poll(() => server.call('serverCount')).toBe(2)
+      const [client, witness] = [await deployment.client(current), await deployment.client(current)]
+      await current.call('socketsJoin', 'room')
+      await flush(current, [client, witness])
+      await client.drop()
+      await released.call('emitTo', 'room', 'missed')
+      await flush(released, [witness])
+      expect(await client.reconnect(current.url)).toBe(true)
+      await expect.poll(() => client.events).toContainEqual(['missed', expect.any(String)])
+      expect((await current.call('state')).warnings).toEqual([])
+    }),
 )
