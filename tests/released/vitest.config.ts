@@ -25,6 +25,9 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   'docs/test/troubleshooting.test.ts': 'compares a page with the old sources',
 }
 
+/** Examples that differ from those of the next release only in comments, and are tested there. */
+const REPEATED = /ac46a89\/examples\/(?!rooms\/)/
+
 /**
  * Removes the last block of the monitoring test, which compares a page with the old sources. The gate fails on skipped
  * tests.
@@ -41,6 +44,7 @@ const oldTests = RELEASES.flatMap((release) => {
   const tests = files
     .filter((file) => /^(docs|examples\/[^/]+)\/test\/.*\.test\.[jt]s$/.test(file) && !(file in LEFT_OUT))
     .map((file) => `.build/${release}/${file}`)
+    .filter((file) => !REPEATED.test(file))
   // Each release repeats most tests of the one before, and today's examples repeat most of the latest release's.
   return tests.flatMap((file) => (release === RELEASES.at(-1) && file.includes('/docs/') ? file : nightlyOnly(file)))
 })
