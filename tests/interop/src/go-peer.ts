@@ -30,6 +30,9 @@ interface Reply {
   readonly error?: string
 }
 
+/** How much of a process's error output is kept. Enough for a stack trace. */
+const KEPT_ERROR_CHARS = 8192
+
 /** One process. Dispose of it with `await using` or {@link kill}. */
 export class GoPeer {
   /** `ip:port` that members use. */
@@ -52,10 +55,17 @@ export class GoPeer {
       unfinished = lines.pop()!
       for (const line of lines) this.#hear(JSON.parse(line) as GoEvent | Reply)
     })
+    // A suite reports its failures minutes after a crash, when the stack trace is far up in the log.
+    let errorOutput = ''
+    process.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
+      globalThis.process.stderr.write(chunk)
+      errorOutput = (errorOutput + chunk).slice(-KEPT_ERROR_CHARS)
+    })
     // Ignores write errors. Requests to an exiting process are rejected below.
     process.stdin?.on('error', () => {})
     process.once('close', (code, signal) => {
-      this.#end = `the process has ended with ${signal ?? `code ${code}`}: ${process.spawnargs.join(' ')}`
+      const status = signal ?? `code ${code}`
+      this.#end = `the process has ended with ${status}: ${process.spawnargs.join(' ')}\n${errorOutput}`.trimEnd()
       for (const id of [...this.#waiting.keys()]) this.#hear({ id, result: null, error: this.#end })
     })
   }

@@ -63,7 +63,7 @@ export class ChaosMember extends GoPeer {
       side === 'go'
         ? network.commandIn(port, goBinary('memberlist-peer'), args)
         : network.commandIn(port, process.execPath, [ourProgram, ...args])
-    const member = new ChaosMember(spawn(program, all, { stdio: ['pipe', 'pipe', 'inherit'] }), options)
+    const member = new ChaosMember(spawn(program, all), options)
     await member.ready()
     return member
   }

@@ -57,7 +57,7 @@ export class KvMember extends GoPeer {
     const { program, args } = isOurs
       ? network.commandIn(port, process.execPath, [ourProgram, ...ourFlags(options)])
       : network.commandIn(port, goBinary('dskit-peer'), goFlags(options))
-    const member = new KvMember(spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] }), options)
+    const member = new KvMember(spawn(program, args), options)
     await member.ready()
     return member
   }
