@@ -19,6 +19,7 @@ function subscribed() {
       probeIntervalMs: 1000,
       liveMembers: () => [],
       released() {},
+      discarded() {},
       toleranceMs: () => 0,
       addressed() {},
       isLive: () => true,

@@ -164,14 +164,14 @@ it.each(['crashes', 'crashes and restarts'])(
   },
 )
 
-it('a sender is not warned again of a member that crashed long ago while others were alive', async () => {
+it('a sender is not warned of a member that crashed long ago while others were alive', async () => {
   const { cluster, a, send, stop, warningsOf } = await setUp(3)
   a.process.crash()
   await send()
   await cluster.wait(90_000)
   await send()
   await stop('leaves')
-  expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toMatchObject([[], [{ members: 'a (2)' }]])
+  expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toEqual([[], []])
 })
 
 describe('a sender in a cluster of four', () => {
@@ -209,7 +209,7 @@ describe('a sender in a cluster of four', () => {
     )
   })
 
-  it('is warned once for each of two members that crash one after the other', async () => {
+  it('is not warned of two members that crash one after the other', async () => {
     const { cluster, sender, far } = await four()
     for (const { process } of far) {
       process.crash()
@@ -219,7 +219,7 @@ describe('a sender in a cluster of four', () => {
     await cluster.wait(70_000)
     await cluster.publish(sender, 'news', 2)
     await cluster.finish(sender.node.leave())
-    expect(sender.warnings).toEqual([UNACKNOWLEDGED, UNACKNOWLEDGED])
+    expect(sender.warnings).toEqual([])
   })
 })
 
@@ -232,26 +232,36 @@ describe('a sender with a third member', () => {
     return { ...scene, bystander }
   }
 
-  it('is warned if its proxy hangs, although the idle connection to that member looks healthy', async () => {
-    const { cluster, sidecar, sender, warningsOf } = await withBystander()
-    sidecar.stop('dropped', true)
-    await cluster.publish(sender, 'news', 1)
-    await cluster.wait(600)
-    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+  it('is not warned of a receiver that is paused for 4 s, which gets the messages', async () => {
+    const { cluster, a, heard, send, warningsOf } = await withBystander()
+    a.process.pause(4000)
+    await send()
+    expect(heard).toEqual([[]])
+    await cluster.wait(5000)
+    expect([heard, warningsOf(UNACKNOWLEDGED)]).toEqual([[[1, 2]], []])
   })
 
-  it('is warned again if its proxy stops after the crash of that member', async () => {
+  it.each([true, false])('causes a gap if it crashes while its proxy hangs (packets pass: %s)', async (packetsPass) => {
+    const { cluster, sidecar, sender, heard, gaps, stop } = await withBystander()
+    sidecar.stop('dropped', packetsPass)
+    await cluster.publish(sender, 'news', 1)
+    await stop('crashes')
+    await cluster.wait(140_000)
+    expect(heard).toEqual(gaps)
+  })
+
+  it('is warned only once its proxy stops, after the crash of that member', async () => {
     const { cluster, sidecar, sender, bystander, warningsOf } = await withBystander()
     await cluster.listen(bystander, 'news')
     bystander.process.crash()
     await cluster.wait(50)
     await cluster.publish(sender, 'news', 1)
     await cluster.wait(1100)
-    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+    expect(warningsOf(UNACKNOWLEDGED)).toEqual([])
     sidecar.stop('refused', false)
     await cluster.publish(sender, 'news', 2)
     await cluster.wait(10)
-    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(2)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
   })
 })
 

@@ -104,17 +104,25 @@ export class Undelivered {
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
-  /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
+  /**
+   * Called when a call stops waiting for a member's acknowledgement, before the call resolves. That alone causes no
+   * warning: the message is retained, and a member that is paused still receives it.
+   */
   released(member: string): void {
     this.#cutOffFrom ??= this.#findCutOff()
     this.#warnOf(this.#cutOffFrom)
     if (!isLive(this.#host.memberlist.member(member)?.status)) return
-    this.#warnOf([member])
     if (this.#released.has(member)) return
     this.#released.add(member)
     // The caller may end the process before the watch repeats this.
     this.#announceBacklog(member)
     void this.#watch()
+  }
+
+  /** Called when a message for a member is discarded. The member's gap may depend on this process staying alive. */
+  discarded(member: string): void {
+    this.released(member)
+    if (isLive(this.#host.memberlist.member(member)?.status)) this.#warnOf([member])
   }
 
   /** Called for each broadcast and topic message, even if no call waits for it. */

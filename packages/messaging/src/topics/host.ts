@@ -33,8 +33,10 @@ export interface TopicsHost {
   ): void
   /** Queues a frame with the delivery guarantees of a broadcast. The frame must not be modified afterwards. */
   send(member: string, frame: Uint8Array, call: RetainedCall): void
-  /** Called when `publish` stops waiting for a member whose subscriptions are unknown, or discards its messages. */
+  /** Called when `publish` stops waiting for a member whose subscriptions are unknown. */
   released(member: string): void
+  /** Called when messages for a member are discarded. */
+  discarded(member: string): void
   /** Called for each published message, even if it has no recipients. */
   addressed(hasRecipients: boolean): void
 }

@@ -160,7 +160,7 @@ export class Routes {
     if (route.table === 'complete') return this.#transmit(route, frame, done)
     const sizeBytes = HELD_FRAME_BYTES + frame.length
     if (route.heldBytes + sizeBytes > MAX_HELD_TOPIC_BYTES) {
-      this.#host.released(route.member)
+      this.#host.discarded(route.member)
       this.#takeHeld(route, (held) => held.done?.())
       this.#host.counters.drop('topic-messages-discarded')
       route.loss = 'unreported'
@@ -392,7 +392,7 @@ export class Routes {
     if (error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
     // The gap arrives only if this process survives until then.
-    this.#host.released(route.member)
+    this.#host.discarded(route.member)
     // When the send queue is full, the session itself replaces the frame with a gap.
     if (error.code === 'MEMBER_SLOW') return
     route.loss = 'unreported'

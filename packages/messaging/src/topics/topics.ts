@@ -345,6 +345,7 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
     },
     released: (member) => messaging.onReleased(member),
+    discarded: (member) => messaging.onDiscarded(member),
     toleranceMs: (member) => messaging.toleranceMs(member),
     addressed: (hasRecipients) => messaging.onAddressed(hasRecipients),
     send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
