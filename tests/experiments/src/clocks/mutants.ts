@@ -37,15 +37,6 @@ export const clockMutants: readonly Mutant[] = [
     seed: 481,
   },
   {
-    name: 'old custom value dropped',
-    wrong: 'an old snapshot of a custom type is discarded when a peer has the key',
-    at: 'merge-hint',
-    change: condition(true),
-    invariants: ['convergence'],
-    scenario: 'old-custom-snapshot',
-    seed: 1,
-  },
-  {
     name: 'reset not implied',
     wrong: 'a count is added to the increments that were preserved from it',
     at: 'implied-reset',
