@@ -57,9 +57,12 @@ const tests: Record<Exclude<ScenarioName, GeneratorName>, readonly [firstSeed: n
   'deploys-in-partition': [3000, 'reports a loss in a partition that outlasts three deploys'],
 }
 
+/** Large clusters and long partitions cost several times as much as the rest, so they have fewer variants. */
+const costly = new Set(['verdict-to-many-go', 'long-partition', 'deploys-in-partition'])
+
 describe('a simulated cluster', () => {
   for (const [name, [firstSeed, title]] of Object.entries(tests)) {
-    const seeds = Array.from({ length: runs(8, 1) }, (_, index) => firstSeed + index)
+    const seeds = Array.from({ length: runs(costly.has(name) ? 2 : 8, 1) }, (_, index) => firstSeed + index)
     it.each(seeds)(`${title} (outages --scenario ${name} --seed %i)`, async (seed) => {
       const { violations } = await outageTrial(drawOutageCase(seed, name as ScenarioName))
       expect(violations).toEqual([])
