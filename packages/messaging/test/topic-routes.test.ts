@@ -7,7 +7,7 @@ import { decodeUpdate, Interest, ReplyFlag, TopicWriter, UpdateFlag } from '../s
 /** A publisher with a frozen clock, whose only other member, `b`, has not sent its subscriptions yet. */
 function publisher() {
   const sent: Uint8Array[] = []
-  const released: string[] = []
+  const discarded: string[] = []
   const routes = new Routes(
     {
       name: 'a',
@@ -15,7 +15,8 @@ function publisher() {
       counters: new Counters(),
       probeIntervalMs: 1000,
       liveMembers: () => ['b'],
-      released: (member) => released.push(member),
+      released() {},
+      discarded: (member) => discarded.push(member),
       toleranceMs: () => 0,
       addressed() {},
       isLive: () => true,
@@ -24,7 +25,7 @@ function publisher() {
     },
     { pausesLocalPublishers: () => false, pausesRemotePublishers: () => false, waitExpired() {} },
   )
-  return { routes, sent, released, route: routes.recipients('news')[0]! }
+  return { routes, sent, discarded, route: routes.recipients('news')[0]! }
 }
 
 const subscribed = (topic: string) => [topic, Interest.subscribed] as const
@@ -41,7 +42,7 @@ it('a publisher rejects the 500,001st topic of a member', () => {
 })
 
 it('a publisher buffers at most 64 MiB for a member with unknown subscriptions, and reports the loss until it is acknowledged', () => {
-  const { routes, route, sent, released } = publisher()
+  const { routes, route, sent, discarded } = publisher()
   const writer = new TopicWriter(TopicWriter.capacityFor(1 << 20))
   writer.write('news', 0, undefined, new Uint8Array(1 << 20))
   const frame = writer.take()
@@ -50,7 +51,7 @@ it('a publisher buffers at most 64 MiB for a member with unknown subscriptions, 
     routes.update('b', { flags: flags | UpdateFlag.first | UpdateFlag.last, changes: [subscribed('news')] })
   expect([snapshot(), snapshot(), snapshot(UpdateFlag.sawLoss)]).toEqual([ReplyFlag.hasLost, ReplyFlag.hasLost, 0])
   expect(sent.length).toBe(70 - 63)
-  expect(released).toEqual(['b'])
+  expect(discarded).toEqual(['b'])
 })
 
 it('a subscription update of more than 48 KiB is rejected', () => {
