@@ -8,6 +8,7 @@ import { ourSide, startOurs } from './our-side.mjs'
 
 const FULL = 262_144
 const HEARTBEATS = 3
+const MAX_TURN_MS = 50
 /** Time allowed for the first comparison between two members, and for a save. */
 const SETTLE_MS = 4000
 
@@ -23,7 +24,12 @@ export async function deletionLogCost() {
     await member.ask('turn')
     return { ...member, address: await member.ask(`start ${join(folder, name)} ${seed}`.trim()) }
   }
-  const turn = async (what, member) => console.log(`longest turn, ${what}: ${await member.ask('turn')} ms`)
+  const rows = []
+  async function turn(what, member) {
+    const turnMs = await member.ask('turn')
+    console.log(`longest turn, ${what}: ${turnMs} ms`)
+    rows.push({ what, ours: Number(turnMs), aim: { most: MAX_TURN_MS } })
+  }
   async function heartbeats(what, member) {
     await member.ask('ring')
     await member.ask('saves 2')
@@ -31,7 +37,7 @@ export async function deletionLogCost() {
     console.log(`bytes per heartbeat, ${what}: ${Math.round(bytes)}`)
   }
   try {
-    console.log(`A log of ${FULL} records. Turns are in processor time; the target is at most 50 ms`)
+    console.log(`A log of ${FULL} records. Turns are in processor time; the target is at most ${MAX_TURN_MS} ms`)
     await spawn().ask(`prepare ${join(folder, 'full')} ${FULL - 1}`)
     const empty = await start('empty')
     await turn('start without a log', empty)
@@ -66,6 +72,7 @@ export async function deletionLogCost() {
     await turn('eviction, on the member that deletes', seed)
     await turn('eviction, on the other member', joiner)
     if (Number(await joiner.ask('records')) >= FULL) throw new Error('nothing was evicted')
+    return rows
   } finally {
     await Promise.all(children.map((child) => child.stop()))
     await rm(folder, { recursive: true })

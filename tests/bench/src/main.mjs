@@ -22,6 +22,7 @@ import { cost } from './cost/main.mjs'
 import { deletionLogCost } from './deletion-log.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
+import { assertTargetsMet } from './guards.mjs'
 import { largeState } from './large-state.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
@@ -73,7 +74,10 @@ const suitesByOption = {
 
 const goSides = {}
 try {
-  await main()
+  const options = optionsOf(process.argv.slice(2))
+  const rows = await runSuite(options)
+  // The figures of a smoke test or of a profiled run are not representative.
+  if (!options.quick && options.profile === undefined) assertTargetsMet(rows ?? [])
 } catch (error) {
   console.error(`bench: ${error.message}`)
   process.exitCode = 1
@@ -88,8 +92,8 @@ function stopGoSides() {
   }
 }
 
-async function main() {
-  const options = optionsOf(process.argv.slice(2))
+/** Runs the selected suite. Resolves with its rows, if it has targets. */
+async function runSuite(options) {
   const { only, quick, json, write, growth: isGrowth } = options
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
@@ -128,6 +132,7 @@ async function main() {
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else print(rows, environment)
   if (write) writePage({ rows, environment, packages: measurePackages() })
+  return rows
 }
 
 /** Splits the items into batches that are measured together. */

@@ -55,6 +55,7 @@ export async function cost({ only, quick, json, write, keys, profile }) {
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else console.log([`${about(environment)} Ratio: hearsay ÷ theirs.\n`, ...aligned(linesOf(rows), isNumber)].join('\n'))
   if (write) writePage(rows, environment)
+  return rows
 }
 
 const about = ({ node, cpu, load }) => `Node ${node}; ${cpu}, with a load of ${load.toFixed(1)} before.`

@@ -56,4 +56,5 @@ export async function messaging({ only, quick, json, write, ours, profile }) {
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else print(rows, environment)
   if (write) writePage(rows, environment)
+  return rows
 }

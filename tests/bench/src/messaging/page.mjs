@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isAbsolute, isMet } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'messaging-speed.md')
@@ -9,13 +10,10 @@ const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'referenc
 const headings = ['what', 'beside', 'theirs', 'hearsay', 'ratio', '95 % interval', 'aim', 'met?']
 export const isNumber = (column) => column > 1
 
-const isMet = (value, aim) => (aim.least === undefined ? value <= aim.most : value >= aim.least)
-
-function cellsOf({ what, other, unit, theirs, ours, ratio, interval, aim }) {
+function cellsOf(row) {
+  const { what, other, unit, theirs, ours, ratio, interval, aim } = row
   const digits = (value) => value.toFixed(2)
-  // An aim applies to the ratio, unless there is none or the aim is marked as absolute.
-  const isAbsolute = ratio === undefined || aim?.isAbsolute
-  const wanted = aim && (isAbsolute ? size(aim.least ?? aim.most, unit) : `${aim.least ?? aim.most}`)
+  const wanted = aim && (isAbsolute(row) ? size(aim.least ?? aim.most, unit) : `${aim.least ?? aim.most}`)
   return [
     what,
     other ?? '–',
@@ -24,7 +22,7 @@ function cellsOf({ what, other, unit, theirs, ours, ratio, interval, aim }) {
     ratio === undefined ? '–' : digits(ratio),
     interval === undefined ? '–' : interval.map(digits).join(' – '),
     aim === undefined ? '–' : `${aim.least === undefined ? '≤' : '≥'} ${wanted}`,
-    aim === undefined ? '–' : isMet(isAbsolute ? ours : ratio, aim) ? 'yes' : 'MISSED',
+    aim === undefined ? '–' : isMet(row) ? 'yes' : 'MISSED',
   ]
 }
 

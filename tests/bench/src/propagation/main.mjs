@@ -38,6 +38,7 @@ export async function propagation(options) {
     else if (rows.length > 0) print(rows, environment)
   }
   if (write) writePage(rows, environment)
+  return rows
 }
 
 /** Yields the rows of one measurement. */

@@ -16,7 +16,7 @@ export async function ringStores({ json }) {
   const rows = samples.map(({ item, dskit, hearsay, resolution = 0 }) => {
     const [theirs, ours] = [median(dskit), median(hearsay)]
     const verdict = Math.abs(ours - theirs) <= resolution ? `equal (±${resolution})` : ours < theirs ? 'yes' : 'MISSED'
-    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, verdict }
+    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, verdict, met: verdict !== 'MISSED' }
   })
   const cells = rows.map(({ item, dskit, hearsay, ratio, verdict }) => [
     item,
@@ -25,4 +25,5 @@ export async function ringStores({ json }) {
   ])
   const table = aligned([['median of', 'dskit', 'hearsay', 'ratio', 'no worse?'], ...cells], (column) => column > 0)
   console.log((json ? rows.map((row) => JSON.stringify(row)) : table).join('\n'))
+  return rows
 }

@@ -46,6 +46,7 @@ export async function scaling({ only, quick, json, write, profile }) {
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else print(rows, environment)
   if (write) writePage(rows, environment)
+  return rows
 }
 
 const start = (profile) =>

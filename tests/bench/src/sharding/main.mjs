@@ -65,6 +65,7 @@ export async function sharding({ only, quick, json, write }) {
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else console.log([`${about(environment)} Ratio: hearsay ÷ theirs.\n`, ...aligned(linesOf(rows), isNumber)].join('\n'))
   if (write) writePage(rows, environment)
+  return rows
 }
 
 const about = ({ node, redis, cpu, load }) =>
