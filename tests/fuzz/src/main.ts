@@ -57,7 +57,8 @@ async function runRounds(options: Options, folder: string): Promise<number> {
   for (let seed = options.seed; ; seed++) {
     say(`seed ${seed}`)
     for (const stage of options.only) {
-      const found = await runStage(stage, options, seed, untilMs)
+      // The first round is always complete, so that a short budget skips no stage.
+      const found = await runStage(stage, options, seed, seed === options.seed ? Number.POSITIVE_INFINITY : untilMs)
       for (const finding of found) report(finding, seed, stage, folder)
       findings.push(...found)
     }
