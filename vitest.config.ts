@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
+import { nightlyFiles } from './scripts/gate/nightly-files.mjs'
 import { isFull } from './vitest.runs.ts'
 import { nativeSources, shared, usual } from './vitest.shared.ts'
 
@@ -39,17 +40,7 @@ const load = [
   'packages/transport/test/{accept-backlog,contract,tls-contract}.test.ts',
   'packages/wire/test/{received-states.property,stream}.test.ts',
 ]
-/** Files of the three lists above that take too much CPU time for the gate. */
-const nightlyFiles = [
-  'apps/daemon/test/{clocks,doctor,key-rotation,reach}.test.ts',
-  'apps/node/test/{overload,silent-connections,topics}.test.ts',
-  'packages/kv/test/{accepted-writes,large-values}.test.ts',
-  'packages/membership/test/{broadcast-queue-scale,forged-members,forged-suspicions,reading-turns}.test.ts',
-  'packages/simulator/test/{bytes,determinism}.test.ts',
-  'tests/experiments/test/{command-line,kv/trial,messaging,replay,results,ticks,workers}.test.ts',
-  'tests/whole-nodes/test/{absence,callbacks,clock-jumps,presence-cost,store-handover,topic-stalls}.test.ts',
-]
-const exclude = isFull ? [] : nightlyFiles
+const exclude = isFull ? [] : [...nightlyFiles]
 /**
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
  * timers, including those that other files start.

@@ -1,5 +1,8 @@
+import { posix } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { nightlyFiles } from '../../scripts/gate/nightly-files.mjs'
 import { requireHistory } from '../../scripts/releases.mjs'
+import { isFull } from '../../vitest.runs.ts'
 import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
@@ -11,13 +14,12 @@ export default defineConfig({
     ...nativeSources,
     name: 'leases',
     include: ['test/**/*.test.ts'],
-    globalSetup: 'src/run-folder.ts',
+    exclude: isFull ? [] : nightlyFiles.map((file) => posix.relative('tests/leases', file)),
+    globalSetup: ['src/build-peers.ts', 'src/run-folder.ts'],
     maxWorkers: 3,
     isolate: usual.isolate,
-    // This timeout only catches hangs, since the machine's load is unknown.
-    testTimeout: 600_000,
+    testTimeout: usual.testTimeout,
     expect: { poll: { timeout: 60_000 } },
-    // The first run installs servers, and compiles a Go program.
-    hookTimeout: 1_800_000,
+    hookTimeout: usual.testTimeout,
   },
 })

@@ -1,8 +1,18 @@
-/** Compiles the Go programs before the first test. Beside the tests, the compiler would delay renewals of leases. */
+/** Installs and compiles the servers before the first test, so that the timeouts of tests need not allow for that. */
+import { requirePrograms } from '../../../scripts/debian-packages.mjs'
+import { isFull } from '../../../vitest.runs.ts'
 import { buildCompetitor } from './go-competitor.ts'
-import { etcdProgram } from './servers/etcd.ts'
+import { programOf } from './processes.ts'
+import { etcdProgram, etcdVersions } from './servers/etcd.ts'
 
 export function setup(): void {
-  etcdProgram('3.6')
-  buildCompetitor()
+  requirePrograms({
+    postgres: 'postgresql-15',
+    pgbouncer: 'pgbouncer',
+    'redis-server': 'redis-server',
+    faketime: 'faketime',
+  })
+  programOf('kube-apiserver', { conda: ['kubernetes-server'] })
+  for (const version of etcdVersions) etcdProgram(version)
+  if (isFull) buildCompetitor()
 }

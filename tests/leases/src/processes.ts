@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 
 export const HOST = '127.0.0.1'
-const START_MS = 300_000
+const START_MS = 120_000
 
 /** Programs of conda-forge that a test has installed. */
 const programs = fileURLToPath(new URL('../node_modules/.programs/', import.meta.url))

@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
 import { beforeAll, describe, it, type TestContext, vi } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { watchLog } from '../src/etcd-watch-log.ts'
 import { raisePriority, type ServerProcess } from '../src/processes.ts'
 import {
@@ -22,6 +21,7 @@ vi.setConfig({ maxConcurrency: 3 })
 
 const DURATION_MS = 10_000
 const LEASES = 12
+const MAX_CONNECT_ATTEMPTS = 50
 
 const causes = {
   silence: (member: ServerProcess) => member.signal('SIGSTOP'),
@@ -57,21 +57,19 @@ async function setUp(version: EtcdVersion, fault: Fault, { onTestFinished }: Tes
   const endpoints = [urlOf(victim), ...others]
   /** On a busy machine the first endpoint does not always answer first, so this tries until it does. */
   const connectToVictim = async () => {
-    for (;;) {
+    for (let attempt = 0; attempt < MAX_CONNECT_ATTEMPTS; attempt++) {
       const client = createEtcdClient({ endpoints })
       onTestFinished(() => client.close())
       await client.range({ key: 'k' })
       if (client.endpoint === endpoints[0]) return client
     }
+    throw new Error(`none of ${MAX_CONNECT_ATTEMPTS} clients chose the first endpoint`)
   }
   return { cluster, victim, others, endpoints, connectToVictim }
 }
 
 describe.each(etcdVersions)('etcd %s', (version) => {
-  // A short run has every fault on the newer version, and one on the older.
-  const names = Object.keys(faults).flatMap((name) =>
-    version === '3.6' || name === 'a silent leader' ? [name] : nightlyOnly(name),
-  )
+  const names = Object.keys(faults)
 
   it.concurrent.for(names)('keeps and hands over leases with %s', async (name, context) => {
     const { expect, onTestFinished } = context

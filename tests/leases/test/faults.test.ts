@@ -47,7 +47,7 @@ describeStores.each(kinds)('%s', (kind) => {
   afterAll(() => backend.stop())
 
   it('grants a lease to one holder at a time under every injected fault, and hands it over promptly', {
-    timeout: 900_000,
+    timeout: isFull ? 480_000 : 300_000,
   }, async () => {
     const targetOf = (port: number): Target => ({ kind, host: HOST, port, durationMs, ...backend.targetOf(port) })
     const contest = new Contest(backend.port, targetOf)

@@ -5,16 +5,20 @@ import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { freePort } from '../../../../scripts/free-port.mjs'
+import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes.ts'
 import { startPeerNetwork } from './etcd-peers.ts'
 
-export const etcdVersions = ['3.4', '3.6'] as const
-export type EtcdVersion = (typeof etcdVersions)[number]
+export type EtcdVersion = '3.4' | '3.6'
+/** The newer server takes minutes to compile on a new machine. */
+export const etcdVersions: readonly EtcdVersion[] = ['3.4', ...nightlyOnly('3.6')]
 
 type Flags = Readonly<Record<string, string | number | boolean>>
 
 /** Keeps a busy disk from stalling the server. The data still survives a kill of the process. */
 export const NO_FSYNC: Flags = { 'unsafe-no-fsync': true }
+
+const ELECTION_TIMEOUT_MS = 30_000
 
 const programs = new Map<EtcdVersion, string>()
 
@@ -116,13 +120,14 @@ export async function startEtcdCluster(version: EtcdVersion, canIsolate: boolean
   return {
     members,
     async roles() {
-      for (;;) {
+      for (const deadline = performance.now() + ELECTION_TIMEOUT_MS; performance.now() < deadline; ) {
         const isLeader = await Promise.all(members.map((member) => metricOf(member, 'etcd_server_is_leader')))
         const leader = members[isLeader.indexOf(1)]
         const [first, second] = members.filter((member) => member !== leader)
         if (leader) return { leader, followers: [first!, second!] }
         await sleep(250)
       }
+      throw new Error(`etcd did not start: no leader within ${ELECTION_TIMEOUT_MS} ms`)
     },
     isolate: (member) => network!.isolate(members.indexOf(member)),
     stop,

@@ -1,0 +1,1 @@
+export const nightlyFiles: readonly string[]

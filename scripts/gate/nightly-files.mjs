@@ -1,0 +1,20 @@
+const inFolder = (folder, names) => names.map((name) => `${folder}/test/${name}.test.ts`)
+
+/** Test files that take too much CPU time for the gate. They run only with `HEARSAY_TEST_RUNS=full`. */
+export const nightlyFiles = [
+  ...inFolder('apps/daemon', ['clocks', 'doctor', 'key-rotation', 'reach']),
+  ...inFolder('apps/node', ['overload', 'silent-connections', 'topics']),
+  ...inFolder('packages/kv', ['accepted-writes', 'large-values']),
+  ...inFolder('packages/membership', ['broadcast-queue-scale', 'forged-members', 'forged-suspicions', 'reading-turns']),
+  ...inFolder('packages/simulator', ['bytes', 'determinism']),
+  ...inFolder('tests/experiments', ['command-line', 'kv/trial', 'messaging', 'replay', 'results', 'ticks', 'workers']),
+  ...inFolder('tests/leases', ['kubernetes-go']),
+  ...inFolder('tests/whole-nodes', [
+    'absence',
+    'callbacks',
+    'clock-jumps',
+    'presence-cost',
+    'store-handover',
+    'topic-stalls',
+  ]),
+]
