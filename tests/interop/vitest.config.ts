@@ -15,8 +15,7 @@ export default defineConfig({
     isolate: usual.isolate,
     // The first build of dskit takes minutes, so it runs before the tests.
     globalSetup: ['src/build-peers.ts'],
-    // This timeout only catches hangs, since the machine's load is unknown.
-    testTimeout: 600_000,
-    hookTimeout: 1_800_000,
+    testTimeout: usual.testTimeout,
+    hookTimeout: usual.testTimeout,
   },
 })

@@ -17,6 +17,6 @@ export default defineConfig({
     maxWorkers: 2,
     expect: { poll: { ...usual.expect.poll, interval: 10 } },
     // The first run installs Redis.
-    hookTimeout: 1_800_000,
+    hookTimeout: usual.testTimeout,
   },
 })

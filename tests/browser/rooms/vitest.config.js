@@ -10,6 +10,6 @@ export default defineConfig({
     globalSetup: '../../leases/src/run-folder.ts',
     // These timeouts only end hangs. The first run installs Chromium and PostgreSQL.
     expect: { poll: { timeout: 90_000 } },
-    hookTimeout: 900_000,
+    hookTimeout: usual.testTimeout,
   },
 })

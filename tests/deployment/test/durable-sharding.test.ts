@@ -7,7 +7,7 @@ import { DurableCluster, KEYS } from '../src/durable/cluster.ts'
 import { buildHost } from '../src/durable/host-process.ts'
 
 /** The first run installs PostgreSQL. */
-const SETUP_TIMEOUT_MS = 1_800_000
+const SETUP_TIMEOUT_MS = 300_000
 
 let postgres: ServerProcess | undefined
 let program: string

@@ -19,7 +19,7 @@ const leastUpdates = minutes > 0 ? minutes * 1000 : 500
  * Timeout of the run. The last fault may start at the end of the run, and is followed by waits for confirmations and
  * convergence.
  */
-const limitMs = minutes * 60_000 + 900_000
+const limitMs = minutes * 60_000 + 480_000
 
 let run: KvRun
 

@@ -11,7 +11,7 @@ export default defineConfig({
     fileParallelism: false,
     globalSetup: ['../src/chaos/prepare.ts'],
     // Courses run in parallel, and a test waits until its scenario has run.
-    testTimeout: 900_000,
+    testTimeout: 480_000,
     hookTimeout: 120_000,
     // Keeps each scenario's JSON output at the start of a line.
     disableConsoleIntercept: true,
