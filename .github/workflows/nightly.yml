@@ -1,4 +1,4 @@
-# The long suites in full, with random seeds for the property tests.
+# The long suites in full, with random seeds for the property tests, the simulations and the fuzzer.
 name: Nightly
 on:
   schedule: [{ cron: "17 2 * * *" }]
@@ -8,7 +8,7 @@ jobs:
   nightly:
     if: github.event_name == 'workflow_dispatch' || !github.event.repository.fork
     runs-on: ubuntu-latest
-    timeout-minutes: 360
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }

@@ -12,22 +12,21 @@ import { join } from 'node:path'
  *
  * @typedef {object} Report
  * @property {Failure[]} failures
- * @property {boolean} hasRunTests False when Vitest stopped before the first test file, as after a failed global
- * set-up.
+ * @property {string[]} files Absolute paths of the test files that were started. Empty after a failed global setup.
  */
 
 /** Writes one {@link Report} for each Vitest process into the folder `HEARSAY_GATE_REPORTS`. */
 export default class GateReporter {
   #path = join(process.env.HEARSAY_GATE_REPORTS, `${randomUUID()}.json`)
-  #hasRunTests = false
+  #files = []
 
   /** This report remains if the process crashes. */
   onInit() {
     this.#write([{ title: 'the test runner did not finish', errors: [] }])
   }
 
-  onTestModuleQueued() {
-    this.#hasRunTests = true
+  onTestModuleQueued({ moduleId }) {
+    this.#files.push(moduleId)
   }
 
   onTestRunEnd(modules, unhandledErrors) {
@@ -39,7 +38,7 @@ export default class GateReporter {
   }
 
   #write(failures) {
-    writeFileSync(this.#path, JSON.stringify({ failures, hasRunTests: this.#hasRunTests }))
+    writeFileSync(this.#path, JSON.stringify({ failures, files: this.#files }))
   }
 }
 

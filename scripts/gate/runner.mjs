@@ -1,12 +1,7 @@
 // Runs the suites of the gate, retries what retry-policy.mjs allows, and adds up the results.
 
-import { spawn } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
-import { stripVTControlCharacters } from 'node:util'
 import { root } from '../lock.mjs'
-import { nodeBinary } from '../node-binary.mjs'
+import { execute } from './execute.mjs'
 import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
 
 /** Lines of a suite that are printed when it has passed. */
@@ -14,11 +9,13 @@ const LINES_SHOWN = 12
 /** Lines of a suite that are printed when it has failed. */
 const LINES_OF_FAILURE = 400
 /** Suites in these lanes start real programs or download packages. The others have no reason to fail by chance. */
-const RETRIED_LANES = ['setup', 'waiting']
+const RETRIED_LANES = ['setup', 'waiting', 'etcd']
 /** Rows in the table of the slowest suites. */
 const SLOWEST_SHOWN = 15
 
 export class SuiteRunner {
+  /** Absolute paths of the test files that Vitest has run. */
+  executedFiles = new Set()
   #results = []
   #print
   #cwd
@@ -60,6 +57,12 @@ export class SuiteRunner {
     }
   }
 
+  /** Records a check of the whole stage. Each of the `titles` counts as a failure. */
+  record(name, titles) {
+    const counts = { passed: titles.length === 0 ? 1 : 0, failed: titles.length }
+    this.#results.push({ suite: { name, lane: 'alone' }, ...counts, seconds: 0, titles, flaky: [] })
+  }
+
   /** Prints the wall time of the slowest suites, including retries. */
   printSlowest() {
     this.#print('\nSlowest suites\nseconds  lane       suite')
@@ -82,6 +85,7 @@ export class SuiteRunner {
   async #attempt({ shown = LINES_SHOWN, run, node = this.#node }, heading, command) {
     const started = Date.now()
     const { status, output, reports } = await execute(command, { cwd: this.#cwd, node })
+    for (const file of reports.flatMap(({ files }) => files)) this.executedFiles.add(file)
     const { passed, failed } = countsOf(output, status)
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
@@ -98,7 +102,7 @@ export class SuiteRunner {
 function failuresOfVitest(reports) {
   const failures = reports.flatMap((report) => report.failures)
   // The global set-up installs and builds programs. When it fails, no assertion has run yet.
-  const hasSetupFailed = reports.some((report) => !report.hasRunTests)
+  const hasSetupFailed = reports.some((report) => report.files.length === 0)
   return {
     titles: failures.map(({ title }) => title),
     files: hasSetupFailed ? [] : [...new Set(failures.flatMap(({ file }) => file ?? []))],
@@ -113,29 +117,6 @@ function failuresOfScript(output, failedCount) {
 
 const withFiles = (command, files) =>
   [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
-
-/**
- * Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started.
- */
-export async function execute(command, { cwd = root, node = process.versions.node } = {}) {
-  const PATH = `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}`
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
-  const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
-  const env = { ...process.env, ...plain, PATH, HEARSAY_GATE_REPORTS: folder }
-  try {
-    const child = spawn(command, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], shell: true })
-    const chunks = []
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
-    const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
-    return {
-      status,
-      output: stripVTControlCharacters(Buffer.concat(chunks).toString('utf8')),
-      reports: readdirSync(folder).map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8'))),
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
-}
 
 function countsOf(output, status) {
   const total = { passed: 0, failed: 0 }

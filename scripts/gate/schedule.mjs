@@ -7,9 +7,11 @@
  * - `setup` runs compilers and linters, which use every core, for minutes if Go's build cache is empty.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
- * - `alone` suites measure time or use every core.
+ * - `etcd` suites run with nothing beside them. Starved of CPU time, etcd elects no leader, and leases miss renewals.
+ * - `budgeted` suites keep one process busy for a fixed time, so each gets a core.
+ * - `alone` suites use every core.
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { alone: 1 }]
+const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { etcd: 1 }, { budgeted: 2 }, { alone: 1 }]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order.

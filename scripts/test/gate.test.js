@@ -1,10 +1,15 @@
 // Goal: the gate never turns a failed assertion into a pass, and names what it retried.
 // Method: real Vitest runs on small suites that fail the first time and pass the second time.
+
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { Checkout } from '../gate/checkout.mjs'
+import { execute } from '../gate/execute.mjs'
+import { nightlyFiles } from '../gate/nightly-files.mjs'
 import { hasOnlyFailedDownloads, isRetryable } from '../gate/retry-policy.mjs'
 import { SuiteRunner } from '../gate/runner.mjs'
 import { runInLanes } from '../gate/schedule.mjs'
@@ -154,9 +159,51 @@ describe('the schedule', () => {
     expect(new Set(parallel.map(({ suite }) => suite.lane))).toEqual(new Set(['setup', 'waiting']))
   })
 
+  it.each(['gate', 'nightly'])('runs the tests of etcd alone in the stage %s', async (stage) => {
+    const running = new Set()
+    const overlaps = []
+    await runInLanes(stages[stage], async ({ run }) => {
+      overlaps.push([...running.add(run)])
+      await setImmediate()
+      running.delete(run)
+    })
+    const withLeases = overlaps.filter((runs) => runs.some((run) => run.includes('npm run leases')))
+    expect(withLeases.map((runs) => runs.length)).toEqual([1])
+  })
+
   it('rejects a suite with an unknown lane instead of skipping it', async () => {
     await expect(runInLanes([{ name: 'a', lane: 'wating' }], async () => {})).rejects.toThrow('unknown lane')
   })
+})
+
+describe.concurrent('a hanging suite', () => {
+  const options = { silenceTimeoutMs: 3000 }
+
+  it('is killed with its descendants once it is silent for too long', async () => {
+    const { status, output } = await execute(`sh -c 'sleep 60 & echo $!; wait'; true`, options)
+    expect([status, output]).toEqual(['timeout', expect.stringMatching(/^\d+\s+FAIL killed after 3 s/)])
+    const state = () => `${spawnSync('ps', ['-o', 'state=', '-p', output.split('\n')[0]]).stdout}`.trim()
+    await vi.waitFor(() => expect(['', 'Z']).toContain(state()), 10_000)
+  })
+
+  it('is told apart from a long one that keeps printing', async () => {
+    expect((await execute('for n in $(seq 20); do echo $n; sleep 0.2; done', options)).status).toBe(0)
+  })
+})
+
+it('a stage reports the test files that it did not run, and the tracked files that it changed', ({
+  onTestFinished,
+}) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-gate-test-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  for (const file of ['a.test.ts', 'b.test.js', 'page.md']) writeFileSync(join(cwd, file), '')
+  execFileSync('sh', ['-c', 'git init -q && git add .'], { cwd })
+  const checkout = new Checkout(cwd)
+  for (const file of ['page.md', 'untracked.md']) writeFileSync(join(cwd, file), 'figures')
+  expect(checkout.changedFiles()).toEqual(['page.md'])
+  const executed = new Set(['a.test.ts', ...nightlyFiles.slice(1)].map((file) => join(cwd, file)))
+  expect(checkout.missedTestFiles('gate', executed)).toEqual(['b.test.js'])
+  expect(checkout.missedTestFiles('nightly', executed)).toEqual([nightlyFiles[0]])
 })
 
 describe('the retry policy', () => {
