@@ -1,7 +1,7 @@
 // The suites that need only Node.js. scripts/run.mjs maps `npm test` and the `test:…` commands to these projects.
 import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
 import { nightlyFiles } from './scripts/gate/nightly-files.mjs'
 import { isFull } from './vitest.runs.ts'
@@ -65,6 +65,11 @@ const largeHeap = [...nativeSources.execArgv, '--min-semi-space-size=32', '--ini
 
 const inRoot = (path: string): string => join(import.meta.dirname, path)
 
+/** The folder in which Vitest starts: the root, or a package under `turbo run test`. */
+const folder = relative(import.meta.dirname, process.cwd()).replaceAll(sep, '/')
+const fromFolder = (patterns: readonly string[] = []): string[] =>
+  patterns.map((pattern) => (pattern.startsWith(`${folder}/`) ? pattern.slice(folder.length + 1) : pattern))
+
 function project(
   name: string,
   test: Pick<TestUserConfig, 'include' | 'exclude' | 'execArgv' | 'isolate' | 'testTimeout'>,
@@ -83,6 +88,8 @@ function project(
       // Concurrent tests mostly wait for timers.
       maxConcurrency: 10,
       ...test,
+      include: fromFolder(test.include),
+      exclude: ['**/node_modules', ...fromFolder(test.exclude)],
     },
   }
 }
@@ -95,15 +102,7 @@ export default defineConfig({
       project('unit', {
         execArgv: largeHeap,
         include: ['**/test/**/*.test.ts'],
-        exclude: [
-          '**/node_modules',
-          '{docs,examples}/**',
-          'tests/!(whole-nodes)/**',
-          ...programs,
-          ...simulations,
-          ...load,
-          ...heap,
-        ],
+        exclude: ['{docs,examples}/**', 'tests/!(whole-nodes)/**', ...programs, ...simulations, ...load, ...heap],
       }),
       project('heap', { include: heap, isolate: true }),
       project('programs', { include: programs, exclude }),

@@ -60,7 +60,7 @@ export class SuiteRunner {
   /** Records a check of the whole stage. Each of the `titles` counts as a failure. */
   record(name, titles) {
     const counts = { passed: titles.length === 0 ? 1 : 0, failed: titles.length }
-    this.#results.push({ suite: { name, lane: 'alone' }, ...counts, seconds: 0, titles, flaky: [] })
+    this.#results.push({ suite: { name }, ...counts, seconds: 0, titles, flaky: [] })
   }
 
   /** Prints the wall time of the slowest suites, including retries. */

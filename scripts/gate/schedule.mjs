@@ -8,10 +8,9 @@
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
  * - `etcd` suites run with nothing beside them. Starved of CPU time, etcd elects no leader, and leases miss renewals.
- * - `budgeted` suites keep one process busy for a fixed time, so each gets a core.
- * - `alone` suites use every core.
+ * - `batch` suites build, install or simulate, one on each core.
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { etcd: 1 }, { budgeted: 2 }, { alone: 1 }]
+const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { etcd: 1 }, { batch: 2 }]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order.

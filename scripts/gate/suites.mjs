@@ -1,13 +1,13 @@
 // The suites of each stage. docs/testing.md describes them.
 
 import { randomInt } from 'node:crypto'
-import { SUPPORTED_NODES } from '../node-binary.mjs'
+import { OLDEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
 
 /**
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'first' | 'setup' | 'waiting' | 'computing' | 'etcd' | 'budgeted' | 'alone'} lane When it runs: see
+ * @property {'first' | 'setup' | 'waiting' | 'computing' | 'etcd' | 'batch'} lane When it runs: see
  * schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {boolean} [hasFullRun] Whether the nightly stage repeats it with `HEARSAY_TEST_RUNS=full`.
@@ -46,7 +46,7 @@ const check = [
     { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1', hasFullRun: true },
     simulate('sampled simulations', 'sample'),
     // The nightly stage replays the other targets, which would add minutes.
-    simulate('recorded mutants', 'mutants --replay --of messaging,leases,outages'),
+    simulate('mutants', 'mutants --of messaging,leases,outages'),
   ]),
 ]
 
@@ -85,7 +85,7 @@ const inFull = (suite) => ({
 })
 const otherNodes = SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)
 /** Runs a simulation with new seeds until its time budget is used. */
-const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${args} --first-seed random --minutes 0.5`)
+const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${args} --from random --minutes 0.5`)
 
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
@@ -101,25 +101,23 @@ const nightly = [
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
     { name: '100 members on one machine', run: 'npm run -s scale -- crowd --nodes 100 --processes 4 --minutes 1' },
   ]),
-  ...inLane('budgeted', [
-    { name: 'fuzz', run: `npm run -s fuzz -- --minutes 2 --seed ${randomInt(2 ** 30)}` },
+  ...inLane('batch', [
+    { name: 'ways to install', run: 'node tests/packages/installs.mjs', shown: 70 },
+    { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
+    { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
+    { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },
+    { name: 'pnpm and turbo commands', run: 'node tests/packages/workspace.mjs' },
+    simulate('mutants', 'mutants'),
+    { name: 'fuzz', run: `npm run -s fuzz -- --minutes 1 --seed ${randomInt(2 ** 30)}` },
     { name: 'faults that fuzzing must find', run: 'npm run -s fuzz -- --planted' },
     simulate('a simulated month', 'month --seed 1'),
     { name: 'site', run: 'node scripts/site.mjs' },
-    ...[
-      'swarm',
-      'kv',
-      'dissemination',
-      'messaging',
-      'leases',
-      'nodes',
-      'delivery',
-      'outages',
-      'sharding',
-      'durability',
-      'clocks',
-      'ticks',
-    ].map(explore),
+    ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
+      explore(`${args} --workers 1`),
+    ),
+    ...['dissemination --nodes 40', 'nodes', 'delivery', 'outages', 'sharding', 'durability', 'clocks', 'ticks'].map(
+      explore,
+    ),
   ]),
 ]
 
