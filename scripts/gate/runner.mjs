@@ -6,8 +6,6 @@ import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
 
 /** Lines of a suite that are printed when it has passed. */
 const LINES_SHOWN = 12
-/** Lines of a suite that are printed when it has failed. */
-const LINES_OF_FAILURE = 400
 /** Suites in these lanes start real programs or download packages. The others have no reason to fail by chance. */
 const RETRIED_LANES = ['setup', 'waiting', 'etcd']
 /** Rows in the table of the slowest suites. */
@@ -90,7 +88,7 @@ export class SuiteRunner {
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
     this.#print(`\n=== ${heading}: ${command} (Node.js ${node})`)
-    this.#print(lines.slice(failed === 0 ? -shown : -LINES_OF_FAILURE).join('\n'))
+    this.#print(lines.slice(failed === 0 ? -shown : 0).join('\n'))
     this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
     if (failed === 0) return { passed, failed, seconds, titles: [], files: [], mayRetry: false }
     const { titles, ...rest } = reports.length > 0 ? failuresOfVitest(reports) : failuresOfScript(output, failed)
