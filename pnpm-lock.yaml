@@ -289,9 +289,6 @@ importers:
       '@hearsay/admin':
         specifier: workspace:^
         version: link:../../packages/admin
-      '@hearsay/config':
-        specifier: workspace:^
-        version: link:../../packages/config
       '@hearsay/node':
         specifier: workspace:^
         version: link:../node

@@ -155,7 +155,7 @@ export class BroadcastQueue {
   /**
    * Selects at most `maxParts` items that fit in `budgetBytes`, each with `overheadBytes` of framing. While both
    * control and other items are queued, the others get `userShare` of the budget. If none of them fits, their share
-   * carries over to later packets. With `omitsStore`, the classes `local` and `relayed` stay queued.
+   * carries over to later packets.
    */
   fill(
     budgetBytes: number,
@@ -163,9 +163,8 @@ export class BroadcastQueue {
     maxParts: number,
     userShare: number,
     limits: TransmitLimits,
-    omitsStore = false,
   ): Part[] {
-    return this.fillSeveral(0, budgetBytes, overheadBytes, maxParts, userShare, limits, omitsStore)[0] ?? []
+    return this.fillSeveral(0, budgetBytes, overheadBytes, maxParts, userShare, limits)[0] ?? []
   }
 
   /**
@@ -179,14 +178,13 @@ export class BroadcastQueue {
     maxParts: number,
     userShare: number,
     limits: TransmitLimits,
-    omitsStore = false,
   ): readonly Part[][] {
     this.#dropObsolete()
     const taken: QueuedItem[] = []
     const packets: Part[][] = []
     let sizeBytes = 0
     do {
-      const parts = this.#take(taken, budgetBytes, overheadBytes, maxParts, userShare, omitsStore)
+      const parts = this.#take(taken, budgetBytes, overheadBytes, maxParts, userShare)
       if (parts.length === 0) break
       packets.push(parts)
       for (const part of parts) sizeBytes += part.sizeBytes + overheadBytes
@@ -196,14 +194,7 @@ export class BroadcastQueue {
   }
 
   /** Removes the items for one packet from their lanes and appends them to `taken`. */
-  #take(
-    taken: QueuedItem[],
-    budgetBytes: number,
-    overheadBytes: number,
-    maxParts: number,
-    userShare: number,
-    omitsStore: boolean,
-  ): Part[] {
+  #take(taken: QueuedItem[], budgetBytes: number, overheadBytes: number, maxParts: number, userShare: number): Part[] {
     // Collect the parts separately, because one item's `onFinished` callback may replace another item's part.
     const parts: Part[] = []
     let left = budgetBytes
@@ -235,11 +226,7 @@ export class BroadcastQueue {
     if (control.items > 0) take('control', budgetBytes - this.#owedBytes)
     if (othersWait) {
       const beforeOthers = left
-      if (!omitsStore) {
-        take('local', left)
-        take('relayed', left)
-      }
-      take('user', left)
+      for (const lane of classes) if (lane !== 'control') take(lane, left)
       this.#owedBytes = Math.max(0, this.#owedBytes - (beforeOthers - left))
       if (control.items > 0) take('control', left)
     }
