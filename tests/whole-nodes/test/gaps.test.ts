@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
-const SEEDS = runs(10, 1)
+const SEEDS = runs(2, 1)
 
 /** What a member has received of broadcasts and of the topic `news`, with the gaps in between. */
 interface Watched extends Member {

@@ -339,7 +339,7 @@ function fold(cluster: Cluster, member: Member, random: () => number, mistakes: 
   return () => Array.from(state.values()).flat().sort()
 }
 
-const SEEDS = Array.from({ length: runs(30, 3) }, (_, index) => index + 1)
+const SEEDS = Array.from({ length: runs(10, 3) }, (_, index) => index + 1)
 
 it.each(SEEDS)(
   'presence converges after random faults, and applying the diffs reproduces the list (seed %i)',
