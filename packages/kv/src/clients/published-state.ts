@@ -79,12 +79,12 @@ export class PublishedState {
    * store's error.
    */
   publish(key: string, value: PlainValue): Promise<void> {
-    return this.#unlessClosed(this.#publish(storedKey(key), value))
+    return this.#unlessClosed(this.#publish(key, value))
   }
 
   /** Removes what this member publishes under a key. */
   unpublish(key: string): Promise<void> {
-    return this.#unlessClosed(this.#unpublish(storedKey(key)))
+    return this.#unlessClosed(this.#unpublish(key))
   }
 
   /** Suppresses the unhandled rejection of a call after `close`, because an application timer may still publish. */
@@ -92,12 +92,13 @@ export class PublishedState {
     return this.#closing.signal.aborted ? droppable(call) : call
   }
 
-  async #publish(key: string, value: PlainValue): Promise<void> {
-    if (isTopic(key))
+  async #publish(givenKey: string, value: PlainValue): Promise<void> {
+    if (isTopic(givenKey))
       throw new KvError(
         'KEY_EMPTY',
         "publish() sets this member's state under a string key, and cannot send to a topic. Use node.topic(topic).publish(body).",
       )
+    const key = storedKey(givenKey)
     const former = this.#own.get(key)
     const next = { value }
     this.#own.set(key, next)
@@ -115,7 +116,8 @@ export class PublishedState {
     }
   }
 
-  async #unpublish(key: string): Promise<void> {
+  async #unpublish(givenKey: string): Promise<void> {
+    const key = storedKey(givenKey)
     this.#own.delete(key)
     await this.#store.update(key, type, (map) => this.#withOwn(map, undefined))
   }
