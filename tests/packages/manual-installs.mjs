@@ -54,7 +54,7 @@ export function fetchNpms(folder) {
  */
 export function runInstall(script, { PATH }, folder, env = {}) {
   const settings = { npm_config_prefix: join(folder, 'global'), npm_config_audit: 'false', npm_config_loglevel: 'warn' }
-  const output = run('sh', ['-ec', `exec 2>&1\n${script}\ntimes`], folder, { ...settings, ...env, PATH })
+  const output = run('sh', ['-ec', `exec 2>&1\n${script}\ntimes`], folder, { ...env, ...settings, PATH })
   if (/warn (install|allow)-scripts/.test(output)) throw new Error(`npm warned about install scripts:\n${output}`)
   // The last line has the user and system time of the shell's children.
   const [user, system] = Array.from(output.matchAll(/(\d+)m([\d.]+)s/g), ([, m, s]) => 60 * m + Number(s)).slice(-2)
