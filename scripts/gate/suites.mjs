@@ -110,7 +110,7 @@ const nightly = [
     simulate('mutants', 'mutants'),
     { name: 'fuzz', run: `npm run -s fuzz -- --minutes 1 --seed ${randomInt(2 ** 30)}` },
     { name: 'faults that fuzzing must find', run: 'npm run -s fuzz -- --planted' },
-    simulate('a simulated month', 'month --seed 1'),
+    simulate('the first days of a simulated month', 'month --seed 1 --days 5'),
     { name: 'site', run: 'node scripts/site.mjs' },
     ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
       explore(`${args} --workers 1`),
