@@ -191,6 +191,12 @@ export interface NodeOptions
   /** Whether the store is replicated to other members. Default true; always false under `serf` and `alertmanager`. */
   readonly kvTraffic?: boolean | undefined
   /**
+   * How changes to the store and the rings spread. `direct` sends them at once over persistent connections. `gossip`
+   * uses only gossip rounds and push/pulls, like dskit, as set by `tuning.gossip` and `tuning.pushPull`. Members of one
+   * cluster may differ. Sharded state needs `direct`. Default `direct`.
+   */
+  readonly replication?: 'direct' | 'gossip' | undefined
+  /**
    * Custom value types to register with the store. The ring types and the types of `@hearsay/kv` are always registered.
    */
   readonly values?: readonly AnyValueType[] | undefined
@@ -354,6 +360,7 @@ const checks: Checks<NodeOptions> = {
   dataDir: must('the path of a directory', (value) => typeof value === 'string' && value !== ''),
   snapshotIntervalMs: milliseconds,
   kvTraffic: flag,
+  replication: (problems, value, path) => problems.choice(value, path, ['direct', 'gossip']),
   values: (problems, value, path) => {
     if (!problems.require(Array.isArray(value), path, 'must be a list of value types')) return
     for (const [index, type] of (value as unknown[]).entries())
@@ -448,6 +455,7 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
     tuning: isBridge ? { ...tuning, pushPull: { ...tuning.pushPull, nodes: BRIDGE_PUSH_PULL_NODES } } : tuning,
     encryption: encryptionOf(settings),
     mapsAddress: mapsAddress(settings),
+    ...(settings.replication === 'gossip' && { policy: { pacedGossip: true } }),
     ...(meta && { meta }),
     // With an ephemeral bind port, seeds without a port use the default port, because peers do not share ours.
     ...(typeof settings.transport === 'string' && settings.bindPort === 0 && { seedPort: defaultPort }),

@@ -98,6 +98,7 @@ export const settingScopes = {
   kv: 'hearsay',
   'memberlist.bind_port_range': 'hearsay',
   'memberlist.packet_size': 'hearsay',
+  'memberlist.replication': 'hearsay',
   'memberlist.transport': 'hearsay',
   'memberlist.delegate_protocol': 'hearsay',
   'memberlist.encryption_key': 'hearsay',

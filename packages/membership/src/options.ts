@@ -214,7 +214,7 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   seedPort: count(1, 65_535),
   packetSizeBytes: count(MIN_PACKET_BUDGET_BYTES, MAX_PACKET_SIZE_BYTES),
   waitingPackets: count(1),
-  policy: group(each(Object.keys(improved), flag)),
+  policy: group({ ...each(Object.keys(improved), flag), pacedGossip: internal(flag) }),
   routing: objectWith('choose'),
   logger: loggerWith('debug', 'info', 'warn', 'error'),
   system(problems, value, path) {

@@ -3,8 +3,8 @@ import { brandError } from '@hearsay/runtime/internal'
 /** Stable codes of {@link ShardingError}. */
 export type ShardingErrorCode =
   /**
-   * An option or argument of `shardedState` is invalid, or the name is in use on this node. Fix: correct what the
-   * message names.
+   * An option or argument of `shardedState` is invalid, the name is in use on this node, or the node lacks direct
+   * replication. Fix: correct what the message names.
    */
   | 'CONFIG_INVALID'
   /**

@@ -225,12 +225,25 @@ const joining = flagGroup('Joining and leaving', {
   },
 })
 
+const GOSSIP_SCOPE =
+  'governs the store and the rings with -memberlist.replication=gossip, and otherwise only towards members without direct replication, such as Go members'
+
 const gossip = flagGroup('Gossip', {
-  'memberlist.gossip-interval': { kind: duration, option: 'tuning.gossip.intervalMs', help: 'How often to gossip' },
+  'memberlist.replication': {
+    kind: oneOf('direct', 'gossip'),
+    option: 'replication',
+    default: 'direct',
+    help: 'How changes to the store and the rings spread: direct sends them at once over persistent connections; gossip uses only gossip rounds and push/pulls, like Mimir',
+  },
+  'memberlist.gossip-interval': {
+    kind: duration,
+    option: 'tuning.gossip.intervalMs',
+    help: `How often to gossip; 0: never; ${GOSSIP_SCOPE}`,
+  },
   'memberlist.gossip-nodes': {
     kind: integer(0, 1000),
     option: 'tuning.gossip.nodes',
-    help: 'Number of members to gossip to in each round',
+    help: `Number of members to gossip to in each round; ${GOSSIP_SCOPE}`,
   },
   'memberlist.gossip-to-dead-nodes-time': {
     kind: duration,
@@ -246,7 +259,7 @@ const gossip = flagGroup('Gossip', {
     kind: duration,
     option: 'tuning.pushPull.intervalMs',
     yaml: 'memberlist.pull_push_interval',
-    help: 'How often to exchange full states with one other member; 0: never',
+    help: `How often to exchange full states with one other member; 0: never; ${GOSSIP_SCOPE}`,
   },
   'memberlist.stream-timeout': {
     kind: duration,

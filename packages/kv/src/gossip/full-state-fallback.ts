@@ -40,6 +40,7 @@ export class FullStateFallback {
 
   /** Called when a local change is added to the gossip backlog. */
   changeWaits(): void {
+    if (this.#options.sent.host?.isGossipOnly) return
     this.#arm(Math.max(BURST_AFTER_MS, this.#notBeforeMs - this.#options.system.now()))
   }
 

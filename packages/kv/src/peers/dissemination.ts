@@ -157,7 +157,8 @@ export class Dissemination {
     onRouted: () => void,
   ): boolean {
     if (passTo.length > 0 && this.#maySendAll(pairs)) this.#tree.sendTo({ pairs, isRouted: true }, passTo)
-    if (range === undefined || this.#options.host.name === undefined) return false
+    const { name, isGossipOnly } = this.#options.host
+    if (range === undefined || name === undefined || isGossipOnly) return false
     const spans = this.#links.overlay.spans(range)
     if (spans.length === 0) {
       onRouted()

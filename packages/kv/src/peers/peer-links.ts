@@ -151,7 +151,7 @@ export class PeerLinks {
     this.#isStale = false
     this.#memberCount = host.memberCount()
     this.#otherCount = host.memberNames?.().length ?? this.#memberCount - 1
-    const overlay = new Overlay(host.name ?? '', peers.names(), this.#overlay)
+    const overlay = new Overlay(host.name ?? '', host.isGossipOnly ? [] : peers.names(), this.#overlay)
     this.#overlay = overlay
     const gone = [...this.#links.values()].map(({ link }) => link).filter(({ member }) => !overlay.has(member))
     for (const { member } of gone) this.#links.delete(member)

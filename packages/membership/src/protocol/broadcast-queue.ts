@@ -155,7 +155,7 @@ export class BroadcastQueue {
   /**
    * Selects at most `maxParts` items that fit in `budgetBytes`, each with `overheadBytes` of framing. While both
    * control and other items are queued, the others get `userShare` of the budget. If none of them fits, their share
-   * carries over to later packets.
+   * carries over to later packets. With `omitsStore`, the classes `local` and `relayed` stay queued.
    */
   fill(
     budgetBytes: number,
@@ -163,8 +163,9 @@ export class BroadcastQueue {
     maxParts: number,
     userShare: number,
     limits: TransmitLimits,
+    omitsStore = false,
   ): Part[] {
-    return this.fillSeveral(0, budgetBytes, overheadBytes, maxParts, userShare, limits)[0] ?? []
+    return this.fillSeveral(0, budgetBytes, overheadBytes, maxParts, userShare, limits, omitsStore)[0] ?? []
   }
 
   /**
@@ -178,13 +179,14 @@ export class BroadcastQueue {
     maxParts: number,
     userShare: number,
     limits: TransmitLimits,
+    omitsStore = false,
   ): readonly Part[][] {
     this.#dropObsolete()
     const taken: QueuedItem[] = []
     const packets: Part[][] = []
     let sizeBytes = 0
     do {
-      const parts = this.#take(taken, budgetBytes, overheadBytes, maxParts, userShare)
+      const parts = this.#take(taken, budgetBytes, overheadBytes, maxParts, userShare, omitsStore)
       if (parts.length === 0) break
       packets.push(parts)
       for (const part of parts) sizeBytes += part.sizeBytes + overheadBytes
@@ -194,7 +196,14 @@ export class BroadcastQueue {
   }
 
   /** Removes the items for one packet from their lanes and appends them to `taken`. */
-  #take(taken: QueuedItem[], budgetBytes: number, overheadBytes: number, maxParts: number, userShare: number): Part[] {
+  #take(
+    taken: QueuedItem[],
+    budgetBytes: number,
+    overheadBytes: number,
+    maxParts: number,
+    userShare: number,
+    omitsStore: boolean,
+  ): Part[] {
     // Collect the parts separately, because one item's `onFinished` callback may replace another item's part.
     const parts: Part[] = []
     let left = budgetBytes
@@ -226,7 +235,11 @@ export class BroadcastQueue {
     if (control.items > 0) take('control', budgetBytes - this.#owedBytes)
     if (othersWait) {
       const beforeOthers = left
-      for (const lane of classes) if (lane !== 'control') take(lane, left)
+      if (!omitsStore) {
+        take('local', left)
+        take('relayed', left)
+      }
+      take('user', left)
       this.#owedBytes = Math.max(0, this.#owedBytes - (beforeOthers - left))
       if (control.items > 0) take('control', left)
     }

@@ -86,6 +86,11 @@ export interface Policy {
    * local probe, or probing is off. Keeps a verdict local if this member may have been cut off.
    */
   readonly verifiedDeaths?: boolean
+  /**
+   * @internal Starts no gossip round early, and piggybacks no store change on probes, so that the gossip interval and
+   * fan-out alone set the pace. It is not a correction, and neither policy has it.
+   */
+  readonly pacedGossip?: boolean
 }
 
 /** The default policy: all corrections are enabled. */

@@ -33,9 +33,16 @@ export interface Tuning {
   }
   /** Gossip. */
   readonly gossip: {
-    /** Time between gossip rounds. With 0, broadcasts are only piggybacked on probes and their acks. */
+    /**
+     * Time between gossip rounds. With 0, broadcasts are only piggybacked on probes and their acks. Governs a node's
+     * store and rings with `replication: 'gossip'`, which piggybacks none of their changes, and otherwise only towards
+     * members without direct replication.
+     */
     readonly intervalMs: number
-    /** Number of members to gossip to in each round. */
+    /**
+     * Number of members to gossip to in each round. Governs a node's store and rings with `replication: 'gossip'`, and
+     * otherwise only towards members without direct replication.
+     */
     readonly nodes: number
     /** How long dead members still receive gossip, and how long records of dead and left members are kept. */
     readonly toTheDeadMs: number
@@ -46,7 +53,10 @@ export interface Tuning {
   }
   /** Periodic push/pulls (anti-entropy). */
   readonly pushPull: {
-    /** Time between push/pulls in small clusters. 0 disables them; joins still exchange state. */
+    /**
+     * Time between push/pulls in small clusters. 0 disables them; joins still exchange state. Governs a node's store
+     * and rings with `replication: 'gossip'`, and otherwise only towards members without direct replication.
+     */
     readonly intervalMs: number
     /** Number of members to push/pull with in each interval. */
     readonly nodes: number

@@ -174,7 +174,7 @@ export class Messaging {
     })
     this.#streams = new Streams({
       ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
-      lacksStore: options.onStore === undefined,
+      lacksStore: options.onStore === undefined || options.isGossipOnly === true,
       input: (input) => {
         this.#input(input as ConnectionsInput<Call>)
         if (input.kind === 'opened') this.#clocks?.opened(input.member, input.hasClocks ?? false)

@@ -50,6 +50,8 @@ export interface MessagingOptions {
    * gossip to this member.
    */
   readonly onStore?: ((bytes: Uint8Array, member: string) => void) | undefined
+  /** @internal Asks other stores to gossip to this member. `onStore` still serves releases that ignore the request. */
+  readonly isGossipOnly?: boolean | undefined
   /** Called when a connection to a member opens, or when the last one closes. */
   readonly onConnected?: ((member: string, isConnected: boolean) => void) | undefined
   /** Called for handler failures that are not fully reported to the caller, such as a failed notification. */
