@@ -289,6 +289,9 @@ importers:
       '@hearsay/admin':
         specifier: workspace:^
         version: link:../../packages/admin
+      '@hearsay/config':
+        specifier: workspace:^
+        version: link:../../packages/config
       '@hearsay/node':
         specifier: workspace:^
         version: link:../node

@@ -61,7 +61,7 @@ const layers = {
     persistence: 'any',
   },
   'apps/daemon': { node: 'any', admin: 'any', cli: 'any', config: 'any', 'ring-stores': 'any' },
-  'apps/demo': { node: 'any', admin: 'any', transport: 'any' },
+  'apps/demo': { node: 'any', admin: 'any', config: 'any', transport: 'any' },
 }
 
 /**

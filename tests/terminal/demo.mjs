@@ -69,11 +69,46 @@ for (let rounds = 0; rounds < 200 && members().length > 0; rounds++)
   await new Promise((resolve) => setTimeout(resolve, 50))
 check('no member process is left', members().length === 0)
 
-const tour = spawnSync('npm', ['run', '-s', 'demo', '--', '--once'], { cwd: root, encoding: 'utf8' })
-drawn = `\x1b[H${tour.stdout}${tour.stderr}`
+function runTour(...flags) {
+  const result = spawnSync('npm', ['run', '-s', 'demo', '--', '--once', ...flags], { cwd: root, encoding: 'utf8' })
+  drawn = `\x1b[H${result.stdout}${result.stderr}`
+  return result
+}
+
+/** Resolves with the first chapter of a tour with these flags. */
+async function firstChapter(...flags) {
+  const child = spawn(process.execPath, [join(bundle, 'demo.js'), '--once', ...flags], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  drawn = '\x1b[H'
+  for await (const text of child.stdout.setEncoding('utf8')) {
+    drawn += text
+    if (drawn.includes('the whole ring') && drawn.includes('\n2. ')) child.kill()
+  }
+  return drawn
+}
+
+const withoutGossip = '-memberlist.gossip-interval=0'
+const pushPull = await firstChapter(withoutGossip, '-memberlist.pullpush-interval=500ms')
+check('without gossip, a change arrives by push/pull', pushPull.match(/has it by push\/pull/g)?.length === 5)
+check(
+  'with both off, it does not arrive',
+  /● ○ ○ ○ ○ ○ +the change has not arrived/.test(await firstChapter(withoutGossip)),
+)
+check('an invalid setting exits with status 2', runTour('-memberlist.gossip-interval=soon').status === 2)
+
+const tour = runTour()
 const chapters = tour.stdout.match(/^\d\. .*/gm) ?? []
+const shows = (what, pattern) => check(what, pattern.test(tour.stdout))
 check('the tour exits with status 0', tour.status === 0)
-check('the tour begins by starting a cluster', chapters[0] === '1. A cluster starts')
+shows(
+  'a change spreads by gossip',
+  /(has it by gossip in round \d.*\n.*){5}difference has \d{3} bytes, and the whole ring \d,\d{3}/,
+)
+shows('one push/pull repairs a member', /● ● ● ● ● ○ +finn's packets.*\n +● ● ● ● ● ● +finn is equal after 1 push/)
+shows('the sides differ, and then merge', /● ● ● ○ ○ ○.*\n +○ ○ ○ ● ● ●.*(\n +● ● ● ● ● ●.*){2}/)
+shows('indirect pings bridge a broken link', /both are still alive: [1-9]\d* indirect pings/)
+shows('the default uses connections', /(has it over a connection.*\n.*){5}\n.*s in chapter 1, .*s by default/)
 check('its chapters are numbered in order', chapters.map((title) => title[0]).join('') === '1234567')
 check('it prints durations with units', /declared dan dead after [\d.]+ m?s/.test(tour.stdout))
 check('it prints no field names', !/\b[a-z]+[A-Z]\w*|undefined/.test(tour.stdout))

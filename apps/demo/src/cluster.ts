@@ -5,6 +5,7 @@
 import type { MemberStatus } from '@hearsay/node'
 import { MemberProcess } from './member-process.ts'
 import { type MemberOptions, type Notice, now } from './messages.ts'
+import { type Settings, withSettings } from './settings.ts'
 
 /** Duration of a stall, long enough for the other members to detect it. */
 const STALL_MS = 6000
@@ -15,7 +16,6 @@ const START_CONCURRENCY = 4
 const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
   tuning: {
     probe: { intervalMs: 500, timeoutMs: 250 },
-    pushPull: { intervalMs: 10_000 },
     rejoin: { intervalMs: 1000 },
     // A killed member restarts on another port. By default, the others would reject the new address for 30 seconds.
     deadNodeReclaimMs: 1,
@@ -55,12 +55,14 @@ export class Cluster {
   /** Whether all initial members have started. */
   isComplete = false
   readonly #members: ClusterMember[] = []
+  readonly #settings: Settings
   readonly #onChange: () => void
   #pageServer: ClusterMember | undefined
   #valueCount = 0
   #isClosed = false
 
-  constructor(onChange: () => void) {
+  constructor(settings: Settings, onChange: () => void) {
+    this.#settings = settings
     this.#onChange = onChange
     this.log = new EventLog(now, onChange)
   }
@@ -88,7 +90,10 @@ export class Cluster {
     if (name === undefined || this.#isClosed) return
     this.log.forget(foundDead(name))
     const seed = this.#running()[0]
-    const process = new MemberProcess({ ...options, name, join: seed ? [seed.address] : [] }, 'ignore')
+    const process = new MemberProcess(
+      { ...withSettings(options, this.#settings), name, join: seed ? [seed.address] : [] },
+      'ignore',
+    )
     const member: ClusterMember = {
       name,
       condition: 'starting',

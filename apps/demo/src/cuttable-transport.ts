@@ -2,15 +2,17 @@ import { type Address, type Transport, TransportError } from '@hearsay/transport
 
 /** A transport that simulates a network partition by blocking traffic to and from chosen addresses. */
 export interface CuttableTransport extends Transport {
-  /** Blocks these addresses and unblocks all others. */
-  cut(addresses: Iterable<Address>): void
+  /** Blocks these addresses and unblocks all others. With `packets`, streams still pass. */
+  cut(addresses: Iterable<Address>, traffic?: 'all' | 'packets'): void
 }
 
 export function cuttable(inner: Transport): CuttableTransport {
   let unreachable: ReadonlySet<Address> = new Set()
+  let blocksStreams = true
   return {
     packetBudgetBytes: inner.packetBudgetBytes,
-    cut(addresses) {
+    cut(addresses, traffic = 'all') {
+      blocksStreams = traffic === 'all'
       unreachable = new Set(addresses)
     },
     listen: (handler) =>
@@ -27,7 +29,7 @@ export function cuttable(inner: Transport): CuttableTransport {
       if (!unreachable.has(to)) inner.send(to, packet, lane)
     },
     dial: (to, options) =>
-      unreachable.has(to)
+      blocksStreams && unreachable.has(to)
         ? Promise.reject(new TransportError('DIAL_FAILED', `${to} is on the other side`, to))
         : inner.dial(to, options),
     stats: () => inner.stats(),

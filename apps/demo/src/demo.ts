@@ -4,12 +4,13 @@
  */
 import { parseArgs } from 'node:util'
 import { jsonPrinter, textPrinter } from './output.ts'
+import { readSettings, settingFlags } from './settings.ts'
 import { runInTerminal } from './terminal.ts'
-import { runTour } from './tour.ts'
+import { runTour } from './tour/tour.ts'
 
 const MAX_NODES = 26
 
-const usage = `npm run demo -- [--nodes N] [--tour] [--once] [--json]
+const usage = `npm run demo -- [--nodes N] [--tour] [--once] [--json] [SETTINGS]
 
 In a terminal: runs a cluster with one process per member. Press keys to kill, stall or add
 members, and to partition or heal the network.
@@ -19,13 +20,20 @@ members, and to partition or heal the network.
   --once      exit after the tour, with status 0 if all members agree and 1 otherwise
   --json      print one JSON object per line
   --help      show this help
+
+Settings, as in hearsayd. In the tour, they apply to the first chapter.
+
+  -memberlist.replication=direct|gossip    default: gossip in the tour or with a setting below, else direct
+  -memberlist.gossip-interval=DURATION     default 200ms, in the tour 2s; 0: never
+  -memberlist.gossip-nodes=N               default 3, in the tour 1
+  -memberlist.pullpush-interval=DURATION   default 10s, in the tour 0; 0: never
 `
 
 const options = parse()
 const { stdin, stdout } = process
 const hasColours = stdout.isTTY === true && !process.env.NO_COLOR
-if (!options.isTour && stdin.isTTY && stdout.isTTY) {
-  await runInTerminal({ nodes: options.nodes, input: stdin, output: stdout, hasColours })
+if (!options.isTour) {
+  await runInTerminal({ nodes: options.nodes, settings: options.settings, input: stdin, output: stdout, hasColours })
   process.exit()
 }
 
@@ -35,7 +43,7 @@ const write = (line: string): void => {
 const printer = options.json ? jsonPrinter(write) : textPrinter(write, hasColours)
 
 try {
-  const { members, agreed, page } = await runTour(printer)
+  const { members, agreed, page } = await runTour(printer, options.settings)
   process.exitCode = agreed ? 0 : 1
   if (!options.once) {
     printer.chapter('The cluster keeps running', `${page ? `Live page: ${page}   ` : ''}Press Ctrl-C to stop.`)
@@ -56,7 +64,10 @@ process.exit()
 function parse() {
   try {
     const { values } = parseArgs({
+      // The daemon's flags have a single dash, which parseArgs reserves for one-letter options.
+      args: process.argv.slice(2).map((arg) => arg.replace(/^-(?=memberlist\.)/, '--')),
       options: {
+        ...Object.fromEntries(settingFlags.map((name) => [name, { type: 'string' } as const])),
         nodes: { type: 'string', default: '5' },
         tour: { type: 'boolean', default: false },
         /** Alias of `--tour`. */
@@ -74,7 +85,8 @@ function parse() {
       process.stdout.write(usage)
       process.exit(0)
     }
-    return { once, json, nodes, isTour: tour || story || once || json }
+    const isTour = tour || story || once || json || !(process.stdin.isTTY && process.stdout.isTTY)
+    return { once, json, nodes, isTour, settings: readSettings(values, isTour) }
   } catch (error) {
     process.stderr.write(`demo: ${error instanceof Error ? error.message : String(error)}\n\n${usage}`)
     process.exit(2)

@@ -9,6 +9,7 @@ import { type Command, type MemberOptions, type MemberReport, type Notice, now, 
 const RING = 'demo/ring'
 const VALUE = 'demo/value'
 let page: string | undefined
+let changeBytes = 0
 
 const send = (notice: Notice): void => {
   if (process.connected) process.send?.(notice)
@@ -29,13 +30,16 @@ try {
   process.exitCode = 1
 }
 
-async function run({ name, join, tuning, ring: heartbeats }: MemberOptions): Promise<void> {
+async function run({ name, join, replication, tuning, ring: heartbeats }: MemberOptions): Promise<void> {
   const transport = cuttable(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
-  const node = await createNode({ name, join, transport, tuning, logger: false })
+  const node = await createNode({ name, join, transport, replication, tuning, logger: false })
   const ring = node.ring(RING, heartbeats)
   node.on('member', ({ type: event, member, evidence: { source, accuser } }) => {
     const status = event === 'reap' ? undefined : member.status
     send({ type: 'member', at: now(), event, name: member.name, status, source, accuser })
+  })
+  node.kv.on('change', ({ key, change }) => {
+    if (key === RING) changeBytes = ringDesc.encode(change as RingDesc).length
   })
   send({ type: 'up', at: now(), report: reportOf(node) })
   process.on('message', ({ id, command }: Request) => {
@@ -69,6 +73,10 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
       return void (await node.join(command.addresses))
     case 'cut':
       return transport.cut(command.addresses)
+    case 'drop-packets':
+      return transport.cut(command.addresses, 'packets')
+    case 'propagate':
+      return void (await node.kv.whenPropagated(RING))
     case 'stall':
       // Blocks the event loop, so that the process handles no I/O.
       return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
@@ -92,7 +100,7 @@ function withReadOnly(ring: RingDesc, id: string): RingDesc {
 
 function reportOf(node: HearsayNode): MemberReport {
   const view = node.ring(RING).view({ followsMembership: true })
-  const { kv } = node.metrics()
+  const { kv, membership } = node.metrics()
   return {
     name: node.name,
     address: node.address,
@@ -106,9 +114,16 @@ function reportOf(node: HearsayNode): MemberReport {
       readOnly: isReadOnly,
     })),
     hash: view.hash(),
+    ringBytes: ringDesc.encode(node.kv.get(RING, ringDesc) ?? ringDesc.empty()).length,
+    changeBytes,
     counters: {
-      storeMessagesReceived: kv.peerMessagesReceived,
-      storeBytesReceived: kv.peerMessagesReceivedBytes,
+      mergedChanges: kv.broadcastOutcomes.stored ?? 0,
+      statesReceived: kv.statePushes,
+      stateBytesReceived: kv.statePushesBytes,
+      directMessages: kv.peerMessagesReceived,
+      queuedForGossip: kv.messagesInBroadcastQueue.local + kv.messagesInBroadcastQueue.gossip,
+      indirectPings: membership.messagesOut['indirect-ping'] ?? 0,
+      suspicions: membership.events.suspect ?? 0,
     },
   }
 }

@@ -5,6 +5,7 @@ import type { MemberStatus, NodeOptions, RingOptions } from '@hearsay/node'
 export interface MemberOptions {
   readonly name: string
   readonly join: readonly string[]
+  readonly replication: NodeOptions['replication']
   readonly tuning: NonNullable<NodeOptions['tuning']>
   readonly ring: Pick<RingOptions, 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'>
 }
@@ -21,6 +22,10 @@ export type Command =
   | { readonly do: 'join'; readonly addresses: readonly string[] }
   /** Block all traffic to and from these addresses, to simulate a partition. */
   | { readonly do: 'cut'; readonly addresses: readonly string[] }
+  /** Drop only the packets to and from these addresses. Probes still succeed over TCP. */
+  | { readonly do: 'drop-packets'; readonly addresses: readonly string[] }
+  /** Exchange the store with each member that lacks a part of this member's ring. */
+  | { readonly do: 'propagate' }
   /** Block the event loop for `forMs`, like a process that is swapped out. */
   | { readonly do: 'stall'; readonly forMs: number }
   /** Serve the live page. Port 0 selects a free port. */
@@ -51,10 +56,20 @@ export interface MemberReport {
   }[]
   /** Hash of the ring. It is equal on members whose copies are equal. */
   readonly hash: string
+  /** Encoded sizes of the ring, and of its latest change. */
+  readonly ringBytes: number
+  readonly changeBytes: number
+  /** Figures from `node.metrics()`. */
   readonly counters: {
-    /** Number of store replication messages received over persistent connections. */
-    readonly storeMessagesReceived: number
-    readonly storeBytesReceived: number
+    /** Changes that were new when they arrived on their own, outside a push/pull. */
+    readonly mergedChanges: number
+    readonly statesReceived: number
+    readonly stateBytesReceived: number
+    /** Store messages received over persistent connections. */
+    readonly directMessages: number
+    readonly queuedForGossip: number
+    readonly indirectPings: number
+    readonly suspicions: number
   }
 }
 

@@ -1,6 +1,7 @@
 /** Formats the tour's output as sentences or as JSON lines. */
 import { styleText } from 'node:util'
 import { duration } from './cluster.ts'
+import type { Settings } from './settings.ts'
 
 /** Something that happened during the tour, with its measurements. `--json` prints these fields unchanged. */
 export interface TourEvent {
@@ -26,6 +27,8 @@ export interface TourEvent {
   /** The errors found in a member's copy of the ring. */
   readonly wrong?: string
   readonly agreed?: boolean
+  /** For each member, whether it has the change. */
+  readonly holders?: readonly boolean[]
 }
 
 /** Prints events as they happen. */
@@ -56,6 +59,7 @@ function describeEvent(event: TourEvent, highlight: (text: string) => string): s
   const lastMs = event.lastAfterMs ?? event.afterMs
   const firstMs = event.firstAfterMs ?? event.eachAfterMs?.[0]
   let text = event.what
+  if (event.holders) text = `${highlight(event.holders.map((has) => (has ? '●' : '○')).join(' '))}  ${text}`
   if (address !== undefined) text += ` at ${highlight(address)}`
   if (knows !== undefined) text += ` and knows ${count(knows, 'member')}`
   if (accuser !== undefined) text += `, as reported by ${highlight(accuser)}`
@@ -67,4 +71,12 @@ function describeEvent(event: TourEvent, highlight: (text: string) => string): s
     text += `. In total they received ${count(messagesReceived, 'message')}, ${count(bytesReceived, 'byte')}`
   if (wrong !== undefined) text += `, which is wrong: ${wrong}`
   return `${text}.`
+}
+
+/** Says how changes spread, in at most one line of a terminal. */
+export function describeSettings({ replication, gossipIntervalMs, gossipNodes, pushPullIntervalMs }: Settings): string {
+  if (replication === 'direct') return 'direct replication over persistent connections'
+  const targets = `${gossipNodes} member${gossipNodes === 1 ? '' : 's'}`
+  const gossip = gossipIntervalMs > 0 && gossipNodes > 0 ? `to ${targets} every ${duration(gossipIntervalMs)}` : 'off'
+  return `gossip ${gossip}, push/pull ${pushPullIntervalMs > 0 ? `every ${duration(pushPullIntervalMs)}` : 'off'}`
 }

@@ -5,6 +5,8 @@ import type { ReadStream, WriteStream } from 'node:tty'
 import { stripVTControlCharacters, styleText } from 'node:util'
 import type { MemberStatus } from '@hearsay/node'
 import { Cluster, duration, type LogLine, type ShownMember } from './cluster.ts'
+import { describeSettings } from './output.ts'
+import type { Settings } from './settings.ts'
 
 /** Interval between automatic actions, which run until the first key press. */
 const ACTION_INTERVAL_MS = 8000
@@ -12,16 +14,17 @@ const ACTION_INTERVAL_MS = 8000
 /** Options of {@link runInTerminal}. */
 export interface TerminalOptions {
   readonly nodes: number
+  readonly settings: Settings
   readonly input: ReadStream
   readonly output: WriteStream
   readonly hasColours: boolean
 }
 
 /** Runs the interactive demo until `q`, Ctrl-C or a signal, then terminates all member processes. */
-export async function runInTerminal({ nodes, input, output, hasColours }: TerminalOptions): Promise<void> {
+export async function runInTerminal({ nodes, settings, input, output, hasColours }: TerminalOptions): Promise<void> {
   let selected = 'ada'
   let isAutomatic = true
-  const cluster = new Cluster(() => screen.refresh())
+  const cluster = new Cluster(settings, () => screen.refresh())
   const ending = new AbortController()
   const quit = (): void => ending.abort()
   const choose = (step: number): void => {
@@ -44,7 +47,10 @@ export async function runInTerminal({ nodes, input, output, hasColours }: Termin
   const draw = (): readonly string[] => {
     const { members, page, log } = cluster
     const { columns, rows } = output
-    return frame({ members, selected, page, lines: log.lines, isAutomatic }, { columns, rows, hasColours })
+    return frame(
+      { subtitle: describeSettings(settings), members, selected, page, lines: log.lines, isAutomatic },
+      { columns, rows, hasColours },
+    )
   }
   const screen = new Screen(input, output, draw, (key) => {
     isAutomatic = false
@@ -69,6 +75,7 @@ export async function runInTerminal({ nodes, input, output, hasColours }: Termin
 
 /** The state that one frame displays. */
 export interface Scene {
+  readonly subtitle?: string
   readonly members: readonly ShownMember[]
   readonly selected: string | undefined
   readonly page: string | undefined
@@ -125,7 +132,7 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
   const help = keys.map(([key, does]) => `${paint('bold', key)} ${does}`).join('   ')
   return [
     `${paint('bold', 'hearsay')}  ${up} members${scene.page ? `  ${paint('cyan', scene.page)}` : ''}`,
-    '',
+    paint('dim', scene.subtitle ?? ''),
     paint(
       'dim',
       `  ${'member'.padEnd(6)} ${'process'.padEnd(9)} ${'value'.padEnd(8)} status seen by the others${rest > 0 ? `   (${rest} more)` : ''}`,

@@ -1,7 +1,7 @@
 // Tests that the tour reports agreement only when all members have the expected ring.
 import { describe, expect, it } from 'vitest'
 import type { MemberReport } from '../src/messages.ts'
-import { agrees, mistakes } from '../src/tour.ts'
+import { agrees, mistakes } from '../src/tour/agreement.ts'
 
 type Instance = MemberReport['instances'][number]
 const instance = (id: string, changes: Partial<Instance> = {}): Instance =>

@@ -1,0 +1,32 @@
+/** The tour: seven chapters that start clusters, change them, and print what the members report. */
+import type { MemberProcess } from '../member-process.ts'
+import type { Printer } from '../output.ts'
+import type { Settings } from '../settings.ts'
+import { agreement } from './agreement.ts'
+import { failures, leaveAndReturn } from './membership.ts'
+import { directReplication, gossipRounds, missedGossip, partition } from './replication.ts'
+import { TourCluster } from './tour-cluster.ts'
+
+/** dskit's default gossip. Periodic push/pull is off, so that the chapters decide when an exchange happens. */
+const gossipOnly: Settings = { replication: 'gossip', gossipIntervalMs: 200, gossipNodes: 3, pushPullIntervalMs: 0 }
+
+/** The running cluster at the end of the tour. */
+export interface TourResult {
+  readonly members: readonly MemberProcess[]
+  /** Whether all members have the same ring, and it is the expected one. */
+  readonly agreed: boolean
+  readonly page: string | undefined
+}
+
+/** Runs all chapters of the tour and leaves the members running. `settings` apply to the first chapter. */
+export async function runTour(printer: Printer, settings: Settings): Promise<TourResult> {
+  const gossipMs = await gossipRounds(printer, settings)
+  const cluster = new TourCluster(printer, gossipOnly)
+  await missedGossip(cluster)
+  await partition(cluster)
+  await failures(cluster)
+  await directReplication(printer, settings, gossipMs)
+  await leaveAndReturn(cluster)
+  const { report } = await cluster.member('ada').request({ do: 'serve-page', port: 0 })
+  return { members: cluster.members, agreed: await agreement(cluster), page: report.page }
+}
