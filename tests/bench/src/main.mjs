@@ -2,6 +2,7 @@
 //
 //   npm run bench [-- --only lzw[,encryption]] [-- --quick] [-- --json] [-- --write]
 //   npm run bench -- --growth [--quick] [--only shard]
+//   npm run bench -- --gossip [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
 //   npm run bench -- --change-path [--checkout DIR] [--json]
@@ -29,6 +30,7 @@ import { ourSide } from './our-side.mjs'
 import { measurePackages } from './packages.mjs'
 import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
+import { gossipSettings } from './propagation/gossip-settings.mjs'
 import { propagation } from './propagation/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
 import { scaling } from './scaling/main.mjs'
@@ -103,6 +105,7 @@ async function runSuite(options) {
   if (options.messaging) return messaging(options)
   if (options.sharding) return sharding(options)
   if (options.cost) return cost(options)
+  if (options.gossip) return gossipSettings(options)
   if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
   // Runs first, so that a missing Go installation is reported immediately.
@@ -166,6 +169,7 @@ function optionsOf(args) {
       cost: { type: 'boolean', default: false },
       keys: { type: 'string' },
       propagation: { type: 'boolean', default: false },
+      gossip: { type: 'boolean', default: false },
       members: { type: 'string' },
       writes: { type: 'string' },
       profile: { type: 'string' },

@@ -25,7 +25,7 @@ export async function runCluster({ measurement, members, system }, workload, pro
       : [process.execPath, ...sampling, ...nodeArguments('member', profile, `${measurement}-${system}-${members}`)]
   const coordinator = startInOwnNetwork(process.execPath, [bundlePath('coordinator')])
   try {
-    const options = { ...systems[system], readsRing: workload.readsRing }
+    const options = { ...systems[system], ...workload.options, readsRing: workload.readsRing }
     const request = JSON.stringify({ command, options, workload })
     const { error, ...figures } = JSON.parse(await coordinator.ask(`run ${request}`))
     if (error !== undefined) throw new Error(`${title}: ${error}`)

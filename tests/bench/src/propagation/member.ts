@@ -10,13 +10,21 @@
  *   cpu {}                          milliseconds of CPU time since the process started
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createNode, type HearsayNode, InstanceDesc, type Profile, type RingDesc, ringDesc } from '@hearsay/node'
+import {
+  createNode,
+  type HearsayNode,
+  InstanceDesc,
+  type NodeOptions,
+  type Profile,
+  type RingDesc,
+  ringDesc,
+} from '@hearsay/node'
 import { answerLines } from '../processes/lines.ts'
 import { now } from '../processes/machine.ts'
 
 const RING_KEY = 'collectors/ring'
 
-interface StartRequest {
+interface StartRequest extends Pick<NodeOptions, 'replication' | 'tuning'> {
   readonly names: readonly string[]
   /** Without a seed, the first member is the seed of the others. */
   readonly seed?: string
@@ -55,10 +63,10 @@ let written: Promise<CompletedWrite[]> = Promise.resolve([])
 /** Set while `arrivals` waits. */
 let onChange: (() => void) | undefined
 
-async function start({ names, seed, profile, encryptionKey, readsRing }: StartRequest): Promise<string> {
+async function start({ names, seed, encryptionKey, readsRing, ...options }: StartRequest): Promise<string> {
   const encryptionKeys = encryptionKey === undefined ? undefined : [Buffer.from(encryptionKey, 'hex')]
   const startMember = async (name: string, join: string[]): Promise<string> => {
-    const node = await createNode({ name, join, profile, encryptionKeys, bindAddress: '127.0.0.1', bindPort: 0 })
+    const node = await createNode({ ...options, name, join, encryptionKeys, bindAddress: '127.0.0.1', bindPort: 0 })
     const member: Member = { node, sightings: new Map() }
     members.set(name, member)
     void (readsRing ? watchRing(member) : watchStore(member))

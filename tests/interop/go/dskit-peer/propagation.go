@@ -54,6 +54,13 @@ type benchRequest struct {
 	Plan       []plannedWrite   `json:"plan"`
 	Writes     []completedWrite `json:"writes"`
 	DeadlineMs float64          `json:"deadlineMs"`
+	Tuning     *benchTuning     `json:"tuning"`
+}
+
+// benchTuning overrides dskit's defaults. It has the shape of hearsay's option.
+type benchTuning struct {
+	Gossip   struct{ IntervalMs, Nodes int }
+	PushPull struct{ IntervalMs int }
 }
 
 type benchMember struct {
@@ -93,6 +100,11 @@ func servePropagation(config memberlist.KVConfig) {
 func (m *benchMember) answer(config memberlist.KVConfig, command string, request benchRequest) any {
 	switch command {
 	case "start":
+		if tuning := request.Tuning; tuning != nil {
+			config.GossipInterval = time.Duration(tuning.Gossip.IntervalMs) * time.Millisecond
+			config.GossipNodes = tuning.Gossip.Nodes
+			config.PushPullInterval = time.Duration(tuning.PushPull.IntervalMs) * time.Millisecond
+		}
 		return m.start(config, request.Names[0], request.Seed)
 	case "members":
 		const name = "cluster_members_count"
