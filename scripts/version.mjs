@@ -10,7 +10,7 @@ runAttached('node', ['scripts/run.mjs', 'install'])
 runAttached('changeset', ['version'])
 const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
 setVersion('package.json', /(?<="version": ")[^"]+/)
-setVersion('docs/install.md', /\d+\.\d+\.\d+\S*(?=\.tgz)/g)
+for (const page of ['README.md', 'docs/install.md']) setVersion(page, /\d+\.\d+\.\d+\S*(?=\.tgz)/g)
 
 /**
  * @param {string} file

@@ -23,7 +23,7 @@ interface Reply {
   readonly owner: string
 }
 
-it('the README’s replicas share members, a counter and a ring when the second starts first, and leave on SIGTERM', async () => {
+it('the README’s replicas share members, a counter and a ring when the second starts first, and leave on Ctrl-C', async () => {
   let page = readFileSync(join(root, 'README.md'), 'utf8')
   // The documented ports may be in use, so they are replaced with free ones.
   const ports = new Map<string, number>()
@@ -70,7 +70,7 @@ it('the README’s replicas share members, a counter and a ring when the second 
   await witness.announce()
   const left: string[] = []
   witness.on('member', ({ type, member }) => type === 'leave' && left.push(member.address))
-  second.kill('SIGTERM')
+  second.kill('SIGINT')
   expect(await once(second, 'exit')).toEqual([0, null])
   await expect.poll(() => left, patiently).toEqual([`127.0.0.1:${ports.get('7947')}`])
 }, 250_000)
