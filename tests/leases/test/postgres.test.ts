@@ -324,6 +324,15 @@ it('sends at most two requests a second while a hundred members wait, and hands 
   await Promise.all(members.map((member) => member.close()))
 })
 
+it('grants free leases while slow commits of other leases hold the notification lock', async () => {
+  // Each commit takes 100 ms, as on a busy disk. That is also how long these acquisitions may wait for a row.
+  const options = '-c commit_delay=100000 -c commit_siblings=0'
+  const stores = Array.from({ length: 6 }, () => postgresLeases(open({ options })))
+  for (const store of stores) await store.read({ lease: 'slow', signal })
+  const states = await Promise.all(stores.map((store, index) => store.acquire(ask(`slow-${index}`, 'a', 1000))))
+  expect(states.map(({ holder }) => holder)).toEqual(Array(6).fill('a'))
+})
+
 describe('behind PgBouncer in transaction mode', () => {
   let pooler: ServerProcess
   beforeAll(async () => {

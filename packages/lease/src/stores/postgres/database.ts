@@ -15,7 +15,7 @@ import { preamble, type Session, startSession } from './session.ts'
 /** Timeout for connecting, logging in and running the application's connection hooks. */
 const CONNECT_TIMEOUT_MS = 30_000
 /** Default limit on waiting for a lock. Without one, the server would keep waiting after the caller has given up. */
-const LOCK_TIMEOUT_MS = 5000
+export const LOCK_TIMEOUT_MS = 5000
 
 /** Options for running statements. */
 export interface ExecuteOptions {

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { AcquireRequest, ReleaseRequest, RenewRequest } from '../../lease-store.ts'
 import type { LeaseRecord } from '../silence.ts'
+import { LOCK_TIMEOUT_MS } from './database.ts'
 import { integer, text, textArray } from './sql-text.ts'
 
 /** The `version` of a {@link LeaseRecord}, for a row with the alias `leases`. */
@@ -38,8 +39,15 @@ export function decodeNamed(value: string): readonly [lease: string, record: Lea
 export const channelOf = (table: string, lease: string): string =>
   `hearsay_${createHash('sha256').update(`${table}\0${lease}`).digest('hex').slice(0, 40)}`
 
+/**
+ * Returns the SQL that selects the changed row and notifies its watchers.
+ *
+ * Transactions that notify commit one at a time, under a server-wide lock. The default lock timeout is restored for
+ * that wait, or slow commits of unrelated transactions would fail an acquisition, whose timeout is meant for the row.
+ */
 const notify = (channel: string, rows: string): string =>
-  `SELECT value, pg_notify(${text(channel)}, value) FROM ${rows}`
+  `SELECT value, pg_notify(${text(channel)}, value), set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true)
+  FROM ${rows}`
 
 /**
  * Returns the SQL that acquires a lease if it is free, or still has `endedVersion`, a version known to have expired.
