@@ -1,5 +1,5 @@
 // Drives examples/rooms in Chromium: npx vitest run --root tests/browser/rooms
-import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest'
 import { Database } from '../../../examples/rooms/src/database.js'
 import { testDatabase } from '../../../examples/rooms/test/database-contract.js'
 import { startPostgres } from '../../leases/src/servers/postgres.ts'
@@ -14,6 +14,28 @@ const DATABASES = IS_FULL ? ['PostgreSQL', 'SQLite'] : ['PostgreSQL']
 const confirmed = (page) => page.locator('#posts p').allTextContents()
 const unconfirmed = (page) => page.locator('#outbox p').allTextContents()
 const people = async (page) => (await page.locator('#people bdi').allTextContents()).sort()
+
+/** Submits five numbered posts a second, until `stopTyping`. */
+const startTyping = (page, prefix) =>
+  page.evaluate((prefix) => {
+    // Without a GPU, painting every post takes most of a core, which starting replicas need. The DOM is still updated.
+    for (const id of ['log', 'composer']) document.getElementById(id).style.display = 'none'
+    window.typed = []
+    window.typist = setInterval(() => {
+      if (document.querySelectorAll('#outbox li').length > 20) return
+      window.typed.push(`${prefix}/${window.typed.length}`)
+      document.querySelector('#text').value = window.typed.at(-1)
+      document.querySelector('#composer').requestSubmit()
+    }, 200)
+  }, prefix)
+
+/** Resolves with the submitted texts. */
+const stopTyping = (page) =>
+  page.evaluate(() => {
+    clearInterval(window.typist)
+    for (const id of ['log', 'composer']) document.getElementById(id).style.display = ''
+    return window.typed
+  })
 
 // Each test continues with the pages and replicas of the one before.
 describe.each(DATABASES)('rooms on %s', (kind) => {
@@ -52,20 +74,13 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
     const before = (await stored()).length
     const progress = async () =>
       expect.poll(async () => (await stored()).length).toBeGreaterThan((await stored()).length + 2)
-    for (const [index, page] of pages.entries())
-      await page.evaluate((prefix) => {
-        window.typed = []
-        window.typist = setInterval(() => {
-          if (document.querySelectorAll('#outbox li').length > 20) return
-          window.typed.push(`${prefix}/${window.typed.length}`)
-          document.querySelector('#text').value = window.typed.at(-1)
-          document.querySelector('#composer').requestSubmit()
-        }, 200)
-      }, `${before}/${index}`)
+    // After a failure, the pages would otherwise keep posting during the following tests.
+    onTestFinished(() => Promise.all(pages.map(stopTyping)))
+    for (const [index, page] of pages.entries()) await startTyping(page, `${before}/${index}`)
     await progress()
     await fault()
     await progress()
-    const typed = await Promise.all(pages.map((page) => page.evaluate('clearInterval(typist); typed')))
+    const typed = await Promise.all(pages.map(stopTyping))
     for (const page of pages) await expect.poll(() => unconfirmed(page)).toEqual([])
     const history = await stored()
     for (const [index, page] of pages.entries()) {
