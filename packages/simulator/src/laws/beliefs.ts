@@ -73,8 +73,11 @@ interface OwnView extends View {
   score: number
   stopped: boolean
   inputs: number
-  /** Streams that only query which members are at an address. Their replies must not be merged. */
-  readonly inquiries: Set<ExchangeId>
+  /**
+   * Streams that only query which members are at an address, each with the suspects whose refutation it fetches.
+   * Nothing else in their replies may be merged.
+   */
+  readonly inquiries: Map<ExchangeId, readonly Member[]>
   incarnation: number
   status: MemberStatus
 }
@@ -153,11 +156,15 @@ export class Beliefs implements Observer {
   afterInput(node: SimNode, input: Input, effects: readonly Effect[], now: number): void {
     const view = this.#open(node)
     this.view = view
-    const isEnd = input.kind === 'stream-reply' || input.kind === 'stream-failed'
-    const endsInquiry = isEnd && view.inquiries.delete(input.exchange)
-    const claims = view.stopped || endsInquiry ? noClaims : claimsOf(input, view.self)
+    let claims = view.stopped ? noClaims : claimsOf(input, view.self)
+    if (input.kind === 'stream-reply' || input.kind === 'stream-failed') {
+      const suspects = view.inquiries.get(input.exchange)
+      view.inquiries.delete(input.exchange)
+      if (suspects) claims = claims.filter((claim) => suspects.some((suspect) => isAliveOf(claim, suspect)))
+    }
     for (const effect of effects)
-      if (effect.kind === 'open-stream' && isInquiry(effect.message)) view.inquiries.add(effect.exchange)
+      if (effect.kind === 'open-stream' && isInquiry(effect.message))
+        view.inquiries.set(effect.exchange, this.#ackingSuspects(node, input, effect.to))
     if (input.kind === 'stop') view.stopped = true
     this.probe = view.probes.take(input, this.due, effects, view, now)
     this.facts = this.#factsOf(view, input, effects, claims.length)
@@ -169,6 +176,13 @@ export class Beliefs implements Observer {
     }
     this.swept = ++view.inputs % SWEEP_EVERY === 0
     this.strays = this.swept ? this.sweep(view) : []
+  }
+
+  /** Returns the suspects at an address if the input has an ack, which makes a member fetch their refutation. */
+  #ackingSuspects(node: SimNode, input: Input, at: string): Member[] {
+    const hasAck = input.kind === 'packet' && input.messages.some(({ type }) => type === 'ack')
+    if (!hasAck || !this.policyOf(node).verifiedDeaths) return []
+    return node.machine.members().filter(({ status, address }) => status === 'suspect' && address === at)
   }
 
   #factsOf(view: OwnView, input: Input, effects: readonly Effect[], claims: number): number {
@@ -219,7 +233,7 @@ export class Beliefs implements Observer {
       isWhole: !node.running?.isUnderWay && !node.running?.isJoining,
       meetings: new Set(),
       inputs: 0,
-      inquiries: new Set(),
+      inquiries: new Map(),
       incarnation: node.machine.self.incarnation,
       status: node.machine.self.status,
     }
@@ -334,6 +348,9 @@ export class Beliefs implements Observer {
     return strays
   }
 }
+
+const isAliveOf = (claim: Claim, { name, address }: Member): boolean =>
+  claim.type === 'alive' && claim.node === name && claim.address === address
 
 const beliefOf = ({ status, incarnation, address, statusSinceMs }: Member) => ({
   status,

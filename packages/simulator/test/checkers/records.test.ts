@@ -1,4 +1,5 @@
 import { lan } from '@hearsay/membership'
+import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import {
   addressChange,
@@ -78,6 +79,35 @@ describe('stale-claims', () => {
 
   it('reports a record changed by a stale message', () =>
     expect(heard({ status: 'suspect', statusSinceMs: 6 })[0]?.what).toMatch(/suspect@4 from c, dead@3/))
+})
+
+describe('precedence, after an inquiry at the address of a suspect', () => {
+  const ack = packet({ type: 'ack', seqNo: 1, payload: null })
+  const violations = (cause: typeof ack, merged: readonly string[]) => {
+    const message = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) } as const
+    const nodes = ['b', 'c'].map((name) => ({ ...alive(name, 2), name, state: 0 }) as NodeState)
+    return new History(precedence)
+      .step({ input: packet(suspect('b', 1)), at: 5, leaves: set('b', { status: 'suspect' }) })
+      .step({
+        input: cause,
+        at: 6,
+        effects: [{ kind: 'open-stream', exchange: 1, to: addressOf('b'), message, expectReply: true, timeoutMs: 100 }],
+      })
+      .step({
+        input: { kind: 'stream-reply', exchange: 1, message: { ...message, nodes } },
+        at: 7,
+        effects: merged.map((name) => event('alive', member(name, { incarnation: 2 }))),
+        leaves: (machine) => {
+          for (const name of merged) set(name, { status: 'alive', incarnation: 2 })(machine)
+        },
+      })
+      .end()
+  }
+
+  it('accepts the refutation of a suspect that has acked', () => expect(violations(ack, ['b'])).toEqual([]))
+  it('reports that refutation being ignored', () => expect(violations(ack, [])).toHaveLength(1))
+  it('reports the merge of another entry', () => expect(violations(ack, ['b', 'c'])).toHaveLength(1))
+  it('reports a merge without an ack', () => expect(violations(deadline, ['b'])).toHaveLength(1))
 })
 
 describe('precedence', () => {
