@@ -78,6 +78,22 @@ describe('the messaging invariants', () => {
     expect(endless.broken()).toEqual(['settled'])
   })
 
+  it.each([
+    { member: 'b', pauseMs: 6000, breaks: true, afterMs: 3010, violated: [] },
+    { member: 'b', pauseMs: 6000, breaks: false, afterMs: 3010, violated: ['lossless'] },
+    { member: 'b', pauseMs: 6000, breaks: true, afterMs: 2000, violated: ['lossless'] },
+    { member: 'b', pauseMs: 2000, breaks: true, afterMs: 3010, violated: ['lossless'] },
+    { member: 'c', pauseMs: 6000, breaks: true, afterMs: 3010, violated: ['lossless'] },
+  ])('allow a rejection in a pause only after 3 s without a connection: %j', (each) => {
+    const { world, journal, send, broken } = stage()
+    const sent = send()
+    journal.paused(each.member, each.pauseMs)
+    if (each.breaks) journal.trouble(['a', 'b'], 1000, false, true)
+    world.run(each.afterMs)
+    journal.settled(sent, 'CONNECTION_LOST', true)
+    expect(broken()).toEqual(each.violated)
+  })
+
   it('allow a loss only after a fault that affects the sender or receiver', () => {
     const { journal, send, broken } = stage()
     journal.trouble(['a', 'c'], 1000, true)

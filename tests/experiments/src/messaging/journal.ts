@@ -42,6 +42,8 @@ const BYTES_PER_ROUND = 200_000
 const LARGE_BYTES = 64 * 1024
 /** A dropped connection is replaced within this time, which is less than it takes to detect a crash. */
 export const RECONNECT_MS = 5000
+/** Calls are rejected if a broken connection has not been replaced within this time. */
+const RESUME_MS = 3000
 /** Minimum time for which broadcasts are retained, provided that they total at most `RETAINED_BYTES`. */
 const RETAINED_MS = 50_000
 const RETAINED_BYTES = 4_000_000
@@ -92,6 +94,7 @@ export class Journal {
   readonly #world: World
   readonly #latencyMs: number
   readonly #troubles: Trouble[] = []
+  readonly #pauses: { readonly member: string; readonly fromMs: number; readonly untilMs: number }[] = []
   readonly #unconfirmedBytes = new Map<string, number>()
   /** Members without sessions. */
   readonly older = new Set<string>()
@@ -130,6 +133,13 @@ export class Journal {
     })
   }
 
+  /** Records the pause of a process, which delays its handshakes as well as its traffic. */
+  paused(member: string, forMs: number): void {
+    const { now } = this.#world
+    this.#pauses.push({ member, fromMs: now, untilMs: now + forMs })
+    this.trouble([member], forMs, false)
+  }
+
   begin(from: Process, to: string, sizeBytes: number, mayEnd: Sent['mayEnd'], timeoutMs?: number): Sent {
     const pair = `${from.member}/${from.life}>${to}`
     const aheadBytes = (this.#unconfirmedBytes.get(pair) ?? 0) + sizeBytes
@@ -166,7 +176,8 @@ export class Journal {
     const isLate = code === 'TIMEOUT' && this.#isSlow(sent)
     if (!isFaulty) this.check('lossless', mayEnd.includes(code) || isLate, from.member, title)
     else if (code === 'RETAINED' && this.#mayBeSilent(sent)) this.count('broadcasts that stopped waiting')
-    else if (!mayEnd.includes(code)) this.check('lossless', this.#isTroubled(sent), from.member, title)
+    else if (!mayEnd.includes(code))
+      this.check('lossless', this.#isTroubled(sent) || this.#couldNotResume(sent), from.member, title)
     const [busy, waiting] = Array.from(this.#busy).findLast(([{ member }]) => member === to) ?? []
     if (code === undefined && busy && sent.timesDelivered === 0) this.#acknowledgedWhileBusy(busy, waiting!, sent)
     else if (code === undefined && !this.#mayHaveDiedUnread(sent))
@@ -295,6 +306,24 @@ export class Journal {
     const all = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = all.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
     return delayMs >= HARMLESS_MS || all.some(({ isHard, untilMs }) => isHard && untilMs >= sent.atMs)
+  }
+
+  /** Whether a connection broke, and pauses have left no time for a handshake in the last {@link RESUME_MS}. */
+  #couldNotResume(sent: Sent): boolean {
+    const { now } = this.#world
+    const sinceMs = now - RESUME_MS
+    const pauses = this.#pauses.filter(
+      ({ member, untilMs }) => untilMs > sinceMs && [sent.from.member, sent.to].includes(member),
+    )
+    const pausedMs = pauses.reduce(
+      (sum, { fromMs, untilMs }) => sum + Math.min(untilMs, now) - Math.max(fromMs, sinceMs),
+      0,
+    )
+    const wasBroken = pauses.some((pause) =>
+      this.#of(sent, pause.fromMs).some(({ isDrop, fromMs }) => isDrop && fromMs <= sinceMs),
+    )
+    // Each direction of a handshake takes up to 1.5 times the latency.
+    return wasBroken && pausedMs + 3 * this.#latencyMs >= RESUME_MS
   }
 
   /**

@@ -128,7 +128,7 @@ class Members {
         journal.trouble([from, to], step.forMs, !this.#resumes(from, to))
         return this.#network.block(from, to, step.forMs)
       case 'stall':
-        journal.trouble([from], step.forMs, false)
+        journal.paused(from, step.forMs)
         return this.#process(from).stall(step.forMs)
       case 'doubt':
         journal.trouble([from, to], step.forMs, true)
