@@ -168,3 +168,33 @@ it('a saved removal is no conflict with the additions of a successor', async () 
   await cluster.wait(60_000)
   expect([...a.warnings, ...b.warnings]).not.toContain('HEARSAY_SHARDING_CONFLICT')
 })
+
+it('a retried save does not silently overwrite the save of a host that started alone', async () => {
+  const { cluster, database, start, save, sleep, job, finish } = scene()
+  const add = (amount: number) => job((room) => ((room.count as number) += amount))
+  const read = (key: string) => structuredClone(database.get(key) ?? { count: 0 })
+  const onConflict = (_: string, kept: { count: number }, discarded: { count: number }) =>
+    (kept.count += discarded.count)
+  let lock: Promise<void> | undefined
+  const a = await start('a', {
+    onConflict,
+    load: async (key: string) => {
+      await lock
+      return read(key)
+    },
+    save: (key: string, room: Room) => {
+      if (lock) return save(key, room)
+      lock = sleep(9000)
+      fail()
+    },
+  })
+  const b = await start('b', { onConflict, load: read, save, saveIntervalMs: 100 }, { join: [] })
+  await finish(a.rooms.for('x').run(add(1)))
+  while (!lock) await cluster.wait(100)
+  await finish(b.rooms.for('x').run(add(10)))
+  // The hosts meet while the check before the retry is waiting for the database.
+  await cluster.wait(6000)
+  await finish(b.node.join([a.node.address]))
+  await cluster.wait(20_000)
+  expect(database.get('x')).toEqual({ count: 11 })
+})
