@@ -32,7 +32,7 @@ export function readSettings(flags: Readonly<Record<string, unknown>>, isTour: b
   }
   const { values } = request.config
   return {
-    replication: values['memberlist.replication'],
+    replication: values['memberlist.replication'] ?? 'direct',
     gossipIntervalMs: values['memberlist.gossip-interval'],
     gossipNodes: values['memberlist.gossip-nodes'],
     pushPullIntervalMs: values['memberlist.pullpush-interval'],
