@@ -91,6 +91,8 @@ describe('a flood of forged messages', { timeout: 300_000 }, () => {
     expect((heapBytes() - empty) / (full - empty)).toBeLessThan(2)
     for (let seconds = 0; a.members().length > 3 && seconds < 60; seconds++) await world.pass(1000)
     expect(a.members()).toHaveLength(3)
+    // Probes and streams to the invented members are kept until the stream timeout.
+    await world.pass(11_000)
     // Spare capacity, tombstones and the addresses of dead members are retained, each within its limit. Together they
     // take about as much memory as the members did. Suspicions, events and queued items must be freed.
     expect((heapBytes() - empty) / (full - empty)).toBeLessThan(1.25)

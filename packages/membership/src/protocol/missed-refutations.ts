@@ -31,9 +31,11 @@ export class MissedRefutations {
     remember(this.#probes, String(seqNo), { node, untilMs: now + this.#context.tuning.streamTimeoutMs }, now)
   }
 
-  /** Returns the suspect that an ack belongs to, if any. */
-  suspectOf(seqNo: number): string | undefined {
-    return this.#probes.size === 0 ? undefined : this.#probes.get(String(seqNo))?.node
+  /** Returns the suspect that an ack belongs to, if any. Frees expired probes, since no further probe may follow. */
+  suspectOf(seqNo: number, now: number): string | undefined {
+    const probes = this.#probes
+    while (probes.size > 0 && probes.oldest![1].untilMs <= now) probes.delete(probes.oldest![0])
+    return probes.size === 0 ? undefined : probes.get(String(seqNo))?.node
   }
 
   /** Called after a packet that acknowledges the probe of a suspect, and may have refuted the suspicion. */
