@@ -110,7 +110,9 @@ export default defineConfig({
         include: simulations,
         exclude,
         execArgv: largeHeap,
-        testTimeout: 60_000,
+        // A worker that has run the large variants of many files keeps gigabytes of heap, which slows the later files.
+        isolate: isFull,
+        testTimeout: isFull ? usual.testTimeout : 60_000,
       }),
       project('load', { include: load, exclude }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
