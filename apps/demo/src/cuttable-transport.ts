@@ -1,4 +1,4 @@
-import { type Address, type Transport, TransportError } from '@hearsay/transport'
+import { type Address, type Transport, TransportError, type TransportStream } from '@hearsay/transport'
 
 /** A transport that simulates a network partition by blocking traffic to and from chosen addresses. */
 export interface CuttableTransport extends Transport {
@@ -9,11 +9,14 @@ export interface CuttableTransport extends Transport {
 export function cuttable(inner: Transport): CuttableTransport {
   let unreachable: ReadonlySet<Address> = new Set()
   let blocksStreams = true
+  /** The outgoing streams. A closed one drops out when it is garbage-collected. */
+  let dialled: readonly (readonly [Address, WeakRef<TransportStream>])[] = []
   return {
     packetBudgetBytes: inner.packetBudgetBytes,
     cut(addresses, traffic = 'all') {
       blocksStreams = traffic === 'all'
       unreachable = new Set(addresses)
+      if (blocksStreams) for (const [to, stream] of dialled) if (unreachable.has(to)) stream.deref()?.destroy()
     },
     listen: (handler) =>
       inner.listen({
@@ -28,10 +31,13 @@ export function cuttable(inner: Transport): CuttableTransport {
     send(to, packet, lane) {
       if (!unreachable.has(to)) inner.send(to, packet, lane)
     },
-    dial: (to, options) =>
-      blocksStreams && unreachable.has(to)
-        ? Promise.reject(new TransportError('DIAL_FAILED', `${to} is on the other side`, to))
-        : inner.dial(to, options),
+    async dial(to, options) {
+      if (blocksStreams && unreachable.has(to))
+        throw new TransportError('DIAL_FAILED', `${to} is on the other side`, to)
+      const stream = await inner.dial(to, options)
+      dialled = [...dialled.filter(([, each]) => each.deref()), [to, new WeakRef(stream)]]
+      return stream
+    },
     stats: () => inner.stats(),
     activity: () => inner.activity?.() ?? 0,
     close: () => inner.close(),

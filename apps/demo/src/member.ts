@@ -12,7 +12,8 @@ let page: string | undefined
 let changeBytes = 0
 
 const send = (notice: Notice): void => {
-  if (process.connected) process.send?.(notice)
+  // With a callback, a parent that has just exited causes no uncaught error.
+  if (process.connected) process.send?.(notice, () => {})
 }
 const sendError = (error: unknown): void =>
   send({ type: 'error', message: error instanceof Error ? error.message : String(error) })

@@ -30,7 +30,11 @@ async function crash(cluster: TourCluster): Promise<void> {
   const stops = members.map((member) =>
     member.on('member', ({ event, name, accuser }) => {
       if (name === 'dan' && event === 'suspect')
-        printer.event({ chapter: 'crash', what: `${member.name} marks dan as suspect`, accuser })
+        printer.event({
+          chapter: 'crash',
+          what: `${member.name} marks dan as suspect`,
+          accuser: accuser === member.name ? undefined : accuser,
+        })
     }),
   )
   const failures = members.map((member) =>

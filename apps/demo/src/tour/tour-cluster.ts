@@ -34,6 +34,7 @@ export class TourCluster {
 
   /** Starts all members. Resolves when each has the same ring, with one instance per member. */
   async start(): Promise<void> {
+    this.printer.event({ chapter: 'start', what: 'six processes start and register their instances' })
     await this.add(names[0]!)
     await Promise.all(names.slice(1).map((name) => this.add(name)))
     await this.until(areAllAlive)
