@@ -1,11 +1,12 @@
-import { memoryNetwork } from '@hearsay/transport'
+import { memoryNetwork, type TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { cuttable } from '../src/cuttable-transport.ts'
 
 it('a cut closes the streams that are already open', async () => {
   const network = memoryNetwork()
   const [near, far] = [cuttable(network.transport('10.0.0.1:7946')), network.transport('10.0.0.2:7946')]
-  const handler = { onPacket() {}, onStream() {}, onDrop() {} }
+  const onStream = (stream: TransportStream) => stream.receive({ onData() {}, onEnd() {}, onClose() {} })
+  const handler = { onPacket() {}, onStream, onDrop() {} }
   await Promise.all([near.listen(handler), far.listen(handler)])
   const stream = await near.dial('10.0.0.2:7946', { timeoutMs: 1000 })
   let isClosed = false
