@@ -2,8 +2,10 @@
  * A real dskit process whose rings are in the store that Mimir's flags `-ingester.ring.*` select. Its keys have the
  * prefix `collectors/`.
  */
+
 import type { GoInstance } from './dskit-peer.ts'
 import { GoPeer } from './go-peer.ts'
+import { waitFor } from './wait-for.ts'
 
 /** A partition ring in Go's JSON. */
 export interface GoPartitions {
@@ -25,8 +27,10 @@ export class StorePeer extends GoPeer {
   }
 
   /** Runs an ingester's lifecycler, and resolves when the instance is ACTIVE. */
-  join(key: string, instance: string, { tokens = 16, periodMs = 500, port = 9095 } = {}): Promise<void> {
-    return this.ask('join', { key, instance, count: tokens, periodMs, port })
+  async join(key: string, instance: string, { tokens = 16, periodMs = 500, port = 9095 } = {}): Promise<void> {
+    await this.ask('join', { key, instance, count: tokens, periodMs, port })
+    // The lifecycler reports its state before it has written it, with the tokens, to the store.
+    await waitFor(`${instance} is stored as ACTIVE`, async () => (await this.ring(key))[instance]?.state === 'ACTIVE')
   }
 
   leave(): Promise<void> {

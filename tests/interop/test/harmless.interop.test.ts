@@ -53,8 +53,6 @@ describe.each(['etcd', 'consul'] as const)('a ring in %s', (name) => {
     const store = closedAfterTest(server.open())
     await using crashed = await ourNode('ours-down', { ringStore: closedAfterTest(server.open()) })
     await Promise.all([go.join('ring', 'go'), down.join('ring', 'go-down'), crashed.ring(KEY).join()])
-    // dskit registers an instance first, and adds its tokens in a second write.
-    await waitFor('the tokens of go-down', async () => (await go.ring('ring'))['go-down']?.tokens.length === 16)
     await Promise.all([down.kill(), crashed.close()])
     for (const id of ['go-down', 'ours-down']) await backdate(store, id)
     const before = (await go.ring('ring'))['go-down']
