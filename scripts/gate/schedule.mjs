@@ -5,15 +5,16 @@
  *
  * - `first` is the README's test command, which also installs the dependencies.
  * - `setup` runs compilers and linters, which use every core, for minutes if Go's build cache is empty.
+ * - `batch` suites build, install or simulate, one on each core.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
  * - `etcd` suites run with nothing beside them. Starved of CPU time, etcd elects no leader, and leases miss renewals.
- * - `batch` suites build, install or simulate, one on each core.
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { etcd: 1 }, { batch: 2 }]
+const STEPS = [{ first: 1 }, { setup: 2 }, { batch: 2 }, { waiting: 2, computing: 1 }, { etcd: 1 }]
 
 /**
- * Runs every suite once. The suites of a lane start in the given order.
+ * Runs every suite once. The suites of a lane start in the given order. A lane that has finished helps the first lane
+ * of its step.
  *
  * @param {readonly import('./suites.mjs').Suite[]} suites
  * @param {(suite: import('./suites.mjs').Suite) => Promise<void>} run
@@ -21,13 +22,14 @@ const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { etcd:
 export async function runInLanes(suites, run) {
   const stray = suites.find(({ lane }) => !STEPS.some((step) => lane in step))
   if (stray) throw new Error(`the suite "${stray.name}" has the unknown lane "${stray.lane}"`)
-  for (const step of STEPS)
+  for (const step of STEPS) {
+    const queues = Object.keys(step).map((lane) => suites.filter((suite) => suite.lane === lane))
     await Promise.all(
-      Object.entries(step).flatMap(([lane, length]) => {
-        const queue = suites.filter((suite) => suite.lane === lane)
-        return Array.from({ length }, async () => {
-          while (queue.length > 0) await run(queue.shift())
-        })
-      }),
+      Object.values(step).flatMap((length, index) =>
+        Array.from({ length }, async () => {
+          for (const queue of [queues[index], queues[0]]) while (queue.length > 0) await run(queue.shift())
+        }),
+      ),
     )
+  }
 }
