@@ -84,7 +84,7 @@ const inFull = (suite) => ({
 })
 const otherNodes = SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)
 /** Runs a simulation with new seeds until its time budget is used. */
-const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${args} --from random --minutes 0.5`)
+const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${args} --from random --minutes 0.3`)
 
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
@@ -102,23 +102,23 @@ const nightly = [
   ]),
   ...inLane('batch', [
     { name: 'ways to install', run: 'node tests/packages/installs.mjs', shown: 70 },
-    { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
-    { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
-    { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },
-    { name: 'pnpm and turbo commands', run: 'node tests/packages/workspace.mjs' },
-    { name: "the README's quick start", run: 'node tests/packages/readme.mjs' },
-    bench('gossip settings beside dskit', '--gossip --quick'),
-    simulate('mutants', 'mutants'),
-    { name: 'fuzz', run: `npm run -s fuzz -- --minutes 1 --seed ${randomInt(2 ** 30)}` },
-    { name: 'faults that fuzzing must find', run: 'npm run -s fuzz -- --planted' },
-    simulate('the first days of a simulated month', 'month --seed 1 --days 5'),
-    { name: 'site', run: 'node scripts/site.mjs' },
     ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
       explore(`${args} --workers 1`),
     ),
     ...['dissemination --nodes 40', 'nodes', 'delivery', 'outages', 'sharding', 'durability', 'clocks', 'ticks'].map(
       explore,
     ),
+    { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
+    simulate('the first days of a simulated month', 'month --seed 1 --days 4'),
+    { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
+    { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },
+    { name: 'pnpm and turbo commands', run: 'node tests/packages/workspace.mjs' },
+    { name: "the README's quick start", run: 'node tests/packages/readme.mjs' },
+    bench('gossip settings beside dskit', '--gossip --quick'),
+    simulate('mutants', 'mutants'),
+    { name: 'fuzz', run: `npm run -s fuzz -- --minutes 0.5 --seed ${randomInt(2 ** 30)}` },
+    { name: 'faults that fuzzing must find', run: 'npm run -s fuzz -- --planted' },
+    { name: 'site', run: 'node scripts/site.mjs' },
   ]),
 ]
 

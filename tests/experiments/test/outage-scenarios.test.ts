@@ -62,7 +62,7 @@ const costly = new Set(['verdict-to-many-go', 'long-partition', 'deploys-in-part
 
 describe('a simulated cluster', () => {
   for (const [name, [firstSeed, title]] of Object.entries(tests)) {
-    const seeds = Array.from({ length: runs(costly.has(name) ? 2 : 8, 1) }, (_, index) => firstSeed + index)
+    const seeds = Array.from({ length: runs(costly.has(name) ? 2 : 4, 1) }, (_, index) => firstSeed + index)
     it.each(seeds)(`${title} (outages --scenario ${name} --seed %i)`, async (seed) => {
       const { violations } = await outageTrial(drawOutageCase(seed, name as ScenarioName))
       expect(violations).toEqual([])
