@@ -141,6 +141,8 @@ export class Journal {
   }
 
   begin(from: Process, to: string, sizeBytes: number, mayEnd: Sent['mayEnd'], timeoutMs?: number): Sent {
+    // An idle connection reveals the silent crash of its peer only when it is used again.
+    if ([...from.ends].some((end) => end.remote === to && end.isHalfOpen)) this.trouble([from.member, to], 0, true)
     const pair = `${from.member}/${from.life}>${to}`
     const aheadBytes = (this.#unconfirmedBytes.get(pair) ?? 0) + sizeBytes
     this.#unconfirmedBytes.set(pair, aheadBytes)
@@ -176,6 +178,7 @@ export class Journal {
     const isLate = code === 'TIMEOUT' && this.#isSlow(sent)
     if (!isFaulty) this.check('lossless', mayEnd.includes(code) || isLate, from.member, title)
     else if (code === 'RETAINED' && this.#mayBeSilent(sent)) this.count('broadcasts that stopped waiting')
+    else if (code === 'CONNECTION_LOST' && this.#mayBeReplaced(sent)) this.count('calls lost without sessions')
     else if (!mayEnd.includes(code))
       this.check('lossless', this.#isTroubled(sent) || this.#couldNotResume(sent), from.member, title)
     const [busy, waiting] = Array.from(this.#busy).findLast(([{ member }]) => member === to) ?? []
@@ -334,6 +337,13 @@ export class Journal {
     const troubles = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = troubles.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
     return delayMs + 2 * this.#latencyMs >= UNRESPONSIVE_MS
+  }
+
+  /**
+   * A connection with round trips of seconds may be replaced as unresponsive, which without sessions fails its calls.
+   */
+  #mayBeReplaced({ from, to }: Sent): boolean {
+    return 2 * this.#latencyMs >= UNRESPONSIVE_MS && (this.older.has(to) || this.older.has(from.member))
   }
 
   /** Whether any fault may have delayed the message. */

@@ -222,6 +222,11 @@ class End implements TransportStream {
     process.ends.add(this)
   }
 
+  /** Whether this end is still open, although its peer has crashed. */
+  get isHalfOpen(): boolean {
+    return !this.#isClosed && !this.other.#process.isUp
+  }
+
   receive(handler: StreamHandler): void {
     this.#handler = handler
     if (this.#isClosed) this.#soon(() => handler.onClose(new Error('closed')))

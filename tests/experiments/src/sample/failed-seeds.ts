@@ -44,6 +44,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [1722, 1787],
     reason: 'a member missed a takeover, and declared a death',
   },
+  {
+    command: 'messaging --seed SEED --nodes 5',
+    seeds: [5284, 178420362],
+    reason: 'invariant: lossless ignored half-open connections, and slow links to releases without sessions',
+  },
   { command: kv, seeds: [589], reason: 'the model expected two changes of one input to report different versions' },
   { command: kv, seeds: [136], reason: 'the model expected an expiry to be replicated' },
   { command: clocks, seeds: [784], reason: 'the model took a change and its reversal for a repeated notification' },
