@@ -141,8 +141,7 @@ export class Journal {
   }
 
   begin(from: Process, to: string, sizeBytes: number, mayEnd: Sent['mayEnd'], timeoutMs?: number): Sent {
-    // An idle connection reveals the silent crash of its peer only when it is used again.
-    if ([...from.ends].some((end) => end.remote === to && end.isHalfOpen)) this.trouble([from.member, to], 0, true)
+    this.#noteLatentFault(from, to)
     const pair = `${from.member}/${from.life}>${to}`
     const aheadBytes = (this.#unconfirmedBytes.get(pair) ?? 0) + sizeBytes
     this.#unconfirmedBytes.set(pair, aheadBytes)
@@ -156,6 +155,17 @@ export class Journal {
     }
     this.sent.push(sent)
     return sent
+  }
+
+  /**
+   * An idle connection reveals that it was dropped, or that its peer has crashed silently, only when it is used again.
+   */
+  #noteLatentFault(from: Process, to: string): void {
+    const ends = [...from.ends].filter(({ remote }) => remote === to)
+    if (ends.some(({ isHalfOpen }) => isHalfOpen)) return this.trouble([from.member, to], 0, true)
+    if (!ends.some(({ isDropped }) => isDropped) || this.#of({ from, to }, this.#world.now).length > 0) return
+    const resumes = this.#of({ from, to }, 0).some(({ isDrop }) => isDrop)
+    this.trouble([from.member, to], RECONNECT_MS, !resumes, resumes)
   }
 
   /** Records that a broadcast did not include a member. */
@@ -269,11 +279,11 @@ export class Journal {
     if (!process.isUp) return
     waiting.push(sent)
     const sizeBytes = waiting.reduce((sum, each) => sum + each.sizeBytes, 0)
-    const senders = new Set(waiting.map(({ from }) => from)).size
+    const senders = [...new Set(waiting.map(({ from }) => from))]
     const largest = waiting.reduce((most, each) => Math.max(most, each.sizeBytes), 0)
-    const limit = INBOX_BYTES + senders * (IN_FLIGHT_BYTES + largest)
+    const limit = INBOX_BYTES + senders.length * (IN_FLIGHT_BYTES + largest)
     // Two members that pause each other accept more data, and a new connection adds another flow-control window.
-    const isExcused = this.#busy.size > 1 || this.#of(sent, 0).length > 1
+    const isExcused = this.#busy.size > 1 || senders.some((from) => this.#of({ from, to: sent.to }, 0).length > 1)
     this.check('backpressure', isExcused || sizeBytes <= limit, process.member, () => `${sizeBytes} bytes wait`)
   }
 

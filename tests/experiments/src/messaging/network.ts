@@ -227,6 +227,11 @@ class End implements TransportStream {
     return !this.#isClosed && !this.other.#process.isUp
   }
 
+  /** Whether this end is still open, although the network drops its traffic. */
+  get isDropped(): boolean {
+    return !this.#isClosed && this.#isDropped
+  }
+
   receive(handler: StreamHandler): void {
     this.#handler = handler
     if (this.#isClosed) this.#soon(() => handler.onClose(new Error('closed')))

@@ -49,6 +49,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [5284, 178420362],
     reason: 'invariant: lossless ignored half-open connections, and slow links to releases without sessions',
   },
+  {
+    command: 'messaging --seed SEED --nodes 5',
+    seeds: [6000, 6066, 6280],
+    reason: "invariant: prompt ignored dropped idle connections, and backpressure another sender's reconnection",
+  },
   { command: kv, seeds: [589], reason: 'the model expected two changes of one input to report different versions' },
   { command: kv, seeds: [136], reason: 'the model expected an expiry to be replicated' },
   { command: clocks, seeds: [784], reason: 'the model took a change and its reversal for a repeated notification' },
