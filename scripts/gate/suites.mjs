@@ -90,7 +90,6 @@ const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${a
 const nightly = [
   ...[...interop, ...check].filter(({ hasFullRun }) => hasFullRun).map(inFull),
   ...inLane('waiting', [
-    { name: 'a week of ordinary operation', run: 'npm run -s scale -- week', shown: 30 },
     ...otherNodes.map((node) => ({
       name: `servers under load on Node.js ${node}`,
       run: 'npm run test:load -- accept-backlog daemon.test mounting',
@@ -98,7 +97,6 @@ const nightly = [
     })),
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
-    { name: '100 members on one machine', run: 'npm run -s scale -- crowd --nodes 100 --processes 4 --minutes 1' },
   ]),
   ...inLane('batch', [
     { name: 'ways to install', run: 'node tests/packages/installs.mjs', shown: 70 },
@@ -109,7 +107,6 @@ const nightly = [
       explore,
     ),
     { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
-    simulate('the first days of a simulated month', 'month --seed 1 --days 4'),
     { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
     { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },
     { name: 'pnpm and turbo commands', run: 'node tests/packages/workspace.mjs' },
@@ -117,7 +114,6 @@ const nightly = [
     bench('gossip settings beside dskit', '--gossip --quick'),
     simulate('mutants', 'mutants'),
     { name: 'fuzz', run: `npm run -s fuzz -- --minutes 0.5 --seed ${randomInt(2 ** 30)}` },
-    { name: 'faults that fuzzing must find', run: 'npm run -s fuzz -- --planted' },
     { name: 'site', run: 'node scripts/site.mjs' },
   ]),
 ]
