@@ -1,6 +1,7 @@
 /** Controls a Go process that reads commands and writes events, one JSON object per line. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { connect } from 'node:net'
 import { type GoBuildOptions, goBinary } from './go-build.ts'
 import { PATIENCE_MS, waitFor } from './wait-for.ts'
 
@@ -33,6 +34,11 @@ interface Reply {
 /** How much of a process's error output is kept. Enough for a stack trace. */
 const KEPT_ERROR_CHARS = 8192
 
+/**
+ * dskit opens a connection for each packet. A member that stops, Go or hearsay, resets those that it has not read yet.
+ */
+const RESET_PACKET = /msg="WriteTo failed" addr=(127\.[\d.]+):(\d+) .*(connection reset by peer|broken pipe)/
+
 /** One process. Dispose of it with `await using` or {@link kill}. */
 export class GoPeer {
   /** `ip:port` that members use. */
@@ -41,6 +47,8 @@ export class GoPeer {
   readonly events: GoEvent[] = []
   readonly #process: ChildProcess
   readonly #waiting = new Map<number, (reply: Reply) => void>()
+  /** Lines that report a reset by a member that still listens. */
+  readonly #unexplainedResets = new Set<string>()
   #nextId = 1
   /** Describes how the process has ended, once it has. */
   #end: string | undefined
@@ -120,9 +128,11 @@ export class GoPeer {
     )
   }
 
-  /** Returns the warnings and errors in the library's log. */
+  /** Returns the warnings and errors in the library's log, except for packets to a member that was stopping. */
   complaints(): string[] {
-    return this.logged(/\[(WARN|ERR|ERROR)\]|level=(warn|error)/)
+    return this.logged(/\[(WARN|ERR|ERROR)\]|level=(warn|error)/).filter(
+      (line) => !RESET_PACKET.test(line) || this.#unexplainedResets.has(line),
+    )
   }
 
   /** Kills the process without a leave, to simulate a crash. */
@@ -137,9 +147,21 @@ export class GoPeer {
     return this.kill()
   }
 
+  #checkReset(line: string): void {
+    const [, host, port] = RESET_PACKET.exec(line) ?? []
+    if (!host) return
+    const socket = connect(Number(port), host, () => {
+      this.#unexplainedResets.add(line)
+      socket.destroy()
+    })
+    socket.on('error', () => {})
+  }
+
   #hear(said: GoEvent | Reply): void {
-    if ('event' in said) this.events.push(said)
-    else {
+    if ('event' in said) {
+      this.events.push(said)
+      this.#checkReset(said.line ?? '')
+    } else {
       this.#waiting.get(said.id)?.(said)
       this.#waiting.delete(said.id)
     }
