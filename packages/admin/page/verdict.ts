@@ -70,7 +70,7 @@ export function verdict(
       headline: 'This node is falling behind',
       detail: `Its own probes are late or lost (health score ${node.healthScore}); the other members appear healthy.${otherFaults}`,
     }
-  if (finding) return { tone: 'warn', headline: finding.summary, detail: advice(node) }
+  if (finding?.severity === 'warning') return { tone: 'warn', headline: finding.summary, detail: advice(node) }
   const missing = missed(members, events, nowMs)
   if (missing.length > 0)
     return {
@@ -78,12 +78,17 @@ export function verdict(
       headline: missing.length === 1 ? `${missing[0]} is missing` : `${count(missing.length)} members are missing`,
       detail: `${missing.length === 1 ? 'It' : names(missing, 6)} died within the last hour and did not rejoin. ${others(alive.length)}`,
     }
+  const note = finding && `${finding.summary}. ${finding.remedy}`
   if (alive.length < 2)
-    return { tone: 'calm', headline: 'Healthy, with no peers', detail: 'There is no other member in this cluster yet.' }
+    return {
+      tone: 'calm',
+      headline: 'Healthy, with no peers',
+      detail: note ?? 'There is no other member in this cluster yet.',
+    }
   return {
     tone: 'good',
     headline: `All ${count(alive.length)} members are healthy`,
-    detail: 'No member is suspected or missing.',
+    detail: note ?? 'No member is suspected or missing.',
   }
 }
 

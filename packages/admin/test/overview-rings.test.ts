@@ -9,12 +9,12 @@ import { PIECES, ringPictures } from '../src/overview/ring-picture.ts'
 /** The `versions` field of a hearsay ring entry, with a member marker that matches no known member. */
 const mark = { 1751474546: 7 }
 
-/** A node that has joined a ring with two instances that stopped an hour ago. */
-async function survivor(key: string, options: RingOptions = {}, versions: object = mark) {
+/** A node that has joined a ring with two instances that have stopped, by default an hour ago. */
+async function survivor(key: string, options: RingOptions = {}, versions: object = mark, ageS = 3600) {
   const node = await createNode({ name: 'a', transport: memoryNetwork(), logger: false })
   onTestFinished(() => node.close())
   const ring = node.ring(key, { autoForgetAfterMs: Number.POSITIVE_INFINITY, ...options })
-  const timestamp = Math.floor(Date.now() / 1000) - 3600
+  const timestamp = Math.floor(Date.now() / 1000) - ageS
   const entry = (at: number) => ({
     addr: `10.9.0.${at}:1`,
     state: 'ACTIVE',
@@ -45,6 +45,16 @@ it.each([
   const { node } = await survivor(key, options, versions)
   const codes = ringFindings(node, ringFacts(node)).map(({ code }) => code)
   expect(codes).toEqual([...(isLost ? ['QUORUM_LOST'] : []), 'INSTANCES_UNHEALTHY'])
+})
+
+it.each([
+  ['an application, five minutes ago', {}, mark, 300, 'note'],
+  ['an application that has not forgotten them in an hour', {}, mark, 3600, 'error'],
+  ['an application that needs a quorum', { replicationFactor: 3 }, mark, 300, 'error'],
+  ['another program', {}, {}, 300, 'error'],
+])('the overview rates the crashed instances of %s', async (_, options, versions, ageS, severity) => {
+  const { node } = await survivor('workers', options, versions, ageS)
+  expect(ringFindings(node, ringFacts(node)).at(-1)).toMatchObject({ code: 'INSTANCES_UNHEALTHY', severity })
 })
 
 it('the overview accepts slow heartbeats even if the clock advances while it evaluates them', async () => {

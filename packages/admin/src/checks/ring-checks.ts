@@ -4,7 +4,7 @@ import { duration, names } from '../text.ts'
 import { checkClocks, isOwnClockSuspect } from './clock-checks.ts'
 import { isGatewayRing, isIngesterRing, isQuorumRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
-import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
+import { byUrgency, counted, type Finding, groupBy, limited, type Quorum, type UnhealthyInstance } from './findings.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
 import { describeQuorum, quorumOf, servesAllKeys } from './quorum.ts'
@@ -106,6 +106,18 @@ const toleratesFailures = (ring: RingFacts): boolean =>
   !lacksGateways(ring) &&
   ring.view.instances.some(({ isHeartbeatHealthy }) => isHeartbeatHealthy)
 
+/** A node removes an instance after ten heartbeat timeouts by default. One more covers the delay until it does. */
+const FORGOTTEN_AFTER_TIMEOUTS = 11
+
+/** Whether lookups skip these stopped instances of an application's ring, and a running one is yet to remove them. */
+const willBeForgotten = (ring: RingFacts, stopped: readonly UnhealthyInstance[]): boolean =>
+  ring.role === 'owner' &&
+  ring.view.instances.some(({ isHeartbeatHealthy }) => isHeartbeatHealthy) &&
+  stopped.every(
+    ({ liveMember, heartbeatAgeMs }) =>
+      liveMember === null && heartbeatAgeMs < FORGOTTEN_AFTER_TIMEOUTS * ring.baseTimeoutMs,
+  )
+
 const assumptions = ({ assumed }: RingFacts): readonly string[] => assumed.map((setting) => `assumed: ${setting}`)
 
 function instancesRestarting(
@@ -198,6 +210,16 @@ function instancesUnhealthy(
     const member = liveMember === null ? unmatched : `its member ${liveMember} is alive`
     return `${id} at ${addr} is ${state}, last heartbeat ${duration(Math.max(0, heartbeatAgeMs))} ago; ${member}`
   })
+  const subject = names(instances.map(({ id }) => id))
+  if (!isClockSuspect && willBeForgotten(ring, instances))
+    return {
+      code: 'INSTANCES_UNHEALTHY',
+      severity: 'note',
+      summary: `${subject} stopped without leaving ${ring.key}`,
+      details: limited(lines),
+      remedy: 'No action is needed: lookups skip a stopped instance, and it is removed after autoForgetAfterMs.',
+      instances,
+    }
   const gone = 'Restart any instance that has no live member, or forget it if it is permanently gone.'
   const stuck = isClockSuspect
     ? OWN_CLOCK_REMEDY
@@ -205,7 +227,7 @@ function instancesUnhealthy(
   return {
     code: 'INSTANCES_UNHEALTHY',
     severity: toleratesFailures(ring) ? 'warning' : 'error',
-    summary: `${names(instances.map(({ id }) => id))} ${instances.length === 1 ? 'is' : 'are'} unhealthy in ${ring.key}`,
+    summary: `${subject} ${instances.length === 1 ? 'is' : 'are'} unhealthy in ${ring.key}`,
     details: [...limited(lines), ...(quorum ? [describeQuorum(quorum)] : []), ...assumptions(ring)],
     remedy: [...new Set(instances.map(({ liveMember }) => (liveMember === null ? gone : stuck)))].join(' '),
     instances,

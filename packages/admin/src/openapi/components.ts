@@ -235,7 +235,15 @@ const overview: Readonly<Record<string, Schema>> = {
       seeds: listOf(ref('Seed')),
       'problems?': listOf(ref('MemberProblem')),
       'findings?': meaning(
-        listOf(object({ code: text, severity: oneOf('error', 'warning'), 'ring?': text, summary: text, remedy: text })),
+        listOf(
+          object({
+            code: text,
+            severity: oneOf('error', 'warning', 'note'),
+            'ring?': text,
+            summary: text,
+            remedy: text,
+          }),
+        ),
         'Faults of the rings, the most urgent first',
       ),
       healthScore: count,

@@ -32,11 +32,12 @@ function checkRemembered(node: AdminNode, rings: readonly RingFacts[]): readonly
   }))
 }
 
-/** Faults of the rings, the most urgent first. */
+/** Faults of the rings, the most urgent first, and then notes on stopped instances. */
 export function ringFindings(node: AdminNode, rings: readonly RingFacts[]): readonly FindingJson[] {
   const alive = node.members().filter(({ status }) => status === 'alive')
   return [...checkRemembered(node, rings), ...checkRings(rings, alive)]
-    .filter(isFault)
+    .filter((finding) => isFault(finding) || finding.code === 'INSTANCES_UNHEALTHY')
+    .sort((a, b) => Number(isFault(b)) - Number(isFault(a)))
     .slice(0, MAX_SHOWN_FINDINGS)
     .map(({ code, severity, ring, summary, remedy }) => ({
       code,
