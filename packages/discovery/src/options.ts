@@ -21,7 +21,10 @@ export interface SeedOptions {
    * Default: none, which starts a cluster of one.
    */
   readonly join?: readonly SeedSource[] | undefined
-  /** How long `createNode` waits for the first round of join attempts. Default 10 000. */
+  /**
+   * How long `createNode` waits for the first round of join attempts. With `requireJoin`, it also waits for a transfer
+   * of the state that is making progress. Default 10 000.
+   */
   readonly joinTimeoutMs?: number | undefined
   /**
    * Rejects if fewer than `joinMinNodes` members could be joined, instead of retrying in the background. Default false.

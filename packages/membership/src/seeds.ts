@@ -1,7 +1,7 @@
 /** Parses seeds, resolves them to addresses and joins them. */
 
 import { unlessAborted } from '@hearsay/runtime'
-import { messageOf, textProperty } from '@hearsay/runtime/internal'
+import { messageOf, pause, type Timers, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
 import { aborted, closed, MemberlistError } from './errors.ts'
 import type { SeedOutcome } from './protocol/inputs-effects.ts'
@@ -230,7 +230,21 @@ export interface JoiningHost {
   contact(address: string): Promise<SeedOutcome>
   /** Whether a large state is in flight to or from an address. */
   isTransferringState?(address: string): boolean
+  /** If set, addresses that accept no connection, such as those of deleted hosts, do not hold up the join. */
+  readonly silent?: SilentAddresses | undefined
 }
+
+export interface SilentAddresses {
+  readonly timers: Timers
+  isDialling(address: string): boolean
+  /** Whether these outcomes are enough to end the join. */
+  areEnough(outcomes: readonly SeedOutcome[]): boolean
+}
+
+/** Time after which a dial in flight stops counting towards {@link JOIN_CONCURRENCY}. */
+const DIAL_HEAD_START_MS = 250
+/** How long a join that has reached enough members waits for further dials. It outlasts one retransmitted SYN. */
+const DIAL_GRACE_MS = 1500
 
 /** A seed, every address that it has resolved to during the join, and the reason if the latest lookup found none. */
 interface FoundSeed {
@@ -371,17 +385,46 @@ class Contacts {
   async #contact(address: string): Promise<void> {
     if (this.#running === JOIN_CONCURRENCY) await new Promise<void>((free) => this.#waiting.push(free))
     else this.#running++
+    let holdsSlot = true
+    const freeSlot = (): void => {
+      if (!holdsSlot) return
+      holdsSlot = false
+      const next = this.#waiting.shift()
+      if (next) next()
+      else this.#running--
+    }
+    const ended = new AbortController()
     try {
-      if (!this.#signal?.aborted) this.outcomes.set(address, await this.#host.contact(address))
+      if (this.#signal?.aborted) return
+      const { silent } = this.#host
+      const contact = this.#host.contact(address)
+      const skipped = silent && this.#skipIfSilent(address, silent, freeSlot, ended.signal)
+      this.outcomes.set(address, await (skipped ? Promise.race([contact, skipped]) : contact))
     } catch (error) {
       const isCancelled = error instanceof MemberlistError && error.code === 'ABORTED'
       if (!isCancelled) throw error
       if (this.#host.isTransferringState?.(address))
         this.outcomes.set(address, { address, ok: false, reason: stillTransferring(address), isTransferring: true })
     } finally {
-      const next = this.#waiting.shift()
-      if (next) next()
-      else this.#running--
+      ended.abort()
+      freeSlot()
     }
+  }
+
+  /** Resolves once the join no longer waits for a dial. The contact continues in the background. */
+  async #skipIfSilent(
+    address: string,
+    { timers, isDialling, areEnough }: SilentAddresses,
+    freeSlot: () => void,
+    ended: AbortSignal,
+  ): Promise<SeedOutcome> {
+    const untilMs = timers.now() + DIAL_GRACE_MS
+    while (!ended.aborted) {
+      await pause(timers, DIAL_HEAD_START_MS, ended)
+      if (!isDialling(address)) continue
+      freeSlot()
+      if (timers.now() >= untilMs && areEnough([...this.outcomes.values()])) break
+    }
+    return { address, ok: false, reason: noAnswer(address) }
   }
 }

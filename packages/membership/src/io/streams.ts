@@ -58,6 +58,8 @@ export class Streams {
   readonly #outgoing = new Map<ExchangeId, AbortController>()
   /** The outgoing push/pulls that belong to a join. */
   readonly #joins = new Set<StateTransfer>()
+  /** The addresses of the dials in flight. */
+  readonly #dials = new Map<ExchangeId, string>()
   #nextIncoming = -1
   #pushPulls = 0
   #heldBytes = 0
@@ -79,13 +81,22 @@ export class Streams {
     return [...this.#joins].some(({ peer, isLarge }) => peer === address && isLarge)
   }
 
+  /** Whether an address is being dialled, and has accepted no connection of a join. */
+  isDialling(address: string): boolean {
+    return [...this.#dials.values()].includes(address) && ![...this.#joins].some(({ peer }) => peer === address)
+  }
+
   /** Dials, sends the request, and reads the reply if one is expected. */
   open(effect: EffectOf<'open-stream'>): void {
     const abort = new AbortController()
     this.#outgoing.set(effect.exchange, abort)
     this.#counters.messagesOut.add(`stream-${effect.message.type}`)
     if (effect.message.type === 'push-pull') this.#counters.pushPullsInitiated++
-    this.#settings.transport.dial(effect.to, { timeoutMs: effect.timeoutMs, signal: abort.signal }).then(
+    const dial = this.#settings.transport.dial(effect.to, { timeoutMs: effect.timeoutMs, signal: abort.signal })
+    const endDial = (): boolean => this.#dials.delete(effect.exchange)
+    this.#dials.set(effect.exchange, effect.to)
+    dial.then(endDial, endDial)
+    dial.then(
       (stream) => this.#runExchange(effect, stream, abort.signal),
       (error: unknown) =>
         this.#fail(effect, false, messageOf(error), { isRefused: textProperty(error, 'code') === 'DIAL_REFUSED' }),

@@ -11,6 +11,8 @@ import type { PushPulls } from './push-pull.ts'
  * Minimum timeout for the stream phase. A longer probe interval is used instead, since it indicates a slower network.
  */
 const MIN_STREAM_WAIT_MS = 1000
+/** Maximum wait for an ack before a stream is tried too, which a crashed member refuses at once. */
+const MAX_PACKET_WAIT_MS = 500
 /** How long after its leave message a member may still be running, and relying on this one to stay. */
 const STILL_LEAVING_MS = 5000
 
@@ -55,7 +57,8 @@ export class LeaveNotices {
       // The ping has no target name, because an isolated member joins any sender that pings it by name.
       out.send(to, [message, this.#context.ping('', seqNo)], 'probe')
     }
-    if (this.isPending) deadlines.set(deadlineOrder['leave-notice'], now + tuning.probe.timeoutMs)
+    if (this.isPending)
+      deadlines.set(deadlineOrder['leave-notice'], now + Math.min(MAX_PACKET_WAIT_MS, tuning.probe.timeoutMs))
   }
 
   /** Gossip skips the members that have just left, so they would mistake this leave for a crash. Awaits no ack. */
