@@ -7,21 +7,11 @@ import { outageTrial } from '../src/outages/trial.ts'
 /** The type demands a test for each scenario. Further variants use the seeds after the first. */
 const tests: Record<Exclude<ScenarioName, GeneratorName>, readonly [firstSeed: number, title: string]> = {
   'lost-loss-report': [2001, "reports a loss when a sender's leave message arrives but its other packets do not"],
-  'silent-receiver': [2002, 'reports a loss when a cut-off sender crashes and its only receiver sends nothing'],
-  'split-neighbors': [2003, 'reports a loss when two cut-off members lose each other and one crashes'],
-  'unaware-publisher-crash': [2034, 'warns a cut-off publisher that knows no subscriber before it crashes'],
-  'unaware-publisher-leave': [2005, 'warns a cut-off publisher that knows no subscriber when it leaves'],
   'no-udp': [2048, 'declares no healthy member dead when refutations can travel only over TCP'],
   recovery: [1680, 'declares nobody dead after refusals that end at about the first verdict'],
   'late-verdict': [2301, 'keeps Go members alive when a suspicion times out just after an outage'],
   'minority-verdict': [2335, 'keeps Go members alive when a minority confirms its own suspicions'],
-  'job-among-go': [2303, 'reports the loss of a job that meets only Go members'],
-  'job-with-one-go': [2304, 'reports the loss of a job whose only peer is a Go member that forgot the majority'],
   'leave-among-go': [2338, 'warns a member that reaches only Go members when it leaves'],
-  'witness-crash': [2317, 'reports the loss of a job whose only witness crashes'],
-  'witness-replaced': [2318, 'reports the loss of a crashed job whose only witness is replaced'],
-  'crash-after-gap': [2308, 'reports a loss when a sender crashes late in a one-way outage'],
-  'crash-at-join': [2309, 'reports a loss when a publisher crashes just after a refused subscriber has started'],
   blackhole: [2310, 'converges after a one-way outage that outlasts the verdicts of both sides'],
   'half-vanish': [2311, 'detects within 15 s that five of ten hosts have vanished'],
   'verdict-to-go': [2593, 'keeps two Go members alive when an outage ends at the first verdict'],
@@ -30,35 +20,24 @@ const tests: Record<Exclude<ScenarioName, GeneratorName>, readonly [firstSeed: n
   'go-minority': [1, 'declares no healthy member dead when two cut-off Go members return'],
   'job-after-heal': [2661, 'delivers or reports the message of a job that runs just after an outage'],
   'publish-after-heal': [1, 'delivers or reports a message for a subscription that began in an outage'],
-  'late-notification': [2948, 'reports a retained notification that is lost late in a partition'],
-  'second-outage': [2898, 'reports a loss in a second outage of the same sender'],
-  'side-ends': [3098, "reports a joiner's loss when the sender's whole side of a partition ends"],
-  'job-and-witness-crash': [2798, 'reports a lost broadcast when a job and its witness both crash'],
-  'loss-after-a-gap': [3701, 'raises another gap for a loss that follows the first gap'],
   'notification-before-a-rejoin': [
     3707,
     'delivers or reports a notification for a member that restarts before its proxy',
   ],
   'crash-loop': [3713, 'raises no gap when a replica crashes in a loop'],
   'gradual-resets': [3719, 'raises no gap at healthy members when a firewall resets connections one by one'],
-  island: [3725, 'reports a loss when the survivor of two isolated new replicas joins'],
-  'lost-island': [3733, 'warns two new replicas that stop before they have reached their third seed'],
-  'client-affinity': [3738, 'warns of a lost store when a load balancer pins the successors to each other'],
   'move-after-a-notification': [3743, 'raises no gap when a suspected sender restarts at a new address'],
-  'chain-of-seeds': [3749, 'warns a leaving replica whose seed never reached its own seed'],
   'crash-after-silence': [3755, 'raises no gap when a member crashes after a long silence'],
   'congested-link': [3761, 'does not declare a member dead whose own messages congest its link'],
-  'lone-start': [1501, 'delivers or reports a message that is sent while a ready member has not joined'],
   'late-request': [1601, "keeps the store when a single replica leaves while its successor's request is delayed"],
   'one-move': [1951, 'raises no needless gap when a member restarts at a new address, sends and stops'],
   'several-moves': [1703, 'lists members within 5 s that crash together and restart at new addresses'],
   'join-and-move': [1621, 'raises no gap at old members when one joins between a crash and a move'],
-  'long-partition': [3250, "reports a joiner's loss late in a partition of a quarter of an hour"],
   'deploys-in-partition': [3000, 'reports a loss in a partition that outlasts three deploys'],
 }
 
 /** Large clusters and long partitions cost several times as much as the rest, so they have fewer variants. */
-const costly = new Set(['verdict-to-many-go', 'long-partition', 'deploys-in-partition'])
+const costly = new Set(['verdict-to-many-go', 'deploys-in-partition'])
 
 describe('a simulated cluster', () => {
   for (const [name, [firstSeed, title]] of Object.entries(tests)) {

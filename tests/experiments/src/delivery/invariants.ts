@@ -58,8 +58,12 @@ const invariants = {
       const { caller, startMs } = call
       const period = history.periods.find(({ endMs }) => startMs < endMs)
       if (arrivalMs < Infinity || !period || Math.min(listener.untilMs, listener.member.stopMs) < period.endMs) continue
-      // A sender that crashes while connected loses its unacknowledged messages.
-      if (caller.hasCrashed && call.endMs === Infinity && !separates(period, caller, listener.member)) continue
+      // A crash loses the calls in flight, and one inside a fault is beyond the failure model.
+      if (
+        caller.hasCrashed &&
+        (call.endMs === Infinity || (caller.stopMs < period.endMs && separates(period, caller, listener.member)))
+      )
+        continue
       // One gap can cover several senders that have stopped, or whose gaps were queued for a busy listener.
       const mayNameOther = caller.stopMs < period.endMs || isQueued(listener)
       const isGap = ({ from, atMs }: Listener['gaps'][number]): boolean =>

@@ -1,7 +1,6 @@
 /** A case: a cluster, an outage of its last member's network, and what that member does in it. */
 import type { Churn } from './churn.ts'
 import type { Episode } from './episodes.ts'
-import type { LoneStart } from './lone-start.ts'
 import type { Moves } from './moves.ts'
 
 export interface Outage {
@@ -18,16 +17,12 @@ export interface Outage {
   readonly endsAtVerdict?: boolean
   /** Whether the network drops the outbound traffic instead of the proxy, which stalls inbound connections too. */
   readonly isBlackhole?: boolean
-  /** Whether it starts as soon as the member has joined. A member that crashes then publishes once first. */
-  readonly startsAtJoin?: boolean
   /** Whether `refuse` resets only the end of a connection that writes, as a firewall does. */
   readonly resetsOnWrite?: boolean
   /** Whether `drop` also hides that one end has closed a connection, until the outage ends. */
   readonly hidesCloses?: boolean
   /** Whether open connections keep working, as on a link that their data has congested. */
   readonly sparesConnections?: boolean
-  /** Whether the members that are cut off lose each other too. */
-  readonly splitsNeighbors?: boolean
 }
 
 /** Further faults that coincide with an outage. */
@@ -40,13 +35,6 @@ export interface Complication {
   readonly subscribeAfterMs: number | undefined
 }
 
-/** A process that joins the healthy side, publishes and stops. The ending follows it, and the outage outlasts both. */
-export interface Job {
-  /** Delay of its start from the moment at which its seed suspects the last member. */
-  readonly afterMs: number
-  readonly ending: 'leave' | 'crash'
-}
-
 export interface OutageCase {
   readonly seed: number
   readonly size: number
@@ -54,12 +42,10 @@ export interface OutageCase {
   readonly goCount?: number
   /** Whether the outage affects the memberlist-only members instead. */
   readonly isGoCutOff?: boolean
-  readonly job?: Job
   /** If set, the ending is that of its sender, and is delayed from the message. */
   readonly churn?: Churn
   readonly episode?: Episode
   readonly moves?: Moves
-  readonly loneStart?: LoneStart
   /** A single message just after the outage, from the last member or from a job that has joined at its end. */
   readonly afterHeal?: {
     readonly sender: 'member' | 'job'
@@ -89,7 +75,6 @@ export interface OutageCase {
   readonly movedEnding?: 'leave' | 'crash'
   /** If set, the time within which every survivor must declare a crashed member dead. */
   readonly detectionLimitMs?: number
-  readonly leaveTimeoutMs?: number
   /** The number of members with steady traffic. With 0, a member sends nothing before it leaves either. */
   readonly senderCount?: number
   /** The only packets that pass between any members once the cluster has formed. A leave is sent as a death. */

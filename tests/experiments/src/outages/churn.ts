@@ -1,7 +1,7 @@
 /** Outages during which processes start and stop on both sides, so that a sender and a receiver may never meet. */
 import type { World } from '@hearsay/simulator'
 import { advance, finish } from '../nodes/time.ts'
-import type { Between, Outage, OutageCase, Scenario } from './case.ts'
+import type { Outage, OutageCase } from './case.ts'
 import type { GoMember } from './go-member.ts'
 import type { Proxies } from './proxy.ts'
 import type { Channel, Replica } from './replica.ts'
@@ -16,15 +16,9 @@ export interface Churn {
   readonly channel: Channel
   readonly sendAtMs: number
   /** What the first member does once a job has ended. */
-  readonly witness: 'stay' | 'leave' | 'replace' | 'crash'
-  /** Whether the whole near side ends with the sender. After a crash, a successor joins the far side. */
-  readonly endsSide?: boolean
+  readonly witness: 'stay' | 'leave' | 'replace'
   /** How often each member of the near side is replaced after the message, new before old. */
   readonly deployCount?: number
-  /** Whether the sender has published through an earlier outage, which its connections have survived. */
-  readonly hasEarlierOutage?: boolean
-  /** Whether the message is a retained notification for the last member. */
-  readonly notifies?: boolean
 }
 
 type ChurnCase = Omit<OutageCase, 'seed' | 'maxDelayMs' | 'slowValueCount' | 'dnsLagMs'>
@@ -64,49 +58,24 @@ export function churnCase(between: (min: number, max: number) => number): ChurnC
   return { size, goCount, isGoCutOff, isBalanced: false, senderCount: 0, outage, churn, ending, endingAfterMs }
 }
 
-/** Losses without a surviving witness. An earlier gap, warning or verdict must not silence them. */
-export const lateLossCases = {
-  'late-notification': (between) =>
-    lateLossCase(between, { sendAtMs: between(10_000, 40_000), channel: 'broadcast', notifies: true }),
-  'second-outage': (between) => lateLossCase(between, { sendAtMs: between(10, 500), hasEarlierOutage: true }),
-  'side-ends': (between) =>
-    lateLossCase(between, {
-      sendAtMs: between(80_000, 160_000),
-      receiver: 'joiner',
-      receiverAtMs: 15_000,
-      endsSide: true,
-    }),
-  'job-and-witness-crash': (between) =>
-    lateLossCase(between, { sendAtMs: between(10, 400), sender: 'job', channel: 'broadcast', witness: 'crash' }),
-} satisfies Record<string, Scenario>
-
-function lateLossCase(between: Between, variant: Partial<Churn> & Pick<Churn, 'sendAtMs'>): ChurnCase {
-  const churn: Churn = {
-    ...{ farCount: 1, receiver: 'member', receiverAtMs: 0, sender: 'warm member', channel: 'topic', witness: 'stay' },
-    ...variant,
-  }
-  const durationMs = churn.sendAtMs + 5000
-  return {
-    ...{ size: churn.endsSide ? 3 : 2, isBalanced: false, senderCount: 0, churn, endingAfterMs: 0 },
-    outage: { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs },
-    ending: churn.endsSide && between(0, 1) === 1 ? 'leave' : 'crash',
-  }
-}
-
 /** Partitions that outlast the receiver's first gap, and every process that knew of the loss. */
-export function longPartitionCase(between: (min: number, max: number) => number, isDeployed: boolean): ChurnCase {
+export function longPartitionCase(between: (min: number, max: number) => number): ChurnCase {
   const common = { farCount: 1, sender: 'warm member', channel: 'topic', witness: 'stay' } as const
-  const churn: Churn = isDeployed
-    ? { ...common, receiver: 'member', receiverAtMs: 0, sendAtMs: between(180_000, 220_000), deployCount: 3 }
-    : { ...common, receiver: 'joiner', receiverAtMs: 150_000, sendAtMs: between(800_000, 900_000), endsSide: true }
+  const churn: Churn = {
+    ...common,
+    receiver: 'member',
+    receiverAtMs: 0,
+    sendAtMs: between(180_000, 220_000),
+    deployCount: 3,
+  }
   return {
-    ...{ size: 3, isBalanced: false, senderCount: 0, churn, endingAfterMs: 0, ending: isDeployed ? 'stay' : 'crash' },
+    ...{ size: 3, isBalanced: false, senderCount: 0, churn, endingAfterMs: 0, ending: 'stay' },
     outage: {
       protocol: 'both',
       mode: 'drop',
       direction: 'both',
       isOneLink: false,
-      hidesCloses: isDeployed,
+      hidesCloses: true,
       durationMs: churn.sendAtMs + 120_000,
     },
   }
@@ -164,29 +133,20 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
     await sleep(churn.sendAtMs)
     const sender = churn.sender === 'job' ? await start('job', first.address) : first
     if (sender !== first) near.push(sender)
-    await sender.send(churn.channel, churn.notifies ? replicas.at(-1)!.name : undefined)
+    await sender.send(churn.channel)
     if (each.endingAfterMs > 0) await sleep(each.endingAfterMs)
     if (churn.deployCount) await deploy(churn.deployCount)
-    const ending = churn.endsSide ? replicas.slice(0, split) : [sender]
-    if (each.ending === 'crash') for (const replica of ending) replica.crash()
-    if (each.ending === 'leave') await Promise.all(ending.map((replica) => replica.leave(undefined, true)))
+    if (each.ending === 'crash') sender.crash()
+    if (each.ending === 'leave') await sender.leave(undefined, true)
     if (sender === first || churn.witness === 'stay') return sender
     if (churn.witness === 'replace') near.push(await start('successor', first.address))
     await sleep(1000)
-    await (churn.witness === 'crash' ? first.crash() : first.leave(undefined, true))
+    await first.leave(undefined, true)
     return sender
   }
 
   if (churn.sender === 'warm member') await finish(world, 'a publish', first.send('topic'))
   const addresses = [...far.map(({ address }) => address), stage.addressOf('joiner')]
-  if (churn.hasEarlierOutage) {
-    proxies.set({ ...each.outage!, mode: 'drop', addresses, peer: first.address })
-    await finish(world, 'a publish', first.node.topic('unheard').publish(0))
-    await advance(world, 3500)
-    proxies.set(undefined)
-    await advance(world, 15_000)
-    first.warnings.clear()
-  }
   trace('OUTAGE BEGINS')
   proxies.set({ ...each.outage!, addresses, peer: first.address })
   const heal = sleep(each.outage!.durationMs).then(() => {
@@ -199,7 +159,6 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
   // The sides may have no acquaintance left, so only service discovery can introduce them.
   const survivor = near.find(({ state }) => state === 'running')
   if (survivor) await finish(world, 'a join', survivor.node.join([far[0]!.address]))
-  if (churn.endsSide && each.ending === 'crash') await finish(world, 'a start', start('successor', far[0]!.address))
   await advance(world, SETTLING_MS)
   return { sender, near, far }
 }

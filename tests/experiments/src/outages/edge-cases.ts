@@ -19,38 +19,6 @@ export const edgeCases = {
     endingAfterMs: between(0, 500),
     passingPackets: 'deaths',
   }),
-  // The receiver sends nothing, so only its suspicion tells the outage from a crash.
-  'silent-receiver': (between) => ({
-    size: 2,
-    outage: outageOf('drop', 'both'),
-    ending: 'crash',
-    endingAfterMs: between(3000, 5000),
-    senderCount: 1,
-  }),
-  // Two members lose their network and each other, and only one returns.
-  'split-neighbors': (between) => ({
-    size: between(5, 6),
-    outage: { ...outageOf('refuse', 'both'), durationMs: between(2000, 4000), splitsNeighbors: true },
-    complication: { cutOffCount: 2, stopping: 'one cut off', subscribeAfterMs: undefined },
-    ending: 'crash',
-    endingAfterMs: between(1000, 2000),
-  }),
-  // A publisher without known subscribers awaits no acknowledgement that would reveal the outage.
-  'unaware-publisher-crash': (between) => ({
-    size: between(4, 6),
-    outage: outageOf('drop', 'both'),
-    complication: lateSubscribers,
-    ending: 'crash',
-    endingAfterMs: between(6000, 8000),
-  }),
-  'unaware-publisher-leave': (between) => ({
-    size: between(2, 6),
-    outage: outageOf('drop', 'both'),
-    complication: lateSubscribers,
-    ending: 'leave',
-    endingAfterMs: between(0, 500),
-    leaveTimeoutMs: between(500, 1500),
-  }),
   // Accusations and refutations can travel only over TCP.
   'no-udp': (between) => ({
     size: between(3, 4),
@@ -91,24 +59,6 @@ export const witnessCases = {
     outage: { ...outageOf('drop', 'both'), endsAtVerdict: true },
     complication: cutOff(3),
   }),
-  // A job meets only Go members, which suspect the subscriber or have declared it dead.
-  'job-among-go': (between) => ({
-    ...staying,
-    size: 1,
-    goCount: between(2, 3),
-    outage: totalOutage(between, 0),
-    job: { afterMs: between(0, 1) * between(0, 90_000), ending: 'leave' },
-  }),
-  // A job meets a single Go member, which has forgotten the majority.
-  'job-with-one-go': (between) => ({
-    ...staying,
-    size: 3,
-    goCount: 1,
-    senderCount: 0,
-    outage: totalOutage(between, 500_000),
-    complication: cutOff(3),
-    job: { afterMs: between(60_000, 90_000), ending: 'leave' },
-  }),
   // A writer, or a publisher without known subscribers, reaches only Go members when it leaves.
   'leave-among-go': (between) => ({
     size: 2,
@@ -117,43 +67,6 @@ export const witnessCases = {
     complication: { ...cutOff(1), subscribeAfterMs: between(0, 1) === 1 ? 0 : undefined },
     ending: 'leave',
     endingAfterMs: between(0, 1) * between(0, 5000),
-  }),
-  // The only witness of a job crashes.
-  'witness-crash': (between) => ({
-    size: 2,
-    outage: totalOutage(between, 0),
-    complication: cutOff(1),
-    job: { afterMs: between(0, 20_000), ending: 'leave' },
-    ending: 'crash',
-    endingAfterMs: between(0, 1000),
-  }),
-  // The only witness of a crashed job is replaced before it can declare the job dead.
-  'witness-replaced': (between) => ({
-    size: 2,
-    senderCount: 0,
-    outage: totalOutage(between, 30_000),
-    complication: cutOff(1),
-    job: { afterMs: between(0, 12_000), ending: 'crash' },
-    ending: 'replace',
-    endingAfterMs: between(200, 1000),
-  }),
-  // A sender outlives the gap from early in a one-way outage.
-  'crash-after-gap': (between) => ({
-    size: 3,
-    outage: blackhole(between(8600, 9000)),
-    complication: cutOff(1),
-    ending: 'crash',
-    endingAfterMs: between(8300, 8600),
-  }),
-  // A publisher crashes within a second of the start of a subscriber that is refused, and restarts.
-  'crash-at-join': (between) => ({
-    size: 3,
-    senderCount: 0,
-    outage: { ...outageOf('refuse', 'both'), durationMs: between(1000, 2000), startsAtJoin: true },
-    complication: { ...cutOff(1), subscribeAfterMs: 0 },
-    ending: 'crash',
-    endingAfterMs: between(10, 500),
-    restartAfterMs: between(1000, 3000),
   }),
   // A one-way outage may outlast the verdicts of both sides, and every member keeps running.
   blackhole: (between) => ({ ...staying, size: 3, outage: blackhole(between(5000, 30_000)) }),

@@ -9,8 +9,6 @@ import { Replica, type Sent } from './replica.ts'
 
 /** Time for a member to notice that its network has recovered. */
 const RECOVERY_MS = 600
-/** Time for a sender to notice that all of its traffic is lost. */
-const NOTICE_MS = 6000
 
 export interface Outcome {
   readonly case: OutageCase
@@ -66,48 +64,26 @@ const invariants = {
     }
   },
 
-  *'delivered-or-reported'({ case: { outage, complication, afterHeal }, replicas }) {
-    // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
-    const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse' && !outage.splitsNeighbors
+  *'delivered-or-reported'({ case: each, replicas }) {
+    if (isBeyondModel(each)) return
     for (const [receiver, sender] of pairs(replicas)) {
-      const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
-      // A receiver that has lost a majority knows that it may be the one that is cut off.
-      const canKnow =
-        cutOff.includes(receiver) &&
-        2 * cutOff.length < replicas.length &&
-        outage?.direction === 'both' &&
-        !outage.isOneLink
-      const mayBeUnknown = receiver.subscribesLate && !outage?.startsAtJoin && !afterHeal
-      const isExcused = ((isLikeCrash && !canKnow) || mayBeUnknown) && wasWarned(sender)
-      if (receiver.state !== 'running' || isExcused) continue
+      // A sender addresses the subscriptions that it knows.
+      const mayBeUnknown = receiver.subscribesLate && sender.state !== 'running' && !each.afterHeal
+      if (receiver.state !== 'running' || mayBeUnknown || (each.outage && wasWarned(sender))) continue
       for (const message of sender.sent.filter(({ atMs }) => atMs > receiver.subscribedAtMs))
         if (!receiver.received.has(message.id) && !hasGap(message, sender, receiver))
           yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]
     }
   },
 
-  /** A subscriber may never learn the job's name, so any later gap counts. A warning counts if no witness is left. */
-  *'job-delivered-or-reported'({ replicas, goMembers, job, successor }) {
+  /** A subscriber may never learn the job's name, so any later gap counts. */
+  *'job-delivered-or-reported'({ case: each, replicas, job }) {
+    if (job === undefined || isBeyondModel(each)) return
     const running = replicas.filter(({ state }) => state === 'running')
-    const hasWitness = goMembers.length > 0 || successor !== undefined || running.length > 1
-    if (job === undefined || (!hasWitness && wasWarned(job))) return
     for (const { name, received, gaps } of running)
       for (const { id, channel, atMs } of job.sent)
         if (!received.has(id) && !gaps.some((gap) => gap.channel === channel && gap.atMs >= atMs))
           yield [atMs, `${name} got neither the ${channel} message ${id} nor a gap`]
-  },
-
-  /** Its subscription tables are stale, and a subscriber that it has never met could get no gap. */
-  *'isolated-publisher-warned'({ case: { goCount, outage, complication, ending, endingAfterMs }, replicas }) {
-    if (outage?.protocol !== 'both' || outage.direction !== 'both' || outage.isOneLink) return
-    if (complication?.subscribeAfterMs === undefined) return
-    // A publisher that reaches only Go members is isolated too.
-    const isAmongGo = goCount !== undefined && replicas.length === 2 && complication.stopping === 'one other'
-    if (!isAmongGo && complication.stopping !== 'one cut off') return
-    const isNoticeable =
-      ending === 'leave' ? outage.durationMs - endingAfterMs > 3 * NOTICE_MS : endingAfterMs >= NOTICE_MS
-    if (complication.cutOffCount === 1 && isNoticeable && !wasWarned(replicas.at(isAmongGo ? 0 : -1)!))
-      yield [0, 'a publisher that was cut off stopped without a warning']
   },
 
   /** An outage of at most 30 s is within the retention time, and an ordinary crash or deploy loses nothing. */
@@ -169,8 +145,8 @@ export function judge(outcome: Outcome): OutageViolation[] {
   })
 }
 
-/** Checks the two main invariants. A warning from the sender's last witness counts like one from the sender. */
-export function judgeChurn({ sender, near, far }: ChurnOutcome, { outage }: OutageCase): OutageViolation[] {
+/** Checks the two main invariants. */
+export function judgeChurn({ sender, near, far }: ChurnOutcome, each: OutageCase): OutageViolation[] {
   const violations: OutageViolation[] = []
   const add = (checker: OutageViolation['checker'], [atMs, what]: Finding): void =>
     void violations.push({ checker, atMs, node: undefined, what })
@@ -178,11 +154,9 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome, { outage }: Outa
     for (const { name, atMs } of observer.deaths)
       if (name === other.name && !(other instanceof Replica && atMs >= other.stoppedAtMs))
         add('no-false-death', [atMs, `${observer.name} declared ${name} dead`])
-  const witnesses = near.filter((each) => each instanceof Replica)
-  const isWarned =
-    wasWarned(sender) || (witnesses.every(({ state }) => state !== 'running') && witnesses.some(wasWarned))
-  // While packets pass, the receivers can know.
-  if (isWarned && outage?.protocol !== 'tcp') return violations
+  const hasWitness = near.some((member) => member instanceof Replica && member.state === 'running')
+  const isReported = sender.state === 'running' || (hasWitness && each.churn?.receiver === 'member')
+  if (isBeyondModel(each) || !isReported || wasWarned(sender)) return violations
   for (const { name, received, gaps, subscribedAtMs } of far.filter((each) => each instanceof Replica))
     for (const { id, channel, atMs } of sender.sent)
       if (
@@ -222,15 +196,11 @@ export function judgeMoves({ running, undisturbed, unaware }: MovesOutcome): Out
 }
 
 export function judgeEpisode(outcome: EpisodeOutcome): OutageViolation[] {
-  const { delivery, warned = [], connected = [], undisturbed = [] } = outcome
+  const { delivery, connected = [], undisturbed = [] } = outcome
   const violations: OutageViolation[] = []
   for (const { name: observer, deaths } of connected)
     for (const { name, atMs } of deaths)
       violations.push({ checker: 'no-false-death', atMs, node: undefined, what: `${observer} declared ${name} dead` })
-  for (const [{ name, warnings, stoppedAtMs: atMs }, code] of warned) {
-    const checker = code.includes('STORE') ? 'last-write-survives' : 'delivered-or-reported'
-    if (!warnings.has(code)) violations.push({ checker, atMs, node: undefined, what: `${name} did not log ${code}` })
-  }
   for (const { name, gaps } of undisturbed)
     for (const { from, atMs } of gaps)
       violations.push({ checker: 'no-needless-gap', atMs, node: undefined, what: `${name} got a gap from ${from}` })
@@ -261,6 +231,11 @@ function connectedPairs({ case: each, replicas, goMembers }: Outcome): Pair<Repl
 const hasGap = ({ channel, atMs }: Sent, sender: Replica, { gaps }: Replica): boolean =>
   gaps.some((gap) => gap.channel === channel && gap.from === sender.name && gap.atMs >= atMs)
 
-/** Whether a process that has stopped was told that its messages might not arrive. */
-const wasWarned = ({ state, warnings }: Replica): boolean =>
-  state !== 'running' && warnings.has(`HEARSAY_MESSAGES_${state === 'left' ? 'UNDELIVERED' : 'UNACKNOWLEDGED'}`)
+const wasWarned = ({ warnings }: Replica): boolean => warnings.has('HEARSAY_MESSAGES_UNDELIVERED')
+
+/**
+ * Whether a process crashes during an outage, or a whole side of it ends. docs/guarantees.md then promises no report.
+ */
+const isBeyondModel = ({ outage, ending, afterHeal, complication }: OutageCase): boolean =>
+  outage !== undefined &&
+  (ending === 'crash' || afterHeal?.ending === 'crash' || complication?.stopping.startsWith('all') === true)

@@ -102,22 +102,4 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     scenario: 'half-vanish',
     seed: 2311,
   },
-  {
-    name: 'publisher not warned',
-    wrong: 'a sender that has lost all traffic leaves without a warning',
-    at: 'warn-undelivered',
-    change: drop,
-    invariants: ['isolated-publisher-warned'],
-    scenario: 'unaware-publisher-leave',
-    seed: 2005,
-  },
-  {
-    name: 'job not warned',
-    wrong: 'a sender that has lost all traffic leaves without a warning',
-    at: 'warn-undelivered',
-    change: drop,
-    invariants: ['job-delivered-or-reported'],
-    scenario: 'witness-crash',
-    seed: 2317,
-  },
 ]

@@ -87,7 +87,7 @@ export class Proxies {
     if (fault === undefined || (fault.protocol !== protocol && fault.protocol !== 'both')) return undefined
     if (fault.isOneLink && from !== fault.peer && to !== fault.peer) return undefined
     const isOutbound = fault.addresses.includes(from)
-    if (isOutbound === fault.addresses.includes(to) && !(isOutbound && fault.splitsNeighbors)) return undefined
+    if (isOutbound === fault.addresses.includes(to)) return undefined
     return fault.direction === (isOutbound ? 'inbound' : 'outbound') ? undefined : fault.mode
   }
 

@@ -1,10 +1,9 @@
 /** The scenarios of the outage simulation by name. A seed varies a scenario's sizes, durations and message order. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import type { Between, OutageCase, Scenario } from './case.ts'
-import { churnCase, lateLossCases, longPartitionCase } from './churn.ts'
+import { churnCase, longPartitionCase } from './churn.ts'
 import { edgeCases, healCases, lateRequestCase, movedCase, recoveryCase, witnessCases } from './edge-cases.ts'
 import { episodeCases } from './episodes.ts'
-import { loneStartCase } from './lone-start.ts'
 import { joinAndMoveCase, movesCase } from './moves.ts'
 import { randomCase } from './random-case.ts'
 
@@ -22,15 +21,12 @@ const scenarios = {
   ...balanced,
   ...witnessCases,
   ...healCases,
-  ...lateLossCases,
   ...episodeCases,
-  'lone-start': loneStartCase,
   'late-request': lateRequestCase,
   'one-move': movedCase,
   'several-moves': movesCase,
   'join-and-move': joinAndMoveCase,
-  'long-partition': (between) => longPartitionCase(between, false),
-  'deploys-in-partition': (between) => longPartitionCase(between, true),
+  'deploys-in-partition': longPartitionCase,
 } satisfies Record<string, Scenario>
 
 export type ScenarioName = keyof typeof scenarios

@@ -3,12 +3,11 @@ import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, LoadBalancer, World } from '@hearsay/simulator'
 import { advance, finish, runUntil } from '../nodes/time.ts'
-import { type Job, type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
+import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
 import { runEpisode } from './episodes.ts'
 import { GoMember } from './go-member.ts'
 import { judge, judgeChurn, judgeEpisode, judgeMoves, type OutageViolation } from './invariants.ts'
-import { runLoneStart } from './lone-start.ts'
 import { runMoves } from './moves.ts'
 import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
@@ -66,11 +65,9 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   ): Promise<Replica> {
     const host = hostOf(name)
     const isLast = replicas.length === each.size - 1
-    if (isLast && outage?.startsAtJoin) await sleep(CALM_MS)
     network.cut(host.address, SILENT_SEED)
     const seeds = seed === undefined ? [] : [seed].flat()
-    // `requireJoin` prolongs the start, during which the member would connect to its peers.
-    const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin && mustJoin
+    const requireJoin = seeds.length > 0 && slowValueCount === 0 && mustJoin
     const options =
       each.dnsLagMs > 0 && isLast
         ? { join: [`${SEED_NAME}:7946`, ...(each.lateJoin === 'silent-seed' ? [SILENT_SEED] : [])] }
@@ -79,9 +76,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
       const replica = new Replica(world, host, name, trace)
       replica.subscribesLate =
         complication?.subscribeAfterMs !== undefined || each.churn?.receiver === 'late subscriber'
-      // A job that announces itself learns of missing members, and its warning would excuse the receivers.
       const isUnannounced = name === 'job' ? each.churn && each.seed % 100 === 50 : each.churn?.receiver === name
-      replica.announces = !outage?.startsAtJoin && !isUnannounced
+      replica.announces = !isUnannounced
       try {
         await replica.start(proxies, options)
         return replica
@@ -107,14 +103,6 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     return member
   }
 
-  async function runJob({ afterMs, ending }: Job): Promise<void> {
-    const { node, address } = goMembers[0] ?? replicas[0]!
-    while (node.member(replicas.at(-1)!.name)?.status === 'alive') await sleep(20)
-    await sleep(afterMs)
-    job = await start('job', address)
-    await (ending === 'leave' ? job.leave(undefined) : job.publishAndCrash())
-  }
-
   async function sendLast(
     sender: Replica,
     { delayMs, channel, ending }: NonNullable<OutageCase['afterHeal']>,
@@ -133,9 +121,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     // An orchestrator stops the old replica once it sees the new one, which may still be fetching the store.
     while (starting && !each.requestLagMs && replica.node.member('successor') === undefined) await sleep(100)
     if (complication && ending === 'leave' && complication.subscribeAfterMs === undefined) await replica.fill(1)
-    if (ending === 'crash' && outage?.startsAtJoin) await replica.publishAndCrash()
-    else if (ending === 'crash') replica.crash()
-    else if (ending !== 'stay') await replica.leave(each.leaveTimeoutMs, each.senderCount === 0)
+    if (ending === 'crash') replica.crash()
+    else if (ending !== 'stay') await replica.leave(undefined, each.senderCount === 0)
     if (each.restartAfterMs !== undefined) await sleep(each.restartAfterMs)
     if (each.movedEnding) {
       move(replica.name)
@@ -160,7 +147,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     if (each.lateJoin === 'inbound') await finish(world, 'a join', replicas[0]!.node.join([affected.address]))
     await runUntil(world, () => each.size === 1 || affected.node.members().length > 1, RECOVERY_MS)
     // The takeover from a young process takes longest, because its successor must first raise its incarnation.
-    const isHasty = outage?.startsAtJoin || each.movedEnding !== undefined
+    const isHasty = each.movedEnding !== undefined
     const settle = (durationMs: number): Promise<void> => advance(world, isHasty ? 0 : durationMs)
     await settle(JOIN_MS)
     const wasReady = affected.node.joined
@@ -174,7 +161,6 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     const addressOf = (name: string): string => hostOf(name).address
     const stage = { world, network, proxies, replicas, goMembers, addressOf, move, start, trace }
     if (each.churn) return judgeChurn(await runChurn(each, each.churn, stage), each)
-    if (each.loneStart) return judgeChurn(await runLoneStart(each, each.loneStart, stage), each)
     if (each.episode) return judgeEpisode(await runEpisode(each.episode, stage))
     if (each.moves) return judgeMoves(await runMoves(each.moves, stage))
 
@@ -195,15 +181,13 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     for (const replica of replicas)
       if (replica.subscribesLate && !stopping.includes(replica))
         world.schedule(complication!.subscribeAfterMs!, () => void replica.subscribe())
-    const endAll = (): Promise<unknown> => Promise.all(stopping.map(end))
-    const ended = each.job ? runJob(each.job).then(endAll) : endAll()
+    const ended = Promise.all(stopping.map(end))
     ended.catch(() => {})
     await runUntil(
       world,
       () => outage?.endsAtVerdict === true && behind.at(-1)!.deaths.length > 0,
       outage?.durationMs ?? 0,
     )
-    if (each.job) await finish(world, 'the job', ended, SILENCE_MS)
     if (each.afterHeal?.sender === 'job') job = await finish(world, 'a start', start('job'))
     proxies.set(undefined)
     if (outage?.isBlackhole) network.heal()
@@ -211,8 +195,6 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     trace('OUTAGE ENDS')
     if (each.afterHeal) await finish(world, 'the last message', sendLast(job ?? affected, each.afterHeal))
     await finish(world, 'the ending', ended, SILENCE_MS)
-    // The two have never met, so only service discovery can introduce them.
-    if (job && successor) await finish(world, 'a join', affected.node.join([successor.address]))
     await advance(world, CALM_MS)
     for (const replica of replicas) replica.rest()
     await advance(world, ending === 'stay' && !each.afterHeal ? RECOVERY_MS : SILENCE_MS)

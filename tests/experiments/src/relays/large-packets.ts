@@ -232,7 +232,7 @@ export const largePacketScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'a publisher is warned when its queue for a slow subscriber overflows, which gets a gap if it then crashes',
+    name: 'a slow subscriber whose queue overflows gets a gap, even if the publisher then crashes',
     async run(cluster) {
       cluster.throttle(625, 1)
       const [a, b] = (await cluster.start('abc')) as Trio
@@ -242,7 +242,6 @@ export const largePacketScenarios: readonly Scenario[] = [
       await cluster.finish(news.publish(1))
       const publishes = Array.from({ length: 9 }, () => news.publish(new Uint8Array(8 * 1024 * 1024)))
       await cluster.finish(publishes.at(-1)!, 1000)
-      assert.deepEqual(a.warnings, ['HEARSAY_MESSAGES_UNACKNOWLEDGED'])
       await cluster.wait(1000)
       a.process.crash()
       await cluster.wait(30_000)

@@ -11,7 +11,6 @@ export const routeSwitches: readonly Switch[] = [
   off('successor forwarding', 'forward-to-successor', drop),
   off('successor catch-up', 'catch-up', drop),
   off('full state after a burst', 'burst-exchange', drop),
-  off('full state before a leave', 'final-exchange', code('Promise.resolve()')),
   off('anti-entropy', 'start-comparison', condition(false)),
   off('push/pull', 'push-pull-state', code('() => new Uint8Array(0)')),
 ]

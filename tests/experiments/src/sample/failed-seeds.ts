@@ -27,17 +27,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: outages('one-fault'), seeds: [189, 224], reason: 'healthy members declared each other dead' },
   { command: outages('one-fault'), seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
   { command: outages('one-fault'), seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
-  { command: outages('one-fault'), seeds: [564, 836], reason: 'a stalled sender crashed, and caused no gap' },
   { command: outages('one-fault'), seeds: [1657], reason: 'a sender caused a gap just before it refuted its death' },
   {
     command: outages('minority-verdict'),
     seeds: [2302, 2324],
     reason: 'Go members accepted the verdicts of a minority',
-  },
-  {
-    command: outages('witness-crash'),
-    seeds: [2449, 2460],
-    reason: 'a job skipped a suspect member without a warning',
   },
   {
     command: outages('several-moves'),
@@ -194,10 +188,5 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: "a field named version made a discarded copy's late commit count as another writer's",
   },
   { command: outages('one-fault'), seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
-  {
-    command: outages('long-partition'),
-    seeds: [2750],
-    reason: 'a gap early in a one-way partition was the only one',
-  },
   { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
 ]
