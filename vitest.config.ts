@@ -19,7 +19,7 @@ const simulations = [
   'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash}.test.ts',
   'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls,topics}.test.ts',
   'tests/whole-nodes/test/{broken-zones,cut-off-sender,gossip-replication,large-packets,store-handover}.test.ts',
-  'tests/whole-nodes/test/{broken-links,clock-skew,gaps,leaving,reused-address}.test.ts',
+  'tests/whole-nodes/test/{broken-links,clock-skew,gaps,leaving,reused-address,routine}.test.ts',
   'tests/whole-nodes/test/sharding{,-calls,-moves,-saves}.test.ts',
   'packages/kv/test/{anti-entropy,deletion-log,dissemination}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions,invariants,probe-schedule}.test.ts',

@@ -93,3 +93,36 @@ it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
     expect(received.sort()).toEqual(['a0', 'a1', 'a2', 'b0', 'b1', 'b2', 'c0', 'c1', 'c2'])
   },
 )
+
+it.each([
+  ['ac46a89', 'today'],
+  ['9c2d927', 'today'],
+  ['today', '9c2d927'],
+] as const)('a rolling deploy from %s to %s under traffic causes no gap', async (from, to) => {
+  const cluster = new MixedCluster()
+  const running: HearsayNode[] = []
+  const gaps: string[] = []
+  let receivedCount = 0
+  const start = async (name: string, version: typeof from): Promise<void> => {
+    const node = await cluster.start(name, version, running.at(-1))
+    const onGap = ({ member }: { member: string }) => gaps.push(`${name} from ${member}`)
+    node.on('gap', onGap)
+    await cluster.finish(node.topic('news').subscribe(() => receivedCount++, { onGap }))
+    await cluster.finish(node.announce())
+    running.push(node)
+  }
+  const send = (): void => {
+    for (const node of running) void Promise.all([node.topic('news').publish(1), node.broadcast(1, { to: 'all' })])
+    if (cluster.world.now < 20_000) cluster.world.schedule(70, send)
+  }
+  for (const index of [0, 1, 2]) await start(`old-${index}`, from)
+  send()
+  for (const index of [0, 1, 2]) {
+    await start(`new-${index}`, to)
+    await cluster.wait(1000 * index)
+    await cluster.finish(running.shift()!.leave())
+    cluster.crash(`old-${index}`)
+  }
+  await cluster.wait(150_000)
+  expect([gaps, receivedCount > 2000]).toEqual([[], true])
+})

@@ -13,10 +13,10 @@ export class MixedCluster {
   readonly #addresses: string[] = []
   readonly #processes = new Map<string, HostProcess>()
 
-  /** Starts a member, which joins the first one. */
-  async start(name: string, version: Version): Promise<today.HearsayNode> {
+  /** Starts a member, which joins `seed` or the first one. */
+  async start(name: string, version: Version, seed?: today.HearsayNode): Promise<today.HearsayNode> {
     const { createNode } = version === 'today' ? today : await importReleased<typeof today>(version, 'node')
-    const join = this.#addresses.slice(0, 1)
+    const join = seed ? [seed.address] : this.#addresses.slice(0, 1)
     const address = `10.0.0.${this.#addresses.length + 1}:7946`
     this.#addresses.push(address)
     const process = new Host(this.world, this.network, address).spawn()

@@ -64,7 +64,7 @@ export interface HearsayNode extends MessagingMethods {
   readonly address: string
   /** An ID that changes on every start. Store versions are comparable only within the same boot ID. */
   readonly bootId: string
-  /** Whether the node has joined a seed. True from the start if no seeds are configured. */
+  /** Whether the node has joined a cluster and received its store. True from the start if no seeds are configured. */
   readonly joined: boolean
   /**
    * Returns all known members with their status and incarnation, including this node and recently dead or departed

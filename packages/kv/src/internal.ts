@@ -3,7 +3,6 @@
 export { PublishedState } from './clients/published-state.ts'
 export type { KvBroadcast } from './contract/delegate.ts'
 export { valueTypeProblems } from './contract/options.ts'
-export { flushBeforeLeaving } from './node/final-flush.ts'
 export { isStorePair } from './node/shared-channel.ts'
 export { storeDelegate } from './node/store-delegate.ts'
 export { StoreHandover } from './node/store-handover.ts'

@@ -12,13 +12,13 @@ export type {
   RequestHandler,
   RequestOptions,
 } from './calls/call-types.ts'
+export { HANDOVER_TIMEOUT_MS } from './node/goodbye.ts'
 export { MAX_WAITING_MESSAGES } from './node/message-readers.ts'
 export { MessagingFacade, nameOf } from './node/messaging-facade.ts'
 export type { MessagingMethods } from './node/messaging-methods.ts'
 export { NodeListeners } from './node/node-listeners.ts'
 export { bindRpc, type Rpc } from './node/rpc.ts'
 export { storePeers } from './node/store-peers.ts'
-export { HANDOVER_TIMEOUT_MS, Witness } from './node/witness.ts'
 export { Presences } from './presence/presences.ts'
 export {
   defineTopic,

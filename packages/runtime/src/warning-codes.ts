@@ -196,7 +196,7 @@ export type WarningCode =
   | 'HEARSAY_JOIN_ROUND_FAILED'
   /**
    * A seed has answered, but the transfer of the state has outlasted `joinTimeoutMs`, and continues in the background.
-   * Fix: raise `joinTimeoutMs` to wait for it.
+   * Fix: set `requireJoin`, or raise `joinTimeoutMs`, to wait for it.
    */
   | 'HEARSAY_JOIN_SLOW'
   /**
@@ -320,14 +320,15 @@ export type WarningCode =
    */
   | 'HEARSAY_MESSAGES_LOST'
   /**
-   * Broadcasts, topic messages or retained notifications have resolved, but `members` do not acknowledge them. They are
-   * lost if this process stops before it reconnects. Fix: check its network or proxy, unless `members` have crashed.
+   * Broadcasts, topic messages or retained notifications have resolved, but this member reaches none of its peers. They
+   * are lost if this process stops before it reconnects. Fix: check its network or proxy, unless `members` have
+   * crashed.
    */
   | 'HEARSAY_MESSAGES_UNACKNOWLEDGED'
   /**
    * The member stopped with at least `count` messages whose calls had resolved, but which `members` had not
-   * acknowledged. Fix: stop a sidecar proxy only after `leave()` has resolved. Receivers that are still running may
-   * have had no gap, and must reload.
+   * acknowledged, and no other member took note of that. Fix: stop a sidecar proxy only after `leave()` has resolved.
+   * Receivers that are still running may have had no gap, and must reload.
    */
   | 'HEARSAY_MESSAGES_UNDELIVERED'
   /**

@@ -20,12 +20,7 @@ async function setUp() {
     await leave(witness)
     return successor
   }
-  const runJob = async () => {
-    const job = await cluster.start('job', witness)
-    await cluster.publish(job, 'news', 'lost')
-    return job
-  }
-  return { cluster, sidecar, witness, heard, leave, deploy, runJob }
+  return { cluster, sidecar, witness, heard, deploy }
 }
 
 it('a successor reports a broadcast that is more than a minute old', async () => {
@@ -37,17 +32,6 @@ it('a successor reports a broadcast that is more than a minute old', async () =>
   sidecar.start()
   await cluster.wait(60_000)
   expect(heard).toContain('gap of successor')
-})
-
-it('a witness that leaves just after the outage passes on a crashed job', async () => {
-  const { cluster, sidecar, heard, deploy, runJob } = await setUp()
-  sidecar.stop('refused', false)
-  await cluster.wait(8000)
-  ;(await runJob()).process.crash()
-  sidecar.start()
-  await deploy()
-  await cluster.wait(30_000)
-  expect(heard).toContainEqual(GAP)
 })
 
 it('a sender that exits as soon as a stalled publish resolves has announced its backlog', async () => {
@@ -62,25 +46,4 @@ it('a sender that exits as soon as a stalled publish resolves has announced its 
   sidecar.start()
   await cluster.wait(30_000)
   expect(heard).toContainEqual(GAP)
-})
-
-it('the backlog of a job that never connected causes a gap without a witness', async () => {
-  const { cluster, sidecar, heard, runJob } = await setUp()
-  sidecar.stop('dropped', true)
-  const job = await runJob()
-  await cluster.wait(1000)
-  job.process.crash()
-  await cluster.wait(15_000)
-  expect(heard).toContain('gap of job')
-})
-
-it('the last witness of a job warns if it stops before the outage has ended', async () => {
-  const { cluster, sidecar, witness, leave, runJob } = await setUp()
-  sidecar.stop('refused', false)
-  await cluster.wait(15_000)
-  const job = await runJob()
-  await cluster.wait(65_000)
-  await leave(job)
-  await leave(witness)
-  expect(witness.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
 })

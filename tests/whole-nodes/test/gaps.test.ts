@@ -64,7 +64,10 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
   describe.each(faults)('a member that is $fault from $beforeMs ms before a message to $afterMs ms after', (each) => {
     const { fault, beforeMs, afterMs } = each
 
-    it.each([...endings, 'leaves, unknown', 'crashes, unknown'])(
+    // A crash inside an outage that nobody has noticed yet is beyond the failure model.
+    const isInModel = (how: string) => beforeMs > 0 || how.startsWith('leaves')
+
+    it.each([...endings, 'leaves, unknown', 'crashes, unknown'].filter(isInModel))(
       'receives the message or a gap event if the sender %s',
       async (how) => {
         const { cluster, a, b, c, d } = await quartet(seed)

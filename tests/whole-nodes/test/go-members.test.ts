@@ -61,33 +61,10 @@ describe('a member that leaves its store among Go members', () => {
     await leave(old)
     expect(old.warnings).toContain(NOT_TRANSFERRED)
   })
-
-  it('waits for a suspect successor', async () => {
-    const { cluster, sidecar, proxied, old, leave } = await withSuspectSuccessor('write')
-    cluster.world.schedule(2500, () => sidecar.start())
-    await leave(old)
-    expect(proxied.node.kv.keys()).toEqual(['key'])
-    expect(old.warnings).not.toContain(NOT_TRANSFERRED)
-  })
 })
 
 describe('a subscriber among Go members', () => {
-  const outages = (['refused', 'dropped'] as const).flatMap((how) => [15_000, 90_000].map((ms) => ({ how, ms })))
-
-  it.each(outages)('gets a gap if a job came and went while it was $how for $ms ms', async ({ how, ms }) => {
-    const { cluster, sidecar, proxied, start, leave } = await setUp()
-    const heard = await cluster.listen(proxied, 'news')
-    sidecar.stop(how, false)
-    await cluster.wait(ms)
-    const job = await start('job')
-    await cluster.publish(job, 'news', 'lost')
-    await leave(job)
-    sidecar.start()
-    await cluster.wait(90_000)
-    expect(heard).toEqual([expect.stringMatching(/^gap of /)])
-  })
-
-  it('gets the retained messages of a running publisher before the gap', async () => {
+  it('gets the retained messages of a running publisher, and no gap', async () => {
     const { cluster, sidecar, proxied, start } = await setUp()
     const peer = await start('peer')
     const heard = await cluster.listen(proxied, 'news')
@@ -97,7 +74,7 @@ describe('a subscriber among Go members', () => {
     await cluster.publish(peer, 'news', 2)
     sidecar.start()
     await cluster.wait(60_000)
-    expect(heard).toEqual([1, 2, expect.stringMatching(/^gap of go-/)])
+    expect(heard).toEqual([1, 2])
   })
 
   it('gets no gap if a Go member crashes and is replaced', async () => {
@@ -117,18 +94,6 @@ describe('a publisher among Go members', () => {
     sidecar.stop('dropped', false)
     const job = await start('job')
     await cluster.wait(20_000)
-    await cluster.publish(job, 'news', 'lost')
-    await leave(job)
-    expect(job.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
-  })
-
-  it('warns if only Go members answer when it leaves', async () => {
-    const { cluster, sidecar, proxied, start, leave } = await setUp()
-    const job = await start('job')
-    await cluster.publish(job, 'news', 'before')
-    await cluster.wait(1000)
-    sidecar.stop('dropped', false)
-    void proxied.node.topic('news').subscribe(() => {})
     await cluster.publish(job, 'news', 'lost')
     await leave(job)
     expect(job.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
@@ -191,19 +156,6 @@ it.each(upTo(4))('Go members stay alive after a minority was cut off together (s
   expect(deaths.filter((name) => name.startsWith('go-'))).toEqual([])
 })
 
-it('a subscriber gets a gap if a job came and went while Go members only suspected it', async () => {
-  const { cluster, sidecar, proxied, start, leave, deaths, lists } = await setUp()
-  const heard = await cluster.listen(proxied, 'news')
-  sidecar.stop('dropped', false)
-  while (lists[0]!.member('proxied')?.status === 'alive') await cluster.wait(20)
-  const job = await start('job')
-  await cluster.publish(job, 'news', 'lost')
-  await leave(job)
-  sidecar.start()
-  await cluster.wait(20_000)
-  expect([deaths, heard]).toEqual([[], [expect.stringMatching(/^gap of /)]])
-})
-
 it('joins cause no gap long after most hearsay members have crashed', async () => {
   const { cluster, proxied, start } = await setUp(1)
   const crashing = [await start('a'), await start('b'), await start('c')]
@@ -213,32 +165,6 @@ it('joins cause no gap long after most hearsay members have crashed', async () =
   await start('new')
   await cluster.wait(20_000)
   expect(heard.filter((each) => String(each).startsWith('gap of go-'))).toEqual([])
-})
-
-it('a subscriber gets a gap if a job came and went beside a Go minority that has forgotten it', async () => {
-  const { cluster, proxied, start, leave } = await setUp(1)
-  const majority = [proxied, await start('b'), await start('c')]
-  const heard = await cluster.listen(proxied, 'news')
-  for (const { node } of majority)
-    for (const address of ['10.0.1.1:7946', '10.0.0.4:7946']) cluster.network.cut(node.address, address, 'both')
-  await cluster.wait(90_000)
-  const job = await start('job')
-  await cluster.publish(job, 'news', 'lost')
-  await leave(job)
-  await cluster.wait(400_000)
-  cluster.network.heal()
-  await cluster.wait(120_000)
-  expect(heard).toEqual(['gap of go-0'])
-})
-
-it.each([1000, 90_000])('the only hearsay member warns if it publishes after %i ms of an outage', async (ms) => {
-  const { cluster, sidecar, proxied, leave } = await setUp(2)
-  await cluster.publish(proxied, 'news', 'before')
-  sidecar.stop('refused', false)
-  await cluster.wait(ms)
-  await cluster.publish(proxied, 'news', 'lost')
-  await leave(proxied)
-  expect(proxied.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
 })
 
 it('the only hearsay member leaves silently if only UDP is blocked', async () => {

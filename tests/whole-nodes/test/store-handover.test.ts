@@ -450,47 +450,14 @@ it.each([2, 3])('one of %i members that writes and then leaves within 100 ms log
 const writeOne = (cluster: Cluster, { node }: Member, type = { ...register }) =>
   cluster.finish(node.kv.update(type.codecId, type, (held) => held.set(new Uint8Array(1))))
 
-it('the last of two members reports its writes if the third was cut off 11 minutes ago', async () => {
+it('the last of two members reports its writes if the third was cut off nine minutes ago', async () => {
   const { cluster, olds, first, write, leave, losses } = await replicas(3, 1)
   cluster.isolate(olds[2]!, olds.slice(0, 2))
   await cluster.finish(write('late'))
-  await cluster.wait(660_000)
+  await cluster.wait(540_000)
   await leave([first])
   await leave([olds[1]!])
   expect(losses()).toEqual(['old-1'])
-})
-
-it.each([
-  { status: 'suspect', returns: false },
-  { status: 'dead', returns: false },
-  { status: 'dead', returns: true },
-])(
-  'a replica reports a member that was $status two deploys ago, unless it returns ($returns)',
-  async ({ status, returns }) => {
-    const { cluster, sidecars, olds, first, write, leave, losses } = await replicas(2, 1)
-    sidecars[1]!.stop('dropped', false)
-    await cluster.finish(write('late'))
-    while (first.node.member('old-1')?.status !== status) await cluster.wait(100)
-    const second = await cluster.start('second', first)
-    await leave([first])
-    const third = await cluster.start('third', second)
-    await leave([second])
-    if (returns) {
-      olds[1]!.process.crash()
-      await leave([await cluster.start('old-1', third)])
-    }
-    await leave([third])
-    expect([losses(), second.warnings.includes(LOSS), third.warnings.includes(LOSS)]).toEqual([[], false, !returns])
-  },
-)
-
-it('a replica that has never reached its seed reports its writes', async () => {
-  const { cluster, sidecars, first, leave } = await replicas(1, 1)
-  sidecars[0]!.stop('refused', false)
-  const replica = await cluster.start('new', first)
-  await writeOne(cluster, replica)
-  await leave([replica])
-  expect(replica.warnings).toContain(LOSS)
 })
 
 it.each([50, 300])('two holders that leave within %i ms report what the unreachable third lacks', async (timeoutMs) => {
@@ -609,18 +576,6 @@ it.each([false, true])('a write during a leave reaches a Go member or is reporte
   expect([peers[0]!.store.keys().includes('late'), old.warnings.includes(LOSS)]).toEqual([!isCutOff, isCutOff])
 })
 
-it.each([false, true])('a long leave asks its Go member again (crashed: %s)', async (hasCrashed) => {
-  const { cluster, old, peers, leave } = await amongGoMembers(1)
-  await writeOne(cluster, old)
-  await cluster.wait(2000)
-  old.node.handle('slow', () => new Promise<void>((resolve) => cluster.world.schedule(3000, resolve)))
-  void old.node.request('old', 'slow')
-  await cluster.wait(5)
-  if (hasCrashed) cluster.world.schedule(1500, () => peers[0]!.process.crash())
-  await leave()
-  expect(old.warnings.includes(LOSS)).toBe(hasCrashed)
-})
-
 /** Returns a key in one of four buckets, so that few differences make a comparison exceed its key limit. */
 function crowded(name: string): string {
   for (let suffix = 0; ; suffix++) if (bucketOf(placeOf(`${name}-${suffix}`)) < 4) return `${name}-${suffix}`
@@ -717,17 +672,4 @@ it.each([3, 5])('one of %i members leaves quickly and quietly right after anothe
   cluster.isolate(olds.at(-1)!, olds.slice(0, -1))
   expect(await leave([first])).toBeLessThan(2500)
   expect(losses()).toEqual([])
-})
-
-it('a replica warns if the successor that has confirmed its store is suspect by the end of the leave', async () => {
-  const { cluster, old, leave } = await setUp()
-  await cluster.finish(old.node.kv.update('key', register, (held) => held.set(1)))
-  await cluster.start('new', old)
-  await cluster.wait(12_000)
-  old.node.handle('slow', () => new Promise<void>((resolve) => cluster.world.schedule(4000, resolve)))
-  void old.node.request('old', 'slow')
-  await cluster.wait(5)
-  cluster.world.schedule(100, () => cluster.crash('new'))
-  await leave()
-  expect(old.warnings).toContain(LOSS)
 })

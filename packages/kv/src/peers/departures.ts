@@ -1,37 +1,48 @@
-/** Remembers the members that are leaving, and those that vanished without leaving and may still be running. */
+/** Remembers the members that are leaving, and those that have recently failed and may still be running. */
 import type { KvHost } from '../contract/delegate.ts'
-import { MAX_MISSING_MEMBERS } from './messages.ts'
+import type { KvSystem } from '../contract/system.ts'
+
+/** Maximum number of failed members that a store remembers. The oldest is forgotten first. */
+export const MAX_MISSING_MEMBERS = 256
+/** How long a store remembers a failed member. */
+const MISSING_MS = 600_000
 
 export class Departures {
-  /** The members that failed and have not returned. No amount of time proves that they are not just cut off. */
-  readonly missing: Set<string> = new Set()
+  /** When each member failed. A member that joins afterwards counts as its replacement. */
+  readonly #failedAtMs = new Map<string, number>()
   /** The incarnations of the live members that are leaving. */
   readonly #leaving = new Map<string, number | undefined>()
   readonly #host: KvHost
+  readonly #system: KvSystem
 
-  constructor(host: KvHost) {
+  constructor(host: KvHost, system: KvSystem) {
     this.#host = host
+    this.#system = system
   }
 
   memberChanged(type: 'join' | 'fail' | 'leave', member: string): void {
-    if (type === 'fail') this.#addMissing(member)
-    else this.missing.delete(member)
+    const failed = this.#failedAtMs
+    const hasReturned = failed.delete(member)
+    if (type === 'join' && !hasReturned) failed.clear()
+    if (type === 'fail') failed.set(member, this.#system.now())
+    if (failed.size > MAX_MISSING_MEMBERS) failed.delete(failed.keys().next().value!)
     if (type !== 'join') this.#leaving.delete(member)
   }
 
-  /** Handles a leave notice. Inherits the sender's missing members, except those that membership still tracks. */
-  noticeArrived(member: string, missing: readonly string[]): void {
+  /** Returns the members that have failed recently, and have neither returned nor been replaced. */
+  missing(): string[] {
+    const sinceMs = this.#system.now() - MISSING_MS
+    return Array.from(this.#failedAtMs).flatMap(([member, atMs]) => (atMs > sinceMs ? [member] : []))
+  }
+
+  /** Handles a leave notice. */
+  noticeArrived(member: string): void {
     const host = this.#host
     if (host.memberNames?.().includes(member)) this.#leaving.set(member, host.incarnationOf?.(member))
-    for (const name of missing) if (host.incarnationOf?.(name) === undefined) this.#addMissing(name)
   }
 
   isLeaving(member: string): boolean {
     // A new incarnation may be a new process.
     return this.#leaving.has(member) && this.#leaving.get(member) === this.#host.incarnationOf?.(member)
-  }
-
-  #addMissing(member: string): void {
-    if (this.missing.size < MAX_MISSING_MEMBERS) this.missing.add(member)
   }
 }

@@ -3,19 +3,13 @@
  * dispatches messages from other stores. Members without such connections, such as Go memberlist members, are reached
  * by gossip and push/pull.
  */
-import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { Driver, whenAborted } from '@hearsay/runtime'
 import type { KvBroadcast, KvHost, KvPeers } from '../contract/delegate.ts'
 import type { Disarm, KvSystem } from '../contract/system.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import {
-  AntiEntropy,
-  COMPARE_INTERVAL_MS,
-  type ComparedStore,
-  type ComparisonEffect,
-  type ComparisonInput,
-} from './anti-entropy.ts'
+import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
 import { Departures } from './departures.ts'
 import { Dissemination, type OnSettled } from './dissemination.ts'
 import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
@@ -36,12 +30,6 @@ import { PeerLinks } from './peer-links.ts'
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250
 
-/**
- * Number of repaired keys from which a repair counts as large: gossip may not finish spreading it before a leaving
- * member exits.
- */
-const LARGE_REPAIR_KEYS = 32
-
 /** Minimum size of a message that counts as part of a bulk transfer. Backlogs and repairs are sent in batches. */
 const BULK_MESSAGE_BYTES = 16 * 1024
 
@@ -53,6 +41,8 @@ const REPLIES_WITHOUT_TYPE = 3
 
 /** Number of incomplete repairs after which a leave gives up on a member. The first may be due to a full queue. */
 const INCOMPLETE_REPAIRS = 2
+
+const LEAVE_NOTICE = encodeStoreMessage({ kind: 'leaving' })
 
 /** An encoded key-value pair that members are asked to merge and acknowledge. */
 export interface PairToConfirm {
@@ -86,13 +76,10 @@ export interface DirectReplicatorOptions {
 
 /** The state of a leave. */
 interface Handover {
-  readonly notice: () => Uint8Array
-  /** The members that have responded since the leave began. */
-  readonly responded: Set<string>
+  /** The members that the latest message could not be sent to. */
+  readonly refusing: Set<string>
   /** The members that have confirmed the whole store since, with the number of local edits that it had by then. */
   readonly confirmed: Map<string, number>
-  /** The members that have confirmed the store since the last call of `reconfirm`. */
-  reconfirmed?: Set<string>
   /** The number of consecutive repairs after which each member still lacked a value. */
   readonly incomplete: Map<string, number>
   /** The members that have rejected the deletion of data that they still have. */
@@ -123,8 +110,8 @@ export interface StoreCopies {
   readonly trailing: readonly string[]
   /** The peers that have rejected a part of the store. */
   readonly rejecting: readonly string[]
-  /** The peers whose connection has failed, or has been silent throughout the leave. */
-  readonly unreachable: readonly string[]
+  /** The peers whose connection has failed. */
+  readonly refusing: readonly string[]
 }
 
 export class DirectReplicator {
@@ -146,16 +133,6 @@ export class DirectReplicator {
   readonly #logTransfers = new Set<{ readonly member: string }>()
   #handover: Handover | undefined
   readonly #whenSent = new Set<() => void>()
-  /**
-   * Whether a member's state has arrived while other members were already connected. Those members may lack that data,
-   * which is not the case for the state fetched during the initial join.
-   */
-  #isEstablished = false
-  /**
-   * Number of keys changed by recent repairs, and when that count expires: one anti-entropy interval after the last
-   * repair.
-   */
-  readonly #repair = { keyCount: 0, endsAt: 0 }
   #isWorking = false
   #cancelPoll: Disarm | undefined
   #isClosed = false
@@ -163,7 +140,7 @@ export class DirectReplicator {
   constructor(options: DirectReplicatorOptions) {
     this.#options = options
     const { system, store, counters } = options
-    this.departures = new Departures(options.host)
+    this.departures = new Departures(options.host, system)
     const receiptOffset = receiptOffsetAt(system.wallNow())
     this.#comparisons = new AntiEntropy({ store, random: system.random, receiptOffset })
     this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
@@ -189,7 +166,7 @@ export class DirectReplicator {
       ...options,
       links: this.#links,
       receiptOffset,
-      scheduleAntiEntropy: () => this.#keyRepaired(),
+      scheduleAntiEntropy: () => this.#comparisonDriver.input({ kind: 'learned' }),
       onProgress: () => {
         this.#checkSent()
         this.#askHolders()
@@ -227,7 +204,6 @@ export class DirectReplicator {
   #holdsStore(member: string): void {
     if (!this.#hadStore(member)) this.#handover?.confirmed.delete(member)
     this.#holders.set(member, this.#options.host.incarnationOf?.(member))
-    this.#handover?.responded.add(member)
     this.dissemination.markDelivered()
   }
 
@@ -245,7 +221,6 @@ export class DirectReplicator {
       this.#holdsStore(member)
       confirmed?.set(member, Math.max(editCount, confirmed.get(member) ?? -1))
       incomplete?.delete(member)
-      this.#handover?.reconfirmed?.add(member)
     } else {
       confirmed?.delete(member)
       incomplete?.set(member, (incomplete.get(member) ?? 0) + 1)
@@ -256,13 +231,11 @@ export class DirectReplicator {
    * Sends the leave notice, and asks the holders to confirm again, because they may have crashed, or missed the changes
    * of other members. The notice precedes every later confirmation, so two leaving members never rely on each other.
    */
-  beginHandover(codecIds: readonly string[], suspects: () => readonly string[]): void {
-    const notice = () => encodeStoreMessage({ kind: 'leaving', missing: [...this.departures.missing, ...suspects()] })
+  beginHandover(codecIds: readonly string[]): void {
     const unasked = new Set(this.#holders.keys())
     this.#handover = {
-      notice,
       unasked,
-      responded: new Set(),
+      refusing: new Set(),
       confirmed: new Map(),
       incomplete: new Map(),
       stale: new Set(),
@@ -271,8 +244,7 @@ export class DirectReplicator {
       codecs: [],
     }
     this.requireTypes(codecIds)
-    const payload = notice()
-    for (const member of this.#links.connected()) this.#post(member, payload)
+    for (const member of this.#links.connected()) this.#post(member, LEAVE_NOTICE)
     // Makes the comparisons strict from now on, even if no holder can be asked yet.
     this.compareNow([])
     this.#askHolders()
@@ -286,14 +258,6 @@ export class DirectReplicator {
   confirmLatestEdits(): void {
     for (const member of this.copies().trailing) this.#handover?.unasked.add(member)
     this.#askHolders()
-  }
-
-  /** Asks the holders to confirm again. Returns the set to which members are added as they confirm from now on. */
-  reconfirm(): ReadonlySet<string> {
-    const reconfirmed = new Set<string>()
-    this.#handover!.reconfirmed = reconfirmed
-    this.compareNow(this.copies().holders)
-    return reconfirmed
   }
 
   /** Compares with each earlier holder once its backlog has drained, which a comparison would send a second time. */
@@ -322,7 +286,7 @@ export class DirectReplicator {
   copies(): StoreCopies {
     const { host, system } = this.#options
     const { overlay, hasGossipOnlyMember } = this.#links
-    const { responded, confirmed, incomplete, stale, replies } = this.#handover ?? {}
+    const { refusing, confirmed, incomplete, stale, replies } = this.#handover ?? {}
     const isDelivered = this.dissemination.hasDelivered(this.dissemination.localCount)
     const isRejecting = (name: string): boolean =>
       stale?.has(name) || (incomplete?.get(name) ?? 0) >= INCOMPLETE_REPAIRS
@@ -340,7 +304,7 @@ export class DirectReplicator {
       const mayBeGo = link?.status === 'down' && link.firstUpAt === undefined && hasGossipOnlyMember
       return !overlay.has(name) || link?.status === 'unsupported' || mayBeGo
     }
-    const isUnreachable = (name: string): boolean => this.#links.find(name)?.status === 'down' || !responded?.has(name)
+    const isRefusing = (name: string): boolean => this.#links.find(name)?.status === 'down' || !!refusing?.has(name)
     const areTypesKnown = (name: string): boolean =>
       this.haveTypes([name]) || (replies?.get(name) ?? 0) >= REPLIES_WITHOUT_TYPE
     const isStaying = (name: string): boolean => !this.departures.isLeaving(name)
@@ -357,7 +321,7 @@ export class DirectReplicator {
       lacking,
       trailing: peers.filter((name) => !lacking.includes(name) && !isHolder(name)),
       rejecting: staying.filter(isRejecting),
-      unreachable: peers.filter(isUnreachable),
+      refusing: peers.filter(isRefusing),
     }
   }
 
@@ -366,21 +330,6 @@ export class DirectReplicator {
     // A comparison would send the deletion log a second time.
     const members = names.filter((name) => !this.#isSendingLogTo(name))
     this.#comparisonDriver.input({ kind: 'urgent', members, codecs: this.#handover?.codecs ?? [] })
-  }
-
-  /** Must be called when a member's state, or a part of it, arrives. */
-  stateArrived(member: string | undefined): void {
-    this.#isEstablished ||= this.#links.connected().some((other) => other !== member)
-  }
-
-  /**
-   * Resolves to whether a large repair has arrived that anti-entropy may not have spread yet. Waits for its merge until
-   * `signal` aborts.
-   */
-  async hasUnspreadRepair(signal: AbortSignal): Promise<boolean> {
-    if (!this.#isEstablished || this.#links.hasGossipOnlyMember) return false
-    await unlessAborted(this.#options.idle(), signal).catch(() => {})
-    return this.#repair.keyCount >= LARGE_REPAIR_KEYS && this.#options.system.now() < this.#repair.endsAt
   }
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
@@ -423,7 +372,7 @@ export class DirectReplicator {
     }
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
-    else if (message.kind === 'leaving') this.departures.noticeArrived(member, message.missing)
+    else if (message.kind === 'leaving') this.departures.noticeArrived(member)
     else if ('receipt' in message) {
       this.#links.receiptArrived(member, message)
       if (this.#handover && message.receipt >= FIRST_REPAIR_RECEIPT)
@@ -513,14 +462,6 @@ export class DirectReplicator {
     }
   }
 
-  #keyRepaired(): void {
-    this.#comparisonDriver.input({ kind: 'learned' })
-    if (!this.#isEstablished) return
-    const now = this.#options.system.now()
-    this.#repair.keyCount = now < this.#repair.endsAt ? this.#repair.keyCount + 1 : 1
-    this.#repair.endsAt = now + COMPARE_INTERVAL_MS
-  }
-
   #compareLogs(member: string, { totals }: TotalsMessage): void {
     const { store, mergeLog, idle } = this.#options
     const total = totals.get(LOG_CODEC)
@@ -568,7 +509,7 @@ export class DirectReplicator {
     for (const member of this.#behind) if (!this.#links.find(member)) this.#behind.delete(member)
     this.#comparisonDriver.input({ kind: 'members', names: this.#links.connected() })
     if (added === undefined) return
-    if (this.#handover) this.#post(added, this.#handover.notice())
+    if (this.#handover) this.#post(added, LEAVE_NOTICE)
     this.dissemination.connected(added)
   }
 
@@ -579,7 +520,6 @@ export class DirectReplicator {
   #takePairs(message: PairsMessage, member: string): void {
     const { pairs, range, receipt } = message
     if (pairs.length === 0 && range !== undefined) this.#greetedBy(member, true)
-    if (message.isWhole) this.stateArrived(member)
     const afterMerge: (() => void)[] = []
     let refused: readonly number[] | undefined
     const whenMerged = (run: () => void): void => void (refused ? run() : afterMerge.push(run))
@@ -604,9 +544,9 @@ export class DirectReplicator {
       sent.then(
         () => {
           if (length >= BULK_MESSAGE_BYTES) this.bulkBytes += length
-          this.#handover?.responded.add(member)
+          this.#handover?.refusing.delete(member)
         },
-        () => {},
+        () => this.#handover?.refusing.add(member),
       )
     return sent
   }

@@ -25,8 +25,6 @@ export const MAX_PAIR_BYTES = 16 * 1024 * 1024
 export const MAX_QUESTION_BYTES = 1024 * 1024
 /** Maximum number of members to which one member forwards changes on behalf of another. */
 export const MAX_PASSED_TO = 256
-/** Maximum number of failed members that a store remembers, and passes on when its member leaves. */
-export const MAX_MISSING_MEMBERS = 256
 /** Maximum length of a bound in a range of member names. A name has at most 255 bytes. */
 export const MAX_RANGE_BOUND_BYTES = 512
 /** Maximum number of value types in one comparison. */
@@ -63,8 +61,6 @@ export interface PairsMessage {
 /** Announces that the sender has begun to leave, so that its copy of the store no longer counts. */
 export interface LeavingMessage {
   readonly kind: 'leaving'
-  /** The members that the sender has lost contact with. */
-  readonly missing: readonly string[]
 }
 
 /** Confirms that the pairs of a message have been merged. */
@@ -189,8 +185,7 @@ export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
 
 /** Encodes any message other than a {@link PairsMessage}. */
 export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>): Uint8Array {
-  if (message.kind === 'leaving')
-    return writeBatch(LEAVING, 0, message.missing.slice(0, MAX_MISSING_MEMBERS), new Uint8Array(0))
+  if (message.kind === 'leaving') return writeBatch(LEAVING, 0, [], new Uint8Array(0))
   const out = new ByteWriter()
   out.u8(Kind[message.kind])
   switch (message.kind) {
@@ -285,7 +280,8 @@ function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {
   const hasRange = (flags & RANGE) !== 0
   if (hasRange && count !== 2) reader.fail('malformed', `a range must have 2 bounds, not ${count}`)
   if (count > MAX_PASSED_TO) reader.fail('malformed', `too many forwarding targets: ${count}`)
-  if (flags === LEAVING) return { kind: 'leaving', missing: Array.from({ length: count }, () => readBound(reader)) }
+  // The leave notice of an earlier release lists failed members, which are ignored.
+  if (flags === LEAVING) return { kind: 'leaving' }
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const passTo = hasRange ? [] : Array.from({ length: count }, () => reader.text(reader.u16()))
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]

@@ -65,10 +65,6 @@ export class Messaging {
   ownsKey: (key: RingKey) => boolean = () => true
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
   onReleased: (member: string) => void = () => {}
-  /** @internal Called when a broadcast or topic message is discarded instead of being retained for a member. */
-  onDiscarded: (member: string) => void = () => {}
-  /** @internal Called when the recipients of a topic are chosen. */
-  onAddressed: (hasRecipients: boolean) => void = () => {}
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem

@@ -15,7 +15,6 @@ export interface TopicsHost {
   readonly name: string
   readonly system: MessagingSystem
   readonly counters: Counters
-  readonly probeIntervalMs: number
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
@@ -33,12 +32,8 @@ export interface TopicsHost {
   ): void
   /** Queues a frame with the delivery guarantees of a broadcast. The frame must not be modified afterwards. */
   send(member: string, frame: Uint8Array, call: RetainedCall): void
-  /** Called when `publish` stops waiting for a member whose subscriptions are unknown. */
+  /** Called when `publish` stops waiting for a member whose subscriptions are unknown, or discards its messages. */
   released(member: string): void
-  /** Called when messages for a member are discarded. */
-  discarded(member: string): void
-  /** Called for each published message, even if it has no recipients. */
-  addressed(hasRecipients: boolean): void
 }
 
 /** Whether an error shows that the member is a Go program or a release without topics. */

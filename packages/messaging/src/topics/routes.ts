@@ -120,12 +120,10 @@ export class Routes {
     return Array.from(this.#routes.values()).flatMap((route) => (isOwed(route) ? [route.member] : []))
   }
 
-  /** Counts the held messages whose calls have resolved. Returns `undefined` if the member has no route. */
-  unsentCount(member: string): number | undefined {
-    const route = this.#routes.get(member)
-    if (route === undefined) return undefined
+  /** Counts the held messages whose calls have resolved. */
+  unsentCount(member: string): number {
     let count = 0
-    for (const { frame, done } of route.held)
+    for (const { frame, done } of this.#routes.get(member)?.held ?? [])
       if (!done) for (const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES)); reader.next(); ) count++
     return count
   }
@@ -160,7 +158,7 @@ export class Routes {
     if (route.table === 'complete') return this.#transmit(route, frame, done)
     const sizeBytes = HELD_FRAME_BYTES + frame.length
     if (route.heldBytes + sizeBytes > MAX_HELD_TOPIC_BYTES) {
-      this.#host.discarded(route.member)
+      this.#host.released(route.member)
       this.#takeHeld(route, (held) => held.done?.())
       this.#host.counters.drop('topic-messages-discarded')
       route.loss = 'unreported'
@@ -392,7 +390,7 @@ export class Routes {
     if (error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
     // The gap arrives only if this process survives until then.
-    this.#host.discarded(route.member)
+    this.#host.released(route.member)
     // When the send queue is full, the session itself replaces the frame with a gap.
     if (error.code === 'MEMBER_SLOW') return
     route.loss = 'unreported'

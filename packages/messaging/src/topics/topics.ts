@@ -119,20 +119,14 @@ export class Topics implements TopicsPort {
   replaced(member: string): void {
     this.#publisher.flush()
     this.#routes.replaced(member)
-    this.#subscriptions.feeds.crashed(member)
   }
 
   connected(member: string): void {
     this.#subscriptions.feeds.connected(member)
   }
 
-  /** The number of messages that this member has published. */
-  get publishedCount(): number {
-    return this.#counters.topicMessagesPublished
-  }
-
   /** See {@link Routes.unsentCount}. */
-  unsentCount(member: string): number | undefined {
+  unsentCount(member: string): number {
     return this.#routes.unsentCount(member)
   }
 
@@ -336,7 +330,6 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
     name: memberlist.name,
     system,
     counters,
-    probeIntervalMs: memberlist.probeIntervalMs,
     liveMembers: () =>
       memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
     isLive: (member) => isLive(memberlist.member(member)?.status),
@@ -345,9 +338,7 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
     },
     released: (member) => messaging.onReleased(member),
-    discarded: (member) => messaging.onDiscarded(member),
     toleranceMs: (member) => messaging.toleranceMs(member),
-    addressed: (hasRecipients) => messaging.onAddressed(hasRecipients),
     send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
   }
 }
