@@ -103,9 +103,17 @@ const nightly = [
     ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
       explore(`${args} --workers 1`),
     ),
-    ...['dissemination --nodes 40', 'nodes', 'delivery', 'outages', 'sharding', 'durability', 'clocks', 'ticks'].map(
-      explore,
-    ),
+    ...[
+      'dissemination --nodes 40',
+      'routine',
+      'nodes',
+      'delivery',
+      'outages',
+      'sharding',
+      'durability',
+      'clocks',
+      'ticks',
+    ].map(explore),
     { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
     { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
     { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },

@@ -16,6 +16,7 @@ const summaries: Readonly<Record<string, string>> = {
   messaging: 'members that send and ask over connections that stay open',
   leases: 'processes that want one lease, which a store gives to one at a time',
   ticks: 'replicas that run a scheduled job once per tick, with crashes and skewed clocks',
+  routine: 'an ordinary application through routine operation, without any loss, gap, slow call or false warning',
   nodes: 'whole nodes through deploys, crashes, pauses and jumps of the clock',
   delivery: 'the messaging of whole nodes under broken links, partitions, pauses and slow listeners',
   outages: 'whole nodes while the proxy or network of one member fails, behind a load balancer, and on slow links',

@@ -13,6 +13,7 @@ import { run as messaging } from '../messaging/command.ts'
 import { run as nodes } from '../nodes/command.ts'
 import { run as outages } from '../outages/command.ts'
 import { run as replay } from '../replay/command.ts'
+import { run as routine } from '../routine/command.ts'
 import { run as sharding } from '../sharding/command.ts'
 import { run as swarm } from '../swarm/command.ts'
 import { run as ticks } from '../ticks/command.ts'
@@ -32,6 +33,7 @@ const commands = {
   nodes,
   outages,
   replay,
+  routine,
   sharding,
   swarm,
   ticks,
@@ -48,6 +50,7 @@ const samples = [
   'leases --seeds 3000 --workers 1',
   'ticks --from 5 --seeds 1',
   'outages --from 40 --seeds 6',
+  'routine --seeds 30',
   'sharding --seeds 2',
   'durability --seeds 3',
   'clocks --from 8 --seeds 2',

@@ -1,0 +1,212 @@
+/** An ordinary application with topics, broadcasts, requests, presence, the store, a ring and sharded state. */
+import { createNode, type HearsayNode, type Logger, type NodeOptions, register } from '@hearsay/node'
+import { shardedState } from '@hearsay/sharding'
+import type { Host, HostProcess } from '@hearsay/simulator'
+import type { Ledger } from './ledger.ts'
+
+const TICK_MS = 500
+const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
+/** Time within which a crash is detected. Calls for the keys of the crashed member wait that long. */
+export const DETECTION_MS = 12_000
+/** The time allowed for each kind of call. */
+const limitsMs = { start: 3000, call: 1000, 'sharded call': 4000, leave: 1500 }
+
+interface Room {
+  ops: string[]
+}
+
+/** What an application needs to know about its deployment. */
+export interface Environment {
+  readonly ledger: Ledger
+  readonly hasShardedState: boolean
+  /** The processes that have started, and have not been told to stop. */
+  serving(): readonly Application[]
+  /** Whether a warning is one of the true statements that routine operation allows. */
+  isTrue(code: string, fields: Readonly<Record<string, unknown>>): boolean
+}
+
+export class Application {
+  readonly name: string
+  readonly host: Host
+  state: 'starting' | 'serving' | 'stopping' | 'stopped' = 'starting'
+  node!: HearsayNode
+  readonly #process: HostProcess
+  readonly #environment: Environment
+  readonly #received = new Set<unknown>()
+  readonly #inFlight = new Set<Promise<void>>()
+  #append: ((key: string, op: string) => Promise<string>) | undefined
+  #stopTicking: (() => void) | undefined
+  #lastId = 0
+
+  constructor(name: string, host: Host, environment: Environment) {
+    this.name = name
+    this.host = host
+    this.#process = host.spawn()
+    this.#environment = environment
+  }
+
+  /** A job only sends and writes. */
+  async start(options: NodeOptions, isJob: boolean): Promise<void> {
+    const { name } = this
+    const { ledger, isTrue } = this.#environment
+    const warn = (_: string, fields: Readonly<Record<string, unknown>> = {}): void => {
+      if (isTrue(String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
+      else ledger.violate('no-warning', `${name} logs ${JSON.stringify(fields)}`)
+    }
+    const logger = { debug() {}, info() {}, warn, error: warn }
+    ledger.trace(`${name} starts at ${this.host.address}`)
+    const node = await this.#timed(
+      'start',
+      'createNode',
+      createNode({ ...options, ...this.#process.options, name, logger }),
+    )
+    this.node = node
+    node.on('member', ({ type, member }) => ledger.trace(`${name} sees ${type} of ${member.name}`))
+    if (isJob) return
+    node.on('gap', this.#onGap)
+    node.on('message', ({ data }) => this.#received.add(data))
+    node.handle('echo', (body) => body)
+    node.presence('online').track(name, {})
+    await this.#subscribe('news')
+    await this.#timed('call', 'ring.join', node.ring('workers').join({ tokens: 16 }))
+    if (this.#environment.hasShardedState) await this.#hostRooms(logger)
+    await this.#timed('start', 'announce', node.announce())
+    this.state = 'serving'
+    ledger.trace(`${name} is ready`)
+  }
+
+  async #hostRooms(logger: Logger): Promise<void> {
+    const { node, name } = this
+    const { ledger } = this.#environment
+    const rooms = await shardedState(node, 'rooms', {
+      ...{ logger, system: this.#process.options.system },
+      load: (key): Room => ({ ops: [...(ledger.rows.get(key) ?? [])] }),
+      save: (key, { ops }) => void ledger.rows.set(key, [...ops]),
+      methods: {
+        append: (room: Room, op: string): string => {
+          room.ops.push(op)
+          return name
+        },
+      },
+    })
+    this.#append = (key, op) => rooms.for(key).append(op)
+  }
+
+  /** Makes random calls until {@link rest}. */
+  work(): void {
+    const { arm, random } = this.#process.options.system
+    this.rest()
+    this.#stopTicking = arm(TICK_MS * (0.5 + random()), () => {
+      this.work()
+      const call = this.call(this.#pick(Object.keys(this.#calls) as CallKind[]))
+      this.#inFlight.add(call)
+      void call.then(() => this.#inFlight.delete(call))
+    })
+  }
+
+  rest(): void {
+    this.#stopTicking?.()
+  }
+
+  async call(kind: CallKind): Promise<void> {
+    const { ledger } = this.#environment
+    const sinceMs = ledger.now - DETECTION_MS
+    ledger.count(`call: ${kind}`)
+    try {
+      await this.#calls[kind](`${this.name}/${++this.#lastId}`)
+    } catch (error) {
+      const mayHaveLostOwner = (kind === 'request' || kind === 'append') && ledger.hasCrashSince(sinceMs)
+      if (mayHaveLostOwner) ledger.count('calls failed by a crash')
+      else ledger.violate('no-failed-call', `${kind} of ${this.name}: ${error}`)
+    }
+  }
+
+  /** Awaits its own calls and leaves, as after SIGTERM. */
+  async stop(): Promise<void> {
+    const { ledger } = this.#environment
+    await this.finishCalls()
+    this.state = 'stopping'
+    ledger.trace(`${this.name} begins to leave`)
+    // A host hands its keys to their next owners.
+    await this.#timed('leave', 'leave', this.node.leave(), this.#append !== undefined)
+    this.#end('has left')
+  }
+
+  async finishCalls(): Promise<void> {
+    this.rest()
+    await Promise.all(this.#inFlight)
+  }
+
+  crash(): void {
+    const { ledger } = this.#environment
+    ledger.crashes.set(this.name, ledger.now)
+    this.#end('crashes')
+  }
+
+  readonly #calls: Readonly<Record<CallKind, (id: string) => Promise<unknown>>> = {
+    publish: (id) => this.#sendToAll('publish', id, this.node.topic('news').publish(id)),
+    broadcast: (id) => this.#sendToAll('broadcast', id, this.node.broadcast(id, { to: 'all' })),
+    subscribe: (id) => this.#subscribe(id),
+    request: (id) => this.#timed('call', 'ring.request', this.node.ring('workers').request(id, 'echo', id), true),
+    write: async (id) => {
+      const { ledger } = this.#environment
+      await this.#timed(
+        'call',
+        'kv.update',
+        this.node.kv.update(id, register, (held) => held.set(true)),
+      )
+      ledger.writes.set(id, { writer: this.name, atMs: ledger.now })
+    },
+    append: async (id) => {
+      const { ledger } = this.#environment
+      // A host that has not reached a seed is not ready, and its calls wait.
+      if (!this.#append || !this.node.joined) return
+      const key = this.#pick(ROOMS)
+      const holder = await this.#timed('sharded call', 'append', this.#append(key, id), true)
+      ledger.appends.set(id, { key, holder, atMs: ledger.now })
+    },
+  }
+
+  readonly #onGap = ({ member }: { readonly member: string }): void =>
+    this.#environment.ledger.violate('no-gap', `${this.name} gets a gap from ${member}`)
+
+  #subscribe(topic: string): Promise<unknown> {
+    const subscribed = this.node.topic(topic).subscribe((id) => this.#received.add(id), { onGap: this.#onGap })
+    return this.#timed('call', 'subscribe', subscribed)
+  }
+
+  /** Every process that is serving at the time of the call, and still is a moment after it, must have the message. */
+  async #sendToAll(what: string, id: string, sent: Promise<unknown>): Promise<void> {
+    const { ledger, serving } = this.#environment
+    const receivers = serving().filter((each) => each !== this)
+    await this.#timed('call', what, sent)
+    for (const receiver of receivers)
+      receiver.#process.options.system.arm(limitsMs.call, () => {
+        if (receiver.state === 'serving' && !receiver.#received.has(id))
+          ledger.violate('no-loss', `${receiver.name} has not received the ${what} ${id}`)
+      })
+  }
+
+  async #timed<T>(kind: keyof typeof limitsMs, what: string, call: Promise<T>, needsOwner = false): Promise<T> {
+    const { ledger } = this.#environment
+    const startedAtMs = ledger.now
+    const result = await call
+    const tookMs = Math.round(ledger.now - startedAtMs)
+    const allowanceMs = needsOwner && ledger.hasCrashSince(startedAtMs - DETECTION_MS) ? DETECTION_MS : 0
+    if (tookMs > limitsMs[kind] + allowanceMs)
+      ledger.violate('no-slow-call', `${what} of ${this.name} took ${tookMs} ms`)
+    return result
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return items[Math.floor(this.#process.options.system.random() * items.length)]!
+  }
+
+  #end(how: string): void {
+    this.state = 'stopped'
+    this.#environment.ledger.trace(`${this.name} ${how}`)
+    this.#process.crash()
+  }
+}
+
+type CallKind = 'publish' | 'broadcast' | 'subscribe' | 'request' | 'write' | 'append'

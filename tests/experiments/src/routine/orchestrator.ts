@@ -1,0 +1,86 @@
+/** Starts and stops the processes of the service, each under a new name, and keeps its seeds up to date. */
+import type { NodeOptions } from '@hearsay/node'
+import { Host, LoadBalancer, type World } from '@hearsay/simulator'
+import type { MemoryNetwork } from '@hearsay/transport'
+import { Application, type Environment } from './application.ts'
+import type { RoutineCase } from './case.ts'
+import type { Ledger } from './ledger.ts'
+
+const DNS_NAME = 'members.internal'
+const BALANCER = '10.0.1.1:7946'
+/** An address at which connections are refused. */
+const SPARE = '10.0.1.2:7946'
+/** The addresses of deleted hosts, which drop everything. */
+const STALE = ['10.0.1.3:7946', '10.0.1.4:7946']
+
+export class Orchestrator implements Environment {
+  readonly ledger: Ledger
+  /** The hosts of the first replicas, which are the static seeds. */
+  readonly firstHosts: readonly Host[]
+  readonly #applications: Application[] = []
+  readonly #replicas = new Set<Application>()
+  readonly #world: World
+  readonly #case: RoutineCase
+  readonly #network: MemoryNetwork
+  #hostCount = 0
+
+  constructor(world: World, each: RoutineCase, ledger: Ledger) {
+    const random = world.random('network')
+    this.ledger = ledger
+    this.#world = world
+    this.#case = each
+    this.#network = world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+    this.firstHosts = Array.from({ length: each.size }, () => this.newHost())
+    new LoadBalancer(this.#network, BALANCER, () => {
+      const backends = this.#addresses()
+      return backends[Math.floor(random() * backends.length)]
+    })
+  }
+
+  readonly serving = (): Application[] => this.#applications.filter(({ state }) => state === 'serving')
+
+  readonly isTrue = (code: string, { seed, forgotten }: Readonly<Record<string, unknown>>): boolean => {
+    if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.ledger.crashes.has(String(forgotten))
+    const isBehindSeed = ({ host }: Application): boolean => !this.hasStaticSeeds || host.address === seed
+    return code === 'HEARSAY_SEED_UNREACHABLE' && (this.serving().length < 2 || !this.serving().some(isBehindSeed))
+  }
+
+  get hasShardedState(): boolean {
+    return this.#case.hasShardedState
+  }
+
+  get hasStaticSeeds(): boolean {
+    return this.#case.seedKind.startsWith('static')
+  }
+
+  newHost(): Host {
+    const host = new Host(this.#world, this.#network, `10.0.0.${++this.#hostCount}:7946`)
+    for (const address of STALE) this.#network.cut(host.address, address, 'both')
+    return host
+  }
+
+  async start(host: Host, isJob = false): Promise<Application> {
+    const application = new Application(`p${this.#applications.length}`, host, this)
+    this.#applications.push(application)
+    if (!isJob) this.#replicas.add(application)
+    const stale = this.#case.seedKind === 'dns with stale addresses' ? STALE : []
+    this.#world.names.set(
+      DNS_NAME,
+      [...stale, ...this.#addresses()].map((address) => address.split(':')[0]!),
+    )
+    await application.start({ join: this.#seeds(), dataDir: this.#case.hasDataDir ? '/data' : undefined }, isJob)
+    return application
+  }
+
+  #seeds(): NodeOptions['join'] {
+    const { seedKind } = this.#case
+    if (this.hasStaticSeeds)
+      return [...this.firstHosts.map(({ address }) => address), ...(seedKind === 'static' ? [] : [SPARE])]
+    if (seedKind === 'provider') return [() => this.#addresses()]
+    return [seedKind === 'balancer' ? BALANCER : `dns+${DNS_NAME}:7946`]
+  }
+
+  #addresses(): string[] {
+    return [...this.#replicas].flatMap(({ state, host }) => (state === 'stopped' ? [] : [host.address]))
+  }
+}

@@ -1,0 +1,161 @@
+/** One run: a service starts, goes through routine steps under traffic, and stops. */
+import { createHash } from 'node:crypto'
+import { inspect } from 'node:util'
+import { register } from '@hearsay/node'
+import { type Host, World } from '@hearsay/simulator'
+import { finish } from '../nodes/time.ts'
+import { type Application, DETECTION_MS } from './application.ts'
+import type { RoutineCase, Step } from './case.ts'
+import { Ledger } from './ledger.ts'
+import { Orchestrator } from './orchestrator.ts'
+
+/** Time within which a write reaches another member. */
+const REPLICATION_MS = 1000
+/** The documented time within which sharded state is saved. */
+const SAVE_INTERVAL_MS = 5000
+/** Time for replicas to become ready. The first one behind a load balancer waits for `joinTimeoutMs`. */
+const READY_MS = 11_000
+const RUN_LIMIT_MS = 3_600_000
+
+export interface RoutineResult extends Pick<Ledger, 'violations' | 'lines' | 'counts'> {
+  /** Digest of the whole trace, including times. */
+  readonly digest: string
+}
+
+export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
+  const world = new World({ seed: each.seed })
+  const random = world.random('steps')
+  const ledger = new Ledger(world)
+  const service = new Orchestrator(world, each, ledger)
+  const { serving } = service
+  const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
+  const anyReplica = (): Application => serving()[Math.floor(random() * serving().length)]!
+
+  /** Sends traffic to the replicas once they are ready and have found each other. */
+  async function admit(): Promise<void> {
+    const isReady = ({ node }: Application): boolean =>
+      node.joined && serving().every(({ name }) => node.member(name)?.status === 'alive')
+    for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; ) await sleep(50)
+    for (const replica of serving()) replica.work()
+  }
+
+  async function add(host: Host = service.newHost()): Promise<void> {
+    await service.start(host)
+    await admit()
+  }
+
+  /** Restarts a replica on its host. Without another member, only a `dataDir` keeps the store. */
+  async function restart(replica: Application): Promise<void> {
+    await replica.stop()
+    if (serving().length === 0 && !each.hasDataDir) ledger.writes.clear()
+    await add(replica.host)
+  }
+
+  async function idle(durationMs: number): Promise<void> {
+    for (const replica of serving()) replica.rest()
+    await sleep(durationMs)
+    await admit()
+  }
+
+  /** Waits until the crashes so far have been detected. Two undetected crashes are more than routine. */
+  const afterCrashes = (): Promise<void> =>
+    sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + DETECTION_MS - world.now)))
+
+  const steps: Record<Step, () => Promise<void>> = {
+    async deploy() {
+      for (const old of serving())
+        if (service.hasStaticSeeds) await restart(old)
+        else await add().then(() => old.stop())
+    },
+    'scale up': () => add(),
+    async 'scale down'() {
+      // The static seeds stay.
+      const extra = serving().filter(({ host }) => !service.hasStaticSeeds || !service.firstHosts.includes(host))
+      if (serving().length > 1) await extra.at(-1)?.stop()
+    },
+    restart: () => restart(anyReplica()),
+    async job() {
+      const job = await service.start(service.newHost(), true)
+      for (const kind of ['publish', 'broadcast', 'write'] as const) await job.call(kind)
+      await job.stop()
+    },
+    async crash() {
+      await afterCrashes()
+      const crashed = anyReplica()
+      crashed.crash()
+      if (serving().length === 0) ledger.writes.clear()
+      await sleep(random() * (random() < 0.7 ? 1000 : DETECTION_MS))
+      await add(service.hasStaticSeeds ? crashed.host : undefined)
+    },
+    async 'crash loop'() {
+      await afterCrashes()
+      const host = service.newHost()
+      for (let count = 0; count < 2; count++) {
+        const looping = await service.start(host, true)
+        await sleep(100 + 500 * random())
+        looping.crash()
+      }
+      await add(host)
+    },
+    'pause traffic': () => idle(20_000 * random()),
+    'idle for ten minutes': () => idle(660_000),
+  }
+
+  function checkReplica({ name, node }: Application): void {
+    const expected = serving()
+      .map((each) => each.name)
+      .sort()
+      .join()
+    const views = {
+      members: node.members().flatMap((each) => (each.status === 'alive' ? [each.name] : [])),
+      presence: [...node.presence('online').list().keys()],
+      ring: node
+        .ring('workers')
+        .view({ followsMembership: true })
+        .instances.flatMap((each) => (each.isHeartbeatHealthy ? [each.id] : [])),
+    }
+    for (const [view, names] of Object.entries(views))
+      if (names.sort().join() !== expected)
+        ledger.violate('converges', `the ${view} of ${name}: ${names}, not ${expected}`)
+    for (const [key, { writer, atMs }] of ledger.writes)
+      if (!node.kv.get(key, register) && !ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS))
+        ledger.violate('no-loss', `${name} lacks the write ${key}`)
+  }
+
+  async function run(): Promise<void> {
+    const starts = service.firstHosts.map((host) =>
+      sleep(random() * (each.startsTogether ? 5 : 5000)).then(() => service.start(host)),
+    )
+    await Promise.all(starts)
+    await admit()
+    for (const step of each.steps) {
+      await sleep(3000 * random())
+      ledger.trace(`STEP ${step}`)
+      ledger.count(`step: ${step}`)
+      await steps[step]()
+    }
+    await sleep(3000 * random())
+    await Promise.all(serving().map((replica) => replica.finishCalls()))
+    await afterCrashes()
+    await sleep(2 * REPLICATION_MS)
+    serving().forEach(checkReplica)
+    ledger.trace('FULL STOP')
+    if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
+    for (const replica of serving()) await replica.stop()
+    for (const [op, { key, holder, atMs }] of ledger.appends)
+      if (!ledger.rows.get(key)?.includes(op) && !ledger.hasCrashSince(atMs - each.maxDelayMs, atMs + SAVE_INTERVAL_MS))
+        ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
+  }
+
+  await finish(world, 'the run', run(), RUN_LIMIT_MS).catch((error: unknown) =>
+    ledger.violate('no-exception', inspect(error)),
+  )
+  ledger.count(`members: ${String(each.size).padStart(2)}`)
+  ledger.count(`seeds: ${each.seedKind}`)
+  const { violations, lines, counts } = ledger
+  const digest = createHash('sha256')
+    .update(JSON.stringify([lines, counts]))
+    .digest('hex')
+    .slice(0, 16)
+  return { violations, lines, counts, digest }
+}
