@@ -16,6 +16,7 @@ import { NEWEST_NODE, nodeBinary } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from './check.mjs'
+import { checkHotReload } from './hot-reload.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 import { checkNext } from './next.mjs'
 import { checkTracing } from './tracing.mjs'
@@ -141,6 +142,7 @@ try {
         .map((name) => join(packed, name)),
     ),
   )
+  await checkHotReload(join(work, 'next'))
   await check('npm pack in the folder of a package', () => {
     const source = join(checkout, 'apps', 'node')
     const folder = project('one')

@@ -69,7 +69,7 @@ export async function checkNext(folder, tarballs) {
 }
 
 /** Connections are refused until the server listens. */
-async function firstResponse(url) {
+export async function firstResponse(url) {
   const signal = AbortSignal.timeout(START_TIMEOUT_MS)
   for (;;) {
     try {
