@@ -23,6 +23,7 @@ const manual = [
   page('Shared state', 'shared-state'),
   page('Rings, leases and fencing', 'rings'),
   page('How changes spread', 'how-changes-spread'),
+  page('Guarantees', 'guarantees'),
   page('Sharded state', 'sharding'),
   page('Rings in etcd or Consul', 'ring-stores'),
   page('Messages and requests', 'messages'),
