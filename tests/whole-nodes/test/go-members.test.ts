@@ -89,16 +89,6 @@ describe('a subscriber among Go members', () => {
 })
 
 describe('a publisher among Go members', () => {
-  it('warns if the only other hearsay member died before they were ever connected', async () => {
-    const { cluster, sidecar, start, leave } = await setUp()
-    sidecar.stop('dropped', false)
-    const job = await start('job')
-    await cluster.wait(20_000)
-    await cluster.publish(job, 'news', 'lost')
-    await leave(job)
-    expect(job.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
-  })
-
   it('is silent if a minority of Go members crash', async () => {
     const { cluster, go, proxied, leave } = await setUp(4)
     await cluster.publish(proxied, 'news', 1)

@@ -8,8 +8,8 @@ const TICK_MS = 500
 const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
 /** Time within which a crash is detected. Calls for the keys of the crashed member wait that long. */
 export const DETECTION_MS = 12_000
-/** The time allowed for each kind of call. */
-const limitsMs = { start: 3000, call: 1000, 'sharded call': 4000, leave: 1500 }
+/** The time allowed for each kind of call. Gossiping the leave message to the last of ten members takes 1.4 s. */
+const limitsMs = { start: 3000, call: 1000, 'sharded call': 4000, leave: 2500 }
 
 interface Room {
   ops: string[]

@@ -41,7 +41,8 @@ export class Orchestrator implements Environment {
 
   readonly isTrue = (code: string, { seed, forgotten }: Readonly<Record<string, unknown>>): boolean => {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.ledger.crashes.has(String(forgotten))
-    const isBehindSeed = ({ host }: Application): boolean => !this.hasStaticSeeds || host.address === seed
+    const isShared = seed === BALANCER || String(seed).includes(DNS_NAME)
+    const isBehindSeed = ({ host }: Application): boolean => isShared || host.address === seed
     return code === 'HEARSAY_SEED_UNREACHABLE' && (this.serving().length < 2 || !this.serving().some(isBehindSeed))
   }
 
