@@ -67,7 +67,8 @@ describe.each(['paused', 'cut off'])('a member that is %s', (how) => {
 })
 
 describe('a job that publishes its first message and leaves while a subscriber is paused', () => {
-  const cutShort = ['HEARSAY_LEAVE_CUT_SHORT', 'HEARSAY_MESSAGES_UNDELIVERED']
+  // The third member takes note of the undelivered message, so that is no warning.
+  const cutShort = ['HEARSAY_LEAVE_CUT_SHORT']
 
   async function run(pauseAfterMs: number, pauseMs: number, timeoutMs?: number) {
     const { cluster, a, b } = await trio()
@@ -84,7 +85,7 @@ describe('a job that publishes its first message and leaves while a subscriber i
     return { heard, heardAtLeave, warnings: job.warnings }
   }
 
-  it.each([0, 2])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
+  it.each([0, 2, 4])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
     const { warnings, ...received } = await run(afterMs, 4000)
     expect(received).toEqual({ heard: ['only'], heardAtLeave: ['only'] })
     // When the subscriber resumes, its answer on the silent connection races with the handshake of the replacement.
@@ -97,11 +98,6 @@ describe('a job that publishes its first message and leaves while a subscriber i
   })
 
   // After 4 ms the subscriber has sent its topics, so the message is written, and waits in its socket unacknowledged.
-  it('waits for a pause of 4 s with the message in flight, and replaces the silent connection', async () => {
-    const warnings = ['HEARSAY_CONNECTION_REPLACED']
-    expect(await run(4, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], warnings })
-  })
-
   it('causes a gap and a warning if it times out with the message in flight, which still arrives', async () => {
     const { heard, warnings } = await run(4, 4500, 200)
     expect([heard, warnings]).toEqual([['only', 'gap of job'], cutShort])
