@@ -149,6 +149,16 @@ describe.each([1, 3])('a join through %i seeds whose store takes 8 s to arrive',
     expect(node.kv.keys()).toHaveLength(KEYS)
   })
 
+  it.each([0, 1000])('is awaited by two replicas that list each other, and start %i ms apart', async (ms) => {
+    const { cluster, join } = await slowSeeds()
+    const replicas = [1, 2].map((index) => `10.0.0.${count + index}:7946`)
+    const options = { join: [...replicas, ...join], requireJoin: true, joinTimeoutMs: 4000 }
+    const keysAtStart = async (name: string) => (await cluster.spawn(name, undefined, options)).node.kv.keys().length
+    const first = keysAtStart('first')
+    await cluster.wait(ms)
+    expect(await cluster.finish(Promise.all([first, keysAtStart('second')]))).toEqual([KEYS, KEYS])
+  })
+
   it('is repeated after a reset if it is required', async () => {
     const { cluster, sidecars, join } = await slowSeeds()
     const joining = cluster.spawn('new', undefined, { join, requireJoin: true })
@@ -167,4 +177,26 @@ it('a member that its peers fetch back after a crash logs no error about its mis
   const { node, warnings } = await cluster.start('m1', members[0], { dataDir: '/data' })
   await cluster.wait(150_000)
   expect([node.joined, warnings]).toEqual([true, ['HEARSAY_SEED_UNREACHABLE']])
+})
+
+it('a required join outlasts a seed that refuses connections for a moment', async () => {
+  const cluster = new Cluster()
+  const joining = cluster.spawn('new', undefined, { join: ['10.0.0.2:7946'], requireJoin: true })
+  await cluster.wait(700)
+  await cluster.start('seed')
+  expect((await cluster.finish(joining)).node.members()).toHaveLength(2)
+})
+
+it.each([
+  [false, []],
+  [true, ['gap of m1']],
+])('the only seed restarts, and gets a gap only if a message skipped it: %s', async (publishes, expected) => {
+  const { cluster, members, stop } = await service(2)
+  await stop(members[0]!)
+  await cluster.wait(1000)
+  const seed = await cluster.start('m0')
+  const heard = await cluster.listen(seed, 'news')
+  if (publishes) await cluster.publish(members[1]!, 'news', 1)
+  await cluster.wait(40_000)
+  expect([seed.node.members().length, heard]).toEqual([2, expected])
 })

@@ -43,7 +43,7 @@ import { Routes } from './routes.ts'
 import type { TopicReports } from './subscriber.ts'
 import { Subscriptions } from './subscriptions.ts'
 import { PublishSpan } from './tracing.ts'
-import { decodeUpdate, encodeWaits, Interest, UPDATE_FORMAT, UpdateFlag } from './wire.ts'
+import { decodeUpdate, encodeReply, encodeWaits, Interest, UPDATE_FORMAT, UpdateFlag } from './wire.ts'
 
 const publishChecks: Checks<PublishOptions> = {
   signal: abortSignal,
@@ -193,7 +193,7 @@ export class Topics implements TopicsPort {
       return Uint8Array.of(0)
     }
     this.#publisher.flush()
-    return Uint8Array.of(this.#routes.update(member, update))
+    return encodeReply(this.#routes.update(member, update), this.#publisher.silenceMs)
   }
 
   close(error: MessagingError): void {

@@ -159,6 +159,18 @@ export const ReplyFlag = {
   hasLost: 8,
 } as const
 
+/** Encodes a reply. One that reports a loss also says for how long the publisher has published nothing. */
+export function encodeReply(flags: number, silenceMs: number): Uint8Array {
+  if (!(flags & ReplyFlag.hasLost)) return Uint8Array.of(flags)
+  const reply = Uint8Array.of(flags, 0, 0, 0, 0)
+  new DataView(reply.buffer).setUint32(1, Math.min(silenceMs, 0xffff_ffff))
+  return reply
+}
+
+/** Returns the silence in a reply, or 0 if it has none. */
+export const silenceMsOf = (reply: Uint8Array | undefined): number =>
+  reply && reply.length >= 5 ? new DataView(reply.buffer, reply.byteOffset).getUint32(1) : 0
+
 export interface Update {
   readonly flags: number
   readonly changes: readonly (readonly [topic: string, interest: Interest])[]
