@@ -14,6 +14,8 @@ export interface Verdict {
 
 /** How long a dead member is reported as missing. It matches the GossipMembersDead alert. */
 const MISSED_MS = 3_600_000
+/** How long a crash may go unnoticed, so that its replacement joins first. */
+const UNNOTICED_MS = 10_000
 
 /** Determines the cluster status from this node's view. */
 export function verdict(
@@ -99,15 +101,17 @@ export function verdict(
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {
   const known = new Set(members.map(({ name }) => name))
   const dead = new Set<string>()
-  let newcomers = 0
-  for (const { type, at, member } of events) {
-    if (Date.parse(at) < nowMs - MISSED_MS) continue
+  const recent = events.filter(({ at }) => Date.parse(at) >= nowMs - MISSED_MS)
+  for (const { type, member } of recent)
     if (type === 'fail') dead.add(member.name)
     else if (type === 'leave') dead.delete(member.name)
-    else if (type === 'join' && dead.size > 0 && !dead.has(member.name)) newcomers++
-  }
+  const firstSign = recent.find(({ type, member }) => (type === 'suspect' || type === 'fail') && dead.has(member.name))
+  const sinceMs = firstSign ? Date.parse(firstSign.at) - UNNOTICED_MS : nowMs
+  const newcomers = recent.filter(
+    ({ type, at, member }) => type === 'join' && Date.parse(at) >= sinceMs && !dead.has(member.name),
+  )
   const missing = [...dead].filter((name) => !known.has(name))
-  return missing.length > newcomers ? missing : []
+  return missing.length > newcomers.length ? missing : []
 }
 
 /** Returns the remedy of the first finding, followed by the summaries of the next two. */
