@@ -21,6 +21,7 @@ export interface Environment {
   readonly hasShardedState: boolean
   /** The processes that have started, and have not been told to stop. */
   serving(): readonly Application[]
+  isOnlySeed(host: Host): boolean
   /** Whether a warning is one of the true statements that routine operation allows. */
   isTrue(code: string, fields: Readonly<Record<string, unknown>>): boolean
 }
@@ -37,6 +38,10 @@ export class Application {
   #append: ((key: string, op: string) => Promise<string>) | undefined
   #stopTicking: (() => void) | undefined
   #lastId = 0
+  /** The only seed cannot find the others when it restarts, so it misses messages until they have found it. */
+  #isOnlySeed = false
+  /** The senders whose messages have skipped it for that reason. */
+  readonly #skippedBy = new Set<string>()
 
   constructor(name: string, host: Host, environment: Environment) {
     this.name = name
@@ -61,6 +66,7 @@ export class Application {
       createNode({ ...options, ...this.#process.options, name, logger }),
     )
     this.node = node
+    this.#isOnlySeed = this.#environment.isOnlySeed(this.host)
     node.on('member', ({ type, member }) => ledger.trace(`${name} sees ${type} of ${member.name}`))
     if (isJob) return
     node.on('gap', this.#onGap)
@@ -168,7 +174,9 @@ export class Application {
   }
 
   readonly #onGap = ({ member }: { readonly member: string }): void =>
-    this.#environment.ledger.violate('no-gap', `${this.name} gets a gap from ${member}`)
+    this.#skippedBy.has(member)
+      ? this.#environment.ledger.count('true: gap of the only seed')
+      : this.#environment.ledger.violate('no-gap', `${this.name} gets a gap from ${member}`)
 
   #subscribe(topic: string): Promise<unknown> {
     const subscribed = this.node.topic(topic).subscribe((id) => this.#received.add(id), { onGap: this.#onGap })
@@ -178,7 +186,9 @@ export class Application {
   /** Every process that is serving at the time of the call, and still is a moment after it, must have the message. */
   async #sendToAll(what: string, id: string, sent: Promise<unknown>): Promise<void> {
     const { ledger, serving } = this.#environment
-    const receivers = serving().filter((each) => each !== this)
+    const skipped = serving().find((each) => each.#isOnlySeed && !this.node.member(each.name))
+    if (skipped) skipped.#skippedBy.add(this.name)
+    const receivers = serving().filter((each) => each !== this && each !== skipped)
     await this.#timed('call', what, sent)
     for (const receiver of receivers)
       receiver.#process.options.system.arm(limitsMs.call, () => {

@@ -54,6 +54,10 @@ export class Orchestrator implements Environment {
     return this.#case.seedKind.startsWith('static')
   }
 
+  isOnlySeed(host: Host): boolean {
+    return this.hasStaticSeeds && this.firstHosts.every((each) => each === host)
+  }
+
   newHost(): Host {
     const host = new Host(this.#world, this.#network, `10.0.0.${++this.#hostCount}:7946`)
     for (const address of STALE) this.#network.cut(host.address, address, 'both')
