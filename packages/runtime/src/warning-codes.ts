@@ -124,23 +124,27 @@ export type WarningCode =
    */
   | 'HEARSAY_ENCRYPTION_KEY_MISMATCH'
   /**
-   * This member has had no contact with Mimir, Loki or Tempo for 20 s, or has restored their rings from `dataDir`
-   * without reaching them. It still shows their entries, but does not send them. Fix: check that the servers are
-   * reachable. If they are gone for good, forget their instances. For a partition ring of your own, pass
-   * `hasForeignOwners: false` to `own()`.
+   * This member has had no live Mimir, Loki or Tempo server for a minute. It still shows their entries, as old. Fix:
+   * check that the servers are running and reachable. For a partition ring of your own, pass `hasForeignOwners: false`
+   * to `own()`.
    */
   | 'HEARSAY_ENTRIES_REMEMBERED'
   /**
-   * After a break in contact, the servers lacked entries that this member remembered, so it dropped them. Fix: none is
-   * needed if their cluster was replaced or the instances were removed meanwhile.
+   * This member reconnected after losing all servers, and took over their rings, which lack entries or edits that it
+   * had. Fix: repeat such an edit. Nothing else is needed if their cluster was replaced or the instances were removed.
    */
   | 'HEARSAY_ENTRIES_DISCARDED'
   /**
-   * A seed or a failed member leads to a separate group of dskit servers. The groups have no server in common, or one
-   * has stopped instances that the other lacks. Fix: check the seeds, restart the members of one group, or forget those
-   * instances.
+   * A seed or a failed member leads to dskit servers that were not part of this cluster within the lifetime of
+   * tombstones. Fix: check the seeds, and restart the members of one group. To join the seeds regardless, set
+   * `rejoinEveryMs` (`-memberlist.rejoin-interval`).
    */
   | 'HEARSAY_REJOIN_DECLINED'
+  /**
+   * Over the `tcp` transport, the last other member was declared dead two minutes ago, and none has been found since.
+   * Fix: check the network, and that the seeds lead to running members.
+   */
+  | 'HEARSAY_MEMBER_ISOLATED'
   /** A peer encrypts, but this member has no key. Fix: configure the same keys on both. */
   | 'HEARSAY_ENCRYPTION_KEY_MISSING'
   /** A ring's `onFlush` hook threw, so this instance's data may be lost. Fix: correct the hook; see `error`. */

@@ -28,7 +28,7 @@ function checkRemembered(node: AdminNode, rings: readonly RingFacts[]): readonly
     ring,
     summary: `This node's copy of ${names(keys)} is old: no server has confirmed it since contact was lost`,
     details: [],
-    remedy: 'Check that the servers are running and reachable. Their entries are not sent to other members meanwhile.',
+    remedy: 'Check that the servers are running and reachable.',
   }))
 }
 

@@ -1,152 +1,167 @@
 /**
- * Keeps rejoins from harming dskit members. They never reconnect by default, so without hearsay the survivor of a
- * replaced cluster would not bring its outdated rings to the new one.
+ * Guards the joins that this member starts by itself, which a dskit member by default does not. Two groups of servers
+ * are connected only if they were one cluster within the lifetime of tombstones. Otherwise each could bring stopped
+ * instances into the other's rings.
  */
+import { OrderedMap } from '@hearsay/runtime'
 import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
-import type { PushPull } from '@hearsay/wire'
+import { formatAddress, type NodeState, type PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
-import type { Inquiries } from './inquiries.ts'
-import type { FailedContacts } from './join.ts'
-import { indices, isAlivePeer, NO_PEER, StateNumber } from './members.ts'
-import type { Reaper } from './reaping.ts'
+import { indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from './members.ts'
+import { remember } from './reaping.ts'
+import { portOf } from './status-changes.ts'
 
-/** Maximum number of failed dskit members that are queried before a rejoin. The latest ones are chosen. */
-const MAX_SURVIVOR_INQUIRIES = 16
+/** Probe intervals that usually pass between the last contact with a group and the first suspicion. */
+const UNNOTICED_PROBES = 2
+/** Rejoin intervals before an unknown group is reported. A server that has just started soon joins by itself. */
+const GRACE_INTERVALS = 2
+/** How long a declined group is reported after it last answered. */
+const DECLINED_MS = 10 * 60_000
 
-/** Returns the names of the dskit members that a state lists as alive or suspect. */
-export function dskitMembersIn({ isDskitTransport }: Context, { nodes }: Pick<PushPull, 'nodes'>): string[] {
-  if (!isDskitTransport) return []
-  const isLive = (state: number): boolean => state === StateNumber.alive || state === StateNumber.suspect
-  return [...nodes].flatMap(({ name, state, incarnation }) =>
-    isLive(state) && !isClockIncarnation(incarnation) ? name : [],
-  )
+/** A dskit member that is alive or suspect. */
+export interface Server {
+  readonly name: string
+  readonly endpoint: string
+  readonly isAlive: boolean
 }
 
-const dskitPeers = (context: Context): string[] =>
-  context.isDskitTransport ? dskitMembersIn(context, { nodes: context.table.states() }) : []
+/** An address that was not joined. `expired`: its servers were in this cluster, but too long ago. */
+export interface DeclinedRejoin {
+  readonly address: string
+  readonly reason: 'unrelated' | 'expired'
+}
 
-/** Approves the joins that this member starts by itself. */
-export class BridgeGuard {
+interface LostServer extends Server {
+  readonly lastContactMs: number
+  readonly untilMs: number
+}
+
+interface Decline extends DeclinedRejoin {
+  readonly servers: readonly Server[]
+  readonly sinceMs: number
+  readonly untilMs: number
+  readonly isReported: boolean
+}
+
+const endpointOf = (context: Context, { address, port }: NodeState): string =>
+  address?.length === 4 || address?.length === 16 ? formatAddress(address, portOf(context, port)) : ''
+
+/** Returns the servers that a state lists. */
+export function serversIn(context: Context, { nodes }: PushPull): Server[] {
+  return Array.from(context.isDskitTransport ? nodes : []).flatMap((node) => {
+    const isAlive = node.state === StateNumber.alive
+    if (isClockIncarnation(node.incarnation) || !(isAlive || node.state === StateNumber.suspect)) return []
+    return { name: node.name, endpoint: endpointOf(context, node), isAlive }
+  })
+}
+
+/** Whether a server sent this join. A request does not name its sender, so all candidates must be servers. */
+export function isServerJoin(context: Context, request: PushPull, from: string): boolean {
+  if (!context.isDskitTransport || !request.join || request.membersOnly) return false
+  const hostOf = (endpoint: string): string => endpoint.replace(/:\d+$/, '')
+  const others = [...request.nodes].filter(({ name }) => name !== context.self.name)
+  const atHost = others.filter((node) => hostOf(endpointOf(context, node)) === hostOf(from))
+  const candidates = atHost.length > 0 ? atHost : others
+  return candidates.length > 0 && !candidates.some(({ incarnation }) => isClockIncarnation(incarnation))
+}
+
+/** Returns the servers that equal one of `others` in the given respect. */
+function matching<T extends Server>(servers: readonly T[], others: readonly Server[], by: (of: Server) => string): T[] {
+  const wanted = new Set(others.map(by))
+  return servers.filter((server) => wanted.has(by(server)))
+}
+
+const byProcess = ({ name, endpoint }: Server): string => `${endpoint} ${name}`
+const byInstance = ({ name }: Server): string => stableName(name)
+const byInstanceAndAddress = ({ name, endpoint }: Server): string => `${endpoint} ${stableName(name)}`
+
+export class DskitGroups {
   readonly #context: Context
-  readonly #inquiries: Inquiries
-  readonly #contacts: FailedContacts
-  readonly #reaper: Reaper
-  /** The attempts that wait for the search for a survivor, which takes at most one stream timeout. */
-  readonly #waiting: ((survivor: string | undefined, mustWait: boolean, now: number) => void)[] = []
-  /** The group that this member is joining while it has no dskit peer. Concurrent attempts must not join another. */
-  #chosen: { readonly names: readonly string[]; readonly until: number; readonly wasKnown: boolean } | undefined
+  readonly #lost = new OrderedMap<string, LostServer>()
+  /** By address. */
+  readonly #declines = new OrderedMap<string, Decline>()
+  /** The group that this member is joining while it has no server. Concurrent attempts must not join another. */
+  #chosen: { readonly servers: readonly Server[]; readonly untilMs: number } | undefined
 
-  constructor(context: Context, inquiries: Inquiries, contacts: FailedContacts, reaper: Reaper) {
-    this.#reaper = reaper
+  constructor(context: Context) {
     this.#context = context
-    this.#inquiries = inquiries
-    this.#contacts = contacts
   }
 
-  /** Whether this member knows any dskit member, live or failed. */
-  get isNeeded(): boolean {
-    if (!this.#context.isDskitTransport) return false
-    return this.#contacts.goMembers().length > 0 || dskitPeers(this.#context).length > 0
+  /** Whether this member has known a server. Until then, its joins are those of a dskit member that is starting. */
+  get isGuarding(): boolean {
+    return this.#lost.size > 0 || this.servers().length > 0
   }
 
-  approveSeed(to: string, proceed: () => void, decline: (reason: string) => void): void {
-    this.#inquiries.ask(to, (state, now, reason = `${to} did not answer`) => {
-      if (!state) return decline(reason)
-      this.approve(state, now, (isApproved) =>
-        isApproved ? proceed() : decline(`${to} may lead to a separate group of servers`),
-      )
-    })
+  /** Returns the servers of this cluster. */
+  servers(): Server[] {
+    const { table, isDskitTransport } = this.#context
+    return Array.from(isDskitTransport ? indices(table) : [])
+      .filter((peer) => isLivePeer(table, peer) && !isClockIncarnation(table.incarnation(peer)))
+      .map((peer) => ({ name: table.name(peer), endpoint: table.endpoint(peer), isAlive: isAlivePeer(table, peer) }))
   }
 
-  /**
-   * Decides whether to join the address that returned a state. If all known dskit members have failed, one that still
-   * runs takes precedence: it may still list this member, and would learn of a new cluster through it.
-   */
-  approve(state: PushPull, now: number, decide: (isApproved: boolean) => void): void {
-    const context = this.#context
-    const theirs = dskitMembersIn(context, state)
-    const failed = theirs.length > 0 ? this.#contacts.goMembers() : []
-    if (failed.length === 0 || dskitPeers(context).length > 0) return decide(this.#isSafe(state, theirs, now))
-    const onSurvivor = (survivor: string | undefined, mustWait: boolean, at: number): void =>
-      decide(!mustWait && (survivor === undefined || theirs.includes(survivor)) && this.#isSafe(state, theirs, at))
-    if (this.#waiting.push(onSurvivor) === 1) this.#findSurvivor(failed.slice(-MAX_SURVIVOR_INQUIRIES))
+  /** Call before a member is marked as dead or left. */
+  beforeDeparture(peer: PeerIndex, now: number): void {
+    const { table, tuning, isDskitTransport } = this.#context
+    if (!isDskitTransport || isClockIncarnation(table.incarnation(peer))) return
+    const [name, endpoint] = [table.name(peer), table.endpoint(peer)]
+    const unnoticedMs = UNNOTICED_PROBES * tuning.probe.intervalMs
+    const lastContactMs = isAlivePeer(table, peer) ? now : table.statusSinceMs(peer) - unnoticedMs
+    const untilMs = now + tuning.rejoin.forgetAfterMs
+    const lost = { name, endpoint, isAlive: false, lastContactMs, untilMs }
+    remember(this.#lost, name, lost, now)
+    for (const [address, { servers }] of this.#declines)
+      if (matching(servers, [lost], byProcess).length > 0) this.#declines.delete(address)
   }
 
-  /** Whether joining the sender of a state, with these dskit members, connects no groups that should stay apart. */
-  #isSafe(state: PushPull, theirs: readonly string[], now: number): boolean {
-    const context = this.#context
-    const { table, tuning } = context
-    const ours = dskitPeers(context)
-    if (theirs.length === 0) return ours.length === 0 || context.mayBridge(undefined, true)
-    const chosen = this.#chosen && now < this.#chosen.until ? this.#chosen : undefined
-    const isChosen = chosen?.names.some((name) => theirs.includes(name))
-    if (ours.length === 0) {
-      if (isChosen === false) return false
-      this.#chosen = { names: theirs, until: now + 2 * tuning.streamTimeoutMs, wasKnown: this.#hasKnownServer(state) }
-      return true
+  /** Decides whether to join the address that has returned a state. */
+  mayJoin(address: string, state: PushPull, now: number): boolean {
+    const [live, theirs] = [this.servers(), serversIn(this.#context, state)]
+    if (theirs.length === 0) return true
+    const ours = live.length === 0 && this.#chosen && now < this.#chosen.untilMs ? this.#chosen.servers : live
+    if (ours.length === 0) this.#chosen = { servers: theirs, untilMs: now + this.#context.tuning.streamTimeoutMs }
+    if (ours.length === 0 || matching(ours, theirs, byProcess).length > 0) return true
+    // The verdicts will tell whether this side still has servers.
+    if (!live.some(({ isAlive }) => isAlive)) return false
+    const lastContactMs = this.#lastContactMs(ours, theirs)
+    if (now - lastContactMs < this.#context.tombstoneLifetimeMs) return true
+    this.decline({ address, reason: Number.isFinite(lastContactMs) ? 'expired' : 'unrelated' }, state, now)
+    return false
+  }
+
+  /** Records that an address was not joined, and reports it once if it leads to servers. */
+  decline({ address, reason }: DeclinedRejoin, state: PushPull, now: number): void {
+    const { tuning, out } = this.#context
+    const servers = serversIn(this.#context, state)
+    if (servers.length === 0) return
+    const before = this.#declines.get(address)
+    const sinceMs = before && matching(servers, before.servers, byProcess).length > 0 ? before.sinceMs : now
+    const isReported = reason === 'expired' || now - sinceMs >= GRACE_INTERVALS * tuning.rejoin.intervalMs
+    if (isReported && !this.declined(now)) out.push({ kind: 'rejoin-declined', address, reason })
+    const decline = { address, reason, servers, sinceMs, untilMs: now + DECLINED_MS, isReported }
+    remember(this.#declines, address, decline, now)
+  }
+
+  /** Returns a reported group that is still separate, if there is one. */
+  declined(now: number): DeclinedRejoin | undefined {
+    for (const [, decline] of this.#declines) {
+      if (!decline.isReported || now >= decline.untilMs) continue
+      if (matching(this.servers(), decline.servers, byProcess).length === 0) return decline
     }
-    // This is another seed of the group that has just been joined.
-    if (isChosen && ours.every((name) => theirs.includes(name))) return true
-    if (!state.membersOnly) return context.mayBridge(state.userState, this.#hasKnownServer(state))
-    // A hearsay member answers an inquiry without its rings. The dskit members of a separate group are retried too.
-    return [...state.nodes].some((node) => {
-      const peer = theirs.includes(node.name) ? table.find(node.name) : NO_PEER
-      return peer !== NO_PEER && isAlivePeer(table, peer) && this.#inquiries.isAt(node, table.endpoint(peer))
-    })
+    return undefined
   }
 
-  /**
-   * Whether a group has a present or lost server of this cluster, possibly restarted at its address. A name alone
-   * proves nothing, since two deployments may both have a `compactor-0`.
-   */
-  #hasKnownServer({ nodes }: PushPull): boolean {
-    const { table, out } = this.#context
-    const known = [
-      ...Array.from(indices(table), (peer) => [table.name(peer), table.endpoint(peer)] as const),
-      ...this.#contacts.goMembers().map((name) => [name, this.#contacts.endpoint(name)] as const),
-      ...Array.from(this.#reaper.tombstones, ([name, { endpoint }]) => [name, endpoint] as const),
-    ]
-    const running = [...nodes].filter(
-      (node) => node.state === StateNumber.alive && !isClockIncarnation(node.incarnation),
-    )
-    const servers = new Map(running.map((node) => [stableName(node.name), node]))
-    // A group with a restarted server of this cluster need not be a replacement, so the lost servers still count.
-    const chosen = this.#chosen
-    const isRestart = chosen?.wasKnown && dskitPeers(this.#context).some((name) => chosen.names.includes(name))
-    return known.some(([name, endpoint]) => {
-      const node = servers.get(stableName(name))
-      return node !== undefined && this.#inquiries.isAt(node, endpoint) && (isRestart || !out.blocked.has(endpoint))
-    })
-  }
-
-  #findSurvivor(names: readonly string[]): void {
-    const running = new Map<string, readonly string[]>()
-    const replaced = new Map<string, readonly string[]>()
-    const finish = (now: number): void => {
-      // The first by name is chosen, so that hearsay members that return together join the same group.
-      const [survivor] = [...running.keys()].sort()
-      // The gossip of a rejoin also goes to recently failed members, and so to another cluster at their addresses.
-      const isGossipedTo = (name: string): boolean =>
-        running.get(survivor!)!.includes(name) || this.#context.table.find(name) !== NO_PEER
-      const mustWait =
-        survivor !== undefined &&
-        [...replaced].some(([name, listed]) => !listed.includes(survivor) && isGossipedTo(name))
-      for (const waiting of this.#waiting.splice(0)) waiting(survivor, mustWait, now)
-    }
-    let inFlight = names.length
-    for (const name of names) {
-      const to = this.#contacts.endpoint(name)
-      this.#inquiries.ask(to, (state, now) => {
-        if (state) {
-          const isRunning = this.#inquiries.senderEntry(state, name, to)?.state === StateNumber.alive
-          const found = isRunning ? running : replaced
-          found.set(
-            name,
-            Array.from(state.nodes, (node) => node.name),
-          )
-        }
-        if (--inFlight === 0) finish(now)
-      })
-    }
+  /** Returns when the other group was last part of this cluster, or -Infinity if it never was. */
+  #lastContactMs(ours: readonly Server[], theirs: readonly Server[]): number {
+    const lost = Array.from(this.#lost, ([, server]) => server)
+    const timesOf = (by: (of: Server) => string): number[] =>
+      matching(lost, theirs, by).map((each) => each.lastContactMs)
+    // The servers beyond a partition are suspected one after another, so the first dates it.
+    const separated = timesOf(byProcess)
+    if (separated.length > 0) return Math.min(...separated)
+    // A restart may change a server's address. But two deployments may both have a `compactor-0`, so names alone count
+    // only if none is in use on both sides.
+    const hasNamesakes = matching(ours, theirs, byInstance).some(({ isAlive }) => isAlive)
+    return Math.max(...timesOf(hasNamesakes ? byInstanceAndAddress : byInstance))
   }
 }

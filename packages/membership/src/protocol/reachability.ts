@@ -64,6 +64,13 @@ export class Reachability {
     this.#sign(now)
   }
 
+  /** Records a peer's member list that has this member as alive. Earlier lists that lacked it then prove nothing. */
+  listed(): void {
+    if (this.#isListed) return
+    this.#signs = 0
+    this.#report('reached')
+  }
+
   #sign(now: number): void {
     if (this.#signs++ === 0) this.#firstSignAt = now
     if (this.#signs < UNREACHED_SIGNS || now - this.#firstSignAt < this.#silentMs) return

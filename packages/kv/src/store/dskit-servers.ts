@@ -1,0 +1,105 @@
+/** Follows the dskit members in the member list, and fetches a server's state when they return. */
+import { isClockIncarnation, pause, stableName } from '@hearsay/runtime/internal'
+import type { KvHost } from '../contract/delegate.ts'
+import type { KvSystem } from '../contract/system.ts'
+import type { KvMachine } from '../replication/machine.ts'
+
+/** Interval for retrying a fetch, and for reading the members of a host that reports no changes. */
+const CHECK_EVERY_MS = 1000
+/** Time without servers before a warning. A routine restart of all of them is shorter. */
+const WARN_AFTER_MS = 60_000
+/** hearsay members that a new one asks for the origins of entries. Some may have crashed, or be new as well. */
+const ASKED_PEERS = 3
+
+interface DskitServersOptions {
+  readonly host: KvHost
+  readonly system: KvSystem
+  readonly machine: KvMachine
+  readonly closing: AbortSignal
+  /** Passes `dskit-state-merged` to the state machine. */
+  readonly finishRenewal: () => void
+  readonly onRemembered: (key: string) => void
+}
+
+export class DskitServers {
+  readonly #options: DskitServersOptions
+  /** The servers that were alive or suspect at the last check. */
+  #known: ReadonlySet<string> = new Set()
+  #warnAtMs: number | undefined
+  #hasAskedPeers = false
+
+  constructor(options: DskitServersOptions) {
+    this.#options = options
+    options.machine.foreignEntries.isEnabled = true
+    void this.#run()
+  }
+
+  has(name: string): boolean {
+    return this.#known.has(name)
+  }
+
+  /** Call before the reply to a server that joins through this member. */
+  serverJoins(): void {
+    this.#options.machine.foreignEntries.serverJoins()
+    this.#known = new Set()
+  }
+
+  /** Applies changes of the member list. */
+  refresh(): void {
+    const { host, system, machine } = this.#options
+    const foreign = machine.foreignEntries
+    const [servers, known] = [host.dskitMembers!(), this.#known]
+    const hasNewcomer = servers.some(({ name }) => !known.has(name))
+    // Members reach their verdicts at different times, so a peer may find a new cluster while the old one is suspect.
+    const isReplaced = hasNewcomer && known.size > 0 && !servers.some(({ name, isAlive }) => isAlive && known.has(name))
+    this.#known = new Set(servers.map(({ name }) => name))
+    foreign.areServersSuspect = servers.length > 0 && !servers.some(({ isAlive }) => isAlive)
+    if (hasNewcomer || servers.length < known.size) foreign.noteServers(new Set([...known].map(stableName)))
+    if (foreign.isShared && (servers.length === 0 || isReplaced)) foreign.contactLost()
+    else if (!foreign.isShared && hasNewcomer) foreign.firstServerFound()
+    if (isReplaced || (hasNewcomer && known.size === 0)) system.afterIo(() => this.#fetch())
+  }
+
+  #fetch(): void {
+    const { host, system, machine, closing } = this.#options
+    if (closing.aborted || this.#known.size === 0) return
+    const random = system.random ?? Math.random
+    const exchangeWithSome = (names: readonly string[], count: number): void => {
+      const first = Math.floor(random() * names.length)
+      for (let at = 0; at < Math.min(count, names.length); at++)
+        host.exchangeWith?.(names[(first + at) % names.length]!)
+    }
+    if (machine.foreignEntries.isRemembering) exchangeWithSome([...this.#known], 1)
+    if (this.#hasAskedPeers) return
+    // Only hearsay members can tell which entries are hearsay's, and in a deploy they are about to leave.
+    this.#hasAskedPeers = true
+    exchangeWithSome(
+      host.memberNames!().filter((name) => isClockIncarnation(host.incarnationOf!(name) ?? 0)),
+      ASKED_PEERS,
+    )
+  }
+
+  async #run(): Promise<void> {
+    const { system, machine, closing, finishRenewal } = this.#options
+    const foreign = machine.foreignEntries
+    for (;;) {
+      await pause(system, CHECK_EVERY_MS, closing, false)
+      if (closing.aborted) return
+      this.refresh()
+      this.#fetch()
+      if (foreign.isWithholding && !foreign.isRemembering) finishRenewal()
+      this.#warnIfDue()
+    }
+  }
+
+  #warnIfDue(): void {
+    const { system, machine, onRemembered } = this.#options
+    const foreign = machine.foreignEntries
+    const isOld = foreign.isRemembering || foreign.areServersSuspect
+    this.#warnAtMs = isOld ? (this.#warnAtMs ?? system.now() + WARN_AFTER_MS) : undefined
+    if (this.#warnAtMs === undefined || system.now() < this.#warnAtMs) return
+    this.#warnAtMs = Number.POSITIVE_INFINITY
+    const key = [...machine.ringKeys].find((each) => foreign.remembered(each).length > 0)
+    if (key !== undefined) onRemembered(key)
+  }
+}
