@@ -8,13 +8,14 @@
  * - `batch` suites build, install or simulate, one on each core.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
+ * - `sleeping` suites wait out real timeouts of minutes, and so need no slot of another lane.
  * - `etcd` suites run with nothing beside them. Starved of CPU time, etcd elects no leader, and leases miss renewals.
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { batch: 2 }, { waiting: 2, computing: 1 }, { etcd: 1 }]
+const STEPS = [{ first: 1 }, { setup: 2 }, { batch: 2 }, { waiting: 2, computing: 1, sleeping: 1 }, { etcd: 1 }]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order. A lane that has finished helps the first lane
- * of its step.
+ * of its step, except `sleeping`.
  *
  * @param {readonly import('./suites.mjs').Suite[]} suites
  * @param {(suite: import('./suites.mjs').Suite) => Promise<void>} run
@@ -25,9 +26,10 @@ export async function runInLanes(suites, run) {
   for (const step of STEPS) {
     const queues = Object.keys(step).map((lane) => suites.filter((suite) => suite.lane === lane))
     await Promise.all(
-      Object.values(step).flatMap((length, index) =>
+      Object.entries(step).flatMap(([lane, length], index) =>
         Array.from({ length }, async () => {
-          for (const queue of [queues[index], queues[0]]) while (queue.length > 0) await run(queue.shift())
+          for (const queue of [queues[index], lane === 'sleeping' ? [] : queues[0]])
+            while (queue.length > 0) await run(queue.shift())
         }),
       ),
     )

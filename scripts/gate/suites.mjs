@@ -7,7 +7,7 @@ import { OLDEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'first' | 'setup' | 'waiting' | 'computing' | 'etcd' | 'batch'} lane When it runs: see
+ * @property {'first' | 'setup' | 'waiting' | 'computing' | 'sleeping' | 'etcd' | 'batch'} lane When it runs: see
  * schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {boolean} [hasFullRun] Whether the nightly stage repeats it with `HEARSAY_TEST_RUNS=full`.
@@ -89,6 +89,7 @@ const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${a
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
   ...[...interop, ...check].filter(({ hasFullRun }) => hasFullRun).map(inFull),
+  { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 60, lane: 'sleeping' },
   ...inLane('waiting', [
     ...otherNodes.map((node) => ({
       name: `servers under load on Node.js ${node}`,

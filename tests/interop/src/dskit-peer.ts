@@ -1,9 +1,11 @@
 /** A real dskit key-value store with a hash ring. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { decodeFullState, type KvPair } from '@hearsay/kv/internal'
 import type { ReplicaDescJson } from '@hearsay/ring'
+import { memberPort } from './chaos/network.ts'
 import { goBinary } from './go-build.ts'
 import { GoPeer } from './go-peer.ts'
+import type { Place } from './nodes/node-process.ts'
 
 /**
  * Each packet is a connection, with a handshake of its own under TLS, for which a busy machine may need longer than
@@ -69,16 +71,15 @@ export class DskitPeer extends GoPeer {
     return JSON.parse(execFileSync(goBinary('dskit-peer'), ['keys'], { encoding: 'utf8' })).keys
   }
 
-  static async start(name: string, flags: DskitFlags = {}): Promise<DskitPeer> {
+  /** Starts a member on a free port of 127.0.0.1, or in an isolated network. */
+  static async start(name: string, flags: DskitFlags = {}, place?: Place): Promise<DskitPeer> {
+    const bind = place && { 'memberlist.bind-addr': place.network.host(place.port), 'memberlist.bind-port': memberPort }
     const all: DskitFlags = { nodename: name, 'memberlist.randomize-node-name': false, ...patience, ...flags }
-    const peer = new DskitPeer(
-      GoPeer.spawn(
-        'dskit-peer',
-        Object.entries({ 'memberlist.bind-port': 0, ...all }).map(
-          ([flag, value]) => `-${flag.startsWith('memberlist.') ? flag : `memberlist.${flag}`}=${value}`,
-        ),
-      ),
+    const args = Object.entries({ 'memberlist.bind-port': 0, ...bind, ...all }).map(
+      ([flag, value]) => `-${flag.startsWith('memberlist.') ? flag : `memberlist.${flag}`}=${value}`,
     )
+    const command = place?.network.commandIn(place.port, goBinary('dskit-peer'), args)
+    const peer = new DskitPeer(command ? spawn(command.program, command.args) : GoPeer.spawn('dskit-peer', args))
     await peer.ready()
     return peer
   }

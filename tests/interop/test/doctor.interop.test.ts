@@ -98,7 +98,7 @@ async function runIngesters(peers: readonly DskitPeer[]): Promise<void> {
   await synchronize(peers)
 }
 
-/** A member that detects no failures. It still pings dskit members, and withholds their entries if none answers. */
+/** A member that detects no failures. */
 async function passiveNode(seed: DskitPeer, options: NodeOptions = {}): Promise<HearsayNode> {
   const rarely = { intervalMs: 3_600_000 }
   await register(seed, { a: {} })
@@ -217,11 +217,13 @@ describe.concurrent('hearsay doctor', () => {
   test('does not call a ring missing or empty if only hearsay members answer', async (context) => {
     const { expect } = context
     const go = await start(context, 'go-1')
-    await using node = await passiveNode(go)
+    await using node = await passiveNode(go, {
+      tuning: { probe: { intervalMs: 2000, timeoutMs: 1800 }, suspicion: { multiplier: 100 } },
+    })
     await go.kill()
     await waitFor('the entry is withheld', () => node.kv.remembered(RING).length > 0)
     for (const report of await Promise.all([doctor(node.address), doctor(node.address, `--ring=${RING}`)]))
-      expect(report).toMatchObject({ status: 5, codes: ['SURVEY_INCOMPLETE', 'MEMBERS_UNREACHABLE'] })
+      expect(report).toMatchObject({ status: 5, codes: ['MEMBERS_DOWN', 'SURVEY_INCOMPLETE'] })
   })
 
   test('reports whether an unhealthy instance belongs to a live member, and forget respects that', async (context) => {

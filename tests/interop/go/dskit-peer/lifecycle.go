@@ -47,6 +47,9 @@ func (p *peer) takePart(ctx context.Context, r request) error {
 	}}
 	config.ID, config.Zone, config.Addr, config.Port = r.Instance, r.Zone, "127.0.0.1", r.Port
 	config.NumTokens, config.HeartbeatPeriod, config.UnregisterOnShutdown = r.Count, 2*time.Second, false
+	if r.HeartbeatPeriod > 0 {
+		config.HeartbeatPeriod = time.Duration(r.HeartbeatPeriod) * time.Second
+	}
 	lifecycler, err := ring.NewLifecycler(config, nil, "ingester", r.Key, false, p.life.logger, prometheus.NewRegistry())
 	if err != nil {
 		return err

@@ -41,6 +41,8 @@ type request struct {
 	Lookup   string   `json:"lookup"`
 	// Seconds since the heartbeat of an entry. A negative age lies in the future.
 	HeartbeatAge int64 `json:"heartbeatAge"`
+	// Seconds between a lifecycler's heartbeats; 0 is two.
+	HeartbeatPeriod int64 `json:"heartbeatPeriod"`
 	// Unix seconds; 0 is now.
 	RegisteredAt int64 `json:"registeredAt"`
 }
@@ -182,6 +184,8 @@ func (p *peer) do(ctx context.Context, r request) (any, error) {
 		return nil, p.setReplica(ctx, r.Key, r.Edit.Replica)
 	case "takePart":
 		return nil, p.takePart(ctx, r)
+	case "setReadOnly":
+		return nil, p.life.lifecycler.ChangeReadOnlyState(ctx, true)
 	case "giveUp":
 		return nil, p.giveUp(ctx, r.Remove)
 	case "ownPartition":
