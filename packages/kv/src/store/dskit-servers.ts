@@ -27,6 +27,7 @@ export class DskitServers {
   #known: ReadonlySet<string> = new Set()
   #warnAtMs: number | undefined
   #hasAskedPeers = false
+  #turn: number | undefined
 
   constructor(options: DskitServersOptions) {
     this.#options = options
@@ -63,9 +64,10 @@ export class DskitServers {
   #fetch(): void {
     const { host, system, machine, closing } = this.#options
     if (closing.aborted || this.#known.size === 0) return
-    const random = system.random ?? Math.random
+    // The clock spreads members over the servers, and each retry takes the next one.
+    this.#turn = (this.#turn ?? Math.floor(system.wallNow())) + 1
+    const first = this.#turn
     const exchangeWithSome = (names: readonly string[], count: number): void => {
-      const first = Math.floor(random() * names.length)
       for (let at = 0; at < Math.min(count, names.length); at++)
         host.exchangeWith?.(names[(first + at) % names.length]!)
     }
