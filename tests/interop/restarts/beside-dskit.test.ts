@@ -9,7 +9,6 @@ import { PartitionState } from '@hearsay/ring'
 import { it } from 'vitest'
 import {
   HOST_COUNT,
-  judge,
   type Member,
   PARTITIONS,
   type Placement,
@@ -17,6 +16,7 @@ import {
   type Server,
   type Stage,
   Steps,
+  shortfalls,
   situations,
 } from '../../whole-nodes/test/dskit-situations.ts'
 import { onLinks } from '../src/chaos/faults.ts'
@@ -152,5 +152,5 @@ for (const [at, situation] of ordered.entries())
     await Promise.allSettled(runs)
     const [hearsay, dskit] = await Promise.all(runs)
     console.log(situation.title, { hearsay, dskit, warnings: [...new Set(stage.warnings())] })
-    judge(expect, situation, stage, hearsay, dskit)
+    expect(shortfalls(situation, stage, hearsay, dskit)).toEqual([])
   })

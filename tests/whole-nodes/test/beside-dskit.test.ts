@@ -10,7 +10,6 @@ import { nightlyOnly } from '../../../vitest.runs.ts'
 import { generation, namesIn, Scene, seeds } from './dskit-scene.ts'
 import {
   HOST_COUNT,
-  judge,
   type Member,
   PARTITIONS,
   type Placement,
@@ -18,6 +17,7 @@ import {
   type Server,
   type Stage,
   Steps,
+  shortfalls,
   situations,
 } from './dskit-situations.ts'
 import { upTo } from './topic-cluster.ts'
@@ -115,7 +115,7 @@ describe.each([1, ...nightlyOnly(2, 3)])('hearsay is no worse than dskit in its 
     const stage = new VirtualStage(seed)
     const ours = await situation.run(new Steps(stage, 'hearsay'))
     const theirs = await situation.run(new Steps(new VirtualStage(seed), 'dskit'))
-    judge(expect, situation, stage, ours, theirs)
+    expect(shortfalls(situation, stage, ours, theirs)).toEqual([])
   })
 })
 

@@ -2,7 +2,6 @@
  * Restarts, replacements and splits of a dskit cluster. Each situation runs twice, with hearsay and with a dskit member
  * in its place: on virtual time in `beside-dskit.test.ts`, and beside real dskit in `tests/interop/restarts`.
  */
-import type { ExpectStatic } from 'vitest'
 
 export const RING = 'collectors/ring'
 export const PARTITIONS = 'ingester-partitions'
@@ -276,12 +275,13 @@ export const situations: readonly Situation[] = [
 /** Allowance for the phases of the gossip timers along a path. */
 const TOLERANCE_SECONDS = 1
 
-/** Asserts that hearsay is within a situation's limits, is no worse than dskit, and has raised no false alarm. */
-export function judge(expect: ExpectStatic, { limits }: Situation, stage: Stage, ours: Outcome, theirs: Outcome): void {
-  for (const [figure, limit] of Object.entries(limits)) {
-    const dskit = theirs[figure]! + (figure === 'seconds' ? TOLERANCE_SECONDS : 0)
-    expect.soft(ours[figure], figure).toBeLessThanOrEqual(Math.min(limit, dskit))
-  }
-  for (const code of ['HEARSAY_REJOIN_DECLINED', 'HEARSAY_MEMBER_NOT_ACCEPTED'])
-    expect.soft(stage.warnings()).not.toContain(code)
+const FALSE_ALARMS = ['HEARSAY_REJOIN_DECLINED', 'HEARSAY_MEMBER_NOT_ACCEPTED']
+
+/** Lists hearsay's false alarms, and the figures in which it exceeds a limit or is worse than dskit. */
+export function shortfalls({ limits }: Situation, stage: Stage, ours: Outcome, theirs: Outcome): string[] {
+  const missed = Object.entries(limits).flatMap(([figure, limit]) => {
+    const allowed = Math.min(limit, theirs[figure]! + (figure === 'seconds' ? TOLERANCE_SECONDS : 0))
+    return ours[figure]! <= allowed ? [] : [`${figure}: ${ours[figure]}, above ${allowed}`]
+  })
+  return [...missed, ...FALSE_ALARMS.filter((code) => stage.warnings().includes(code))]
 }
