@@ -79,6 +79,9 @@ describe('the entries of a replaced cluster', () => {
     while (ours.kv.remembered(KEY).length === 0) await scene.wait(1000)
     expect(ours.node.members().map(({ status }) => status)).toContain('suspect')
     const next = await scene.server('new', seeds[0]!, joinsItself ? [ours.node.address] : [])
+    // A push/pull with the suspect at this address would deliver this state.
+    const state = ours.kv.delegate().localState(false, 'unknown')
+    next.kv.delegate().mergeRemoteState(state, false, { from: ours.node.address, channel: 'stream' })
     await scene.finish(ours.node.join([seeds[0]!]))
     await scene.wait(40_000)
     for (const each of [next, ours]) expect(namesIn(each)).toEqual(['new', ...(joinsItself ? generation('old') : [])])
