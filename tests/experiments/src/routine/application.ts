@@ -59,6 +59,7 @@ export class Application {
       else ledger.violate('no-warning', `${name} logs ${JSON.stringify(fields)}`)
     }
     const logger = { debug() {}, info() {}, warn, error: warn }
+    ledger.lastStartAtMs = ledger.now
     ledger.trace(`${name} starts at ${this.host.address}`)
     const node = await this.#timed(
       'start',
@@ -201,7 +202,8 @@ export class Application {
     const { ledger } = this.#environment
     const startedAtMs = ledger.now
     const result = await call
-    const tookMs = Math.round(ledger.now - startedAtMs)
+    // An announcement also waits for the members that start meanwhile.
+    const tookMs = Math.round(ledger.now - Math.max(startedAtMs, what === 'announce' ? ledger.lastStartAtMs : 0))
     const allowanceMs = needsOwner && ledger.hasCrashSince(startedAtMs - DETECTION_MS) ? DETECTION_MS : 0
     if (tookMs > limitsMs[kind] + allowanceMs)
       ledger.violate('no-slow-call', `${what} of ${this.name} took ${tookMs} ms`)

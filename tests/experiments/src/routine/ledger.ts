@@ -24,6 +24,7 @@ export class Ledger {
   readonly writes = new Map<string, { readonly writer: string; readonly atMs: number }>()
   /** The names of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
+  lastStartAtMs = 0
   readonly #world: World
 
   constructor(world: World) {

@@ -41,6 +41,7 @@ export class Orchestrator implements Environment {
 
   readonly isTrue = (code: string, { seed, forgotten }: Readonly<Record<string, unknown>>): boolean => {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.ledger.crashes.has(String(forgotten))
+    if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined
     const isShared = seed === BALANCER || String(seed).includes(DNS_NAME)
     const isBehindSeed = ({ host }: Application): boolean => isShared || host.address === seed
     return code === 'HEARSAY_SEED_UNREACHABLE' && (this.serving().length < 2 || !this.serving().some(isBehindSeed))

@@ -58,8 +58,11 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   }
 
   /** Waits until the crashes so far have been detected. Two undetected crashes are more than routine. */
-  const afterCrashes = (): Promise<void> =>
-    sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + DETECTION_MS - world.now)))
+  async function afterCrashes(): Promise<void> {
+    await sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + DETECTION_MS - world.now)))
+    const hasSuspect = ({ node }: Application): boolean => node.members().some(({ status }) => status === 'suspect')
+    while (serving().some(hasSuspect)) await sleep(500)
+  }
 
   const steps: Record<Step, () => Promise<void>> = {
     async deploy() {
