@@ -173,7 +173,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'durability --level saved --seed SEED',
-    seeds: [523, 921],
+    seeds: [523],
     reason: "another holder's write was attributed to load, or to a failed save",
   },
   { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
