@@ -216,3 +216,32 @@ it('a server that restarts repeatedly, before it has probed this member, causes 
   }
   expect(reports(ours, 'HEARSAY_MEMBER_NOT_ACCEPTED')).toEqual([0, false])
 })
+
+describe('after all servers have stopped', () => {
+  async function stopped(ourCount: number) {
+    const scene = new Scene()
+    const servers = await scene.servers('old')
+    const ours: Ours[] = []
+    for (const at of upTo(ourCount)) ours.push(await scene.ours(at + 1))
+    await scene.wait(10_000)
+    for (const { memberlist, process } of servers) await scene.finish(memberlist.leave()).then(() => process.crash())
+    await scene.wait(10_000)
+    return { scene, ours }
+  }
+
+  it('a server gets the ring although this member has reached it before its join', async () => {
+    const { scene, ours } = await stopped(1)
+    const server = await scene.member('old-0-0000000b', seeds[0]!, [])
+    await scene.wait(5000)
+    expect(server.memberlist.members()).toHaveLength(2)
+    await scene.finish(server.memberlist.join([ours[0]!.node.address]).then(() => server.kv.idle()))
+    expect(namesIn(server)).toEqual(generation('old'))
+  })
+
+  it('two members reconnect to a new cluster at their seed addresses, which stays clean', async () => {
+    const { scene, ours } = await stopped(2)
+    const [server] = await scene.servers('new')
+    await scene.wait(45_000)
+    for (const member of [server!, ...ours]) expect(namesIn(member)).toEqual(generation('new'))
+  })
+})

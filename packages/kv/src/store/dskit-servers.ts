@@ -71,7 +71,9 @@ export class DskitServers {
       for (let at = 0; at < Math.min(count, names.length); at++)
         host.exchangeWith?.(names[(first + at) % names.length]!)
     }
-    if (machine.foreignEntries.isRemembering) exchangeWithSome([...this.#known], 1)
+    // Another process may answer at the address of a suspect.
+    const alive = (): string[] => host.dskitMembers!().flatMap(({ name, isAlive }) => (isAlive ? [name] : []))
+    if (machine.foreignEntries.isRemembering) exchangeWithSome(alive(), 1)
     if (this.#hasAskedPeers) return
     // Only hearsay members can tell which entries are hearsay's, and in a deploy they are about to leave.
     this.#hasAskedPeers = true
