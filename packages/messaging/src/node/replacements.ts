@@ -15,7 +15,13 @@ export class Replacements {
 
   constructor(memberlist: Memberlist, messaging: Messaging) {
     this.#messaging = messaging
-    memberlist.on('member', ({ type, member }) => type === 'join' && remember(this.#current, member.name, true))
+    memberlist.on('member', ({ type, member: { name, address } }) => {
+      // Gossip about a process that crashed at its start may arrive after its successor has connected.
+      const isSuccessor = (other: string): boolean => other !== name && memberlist.member(other)?.address === address
+      if (type === 'join') remember(this.#current, name, true)
+      else if ((type === 'suspect' || type === 'fail') && messaging.connected().some(isSuccessor))
+        this.#current.delete(name)
+    })
   }
 
   /** Called when a connection opens. */
