@@ -227,7 +227,7 @@ export class PreviousAddress {
     now: number,
   ): boolean {
     if (this.#state === 'gone' && incarnation <= this.#incarnation) return true
-    if (!this.#context.policy.provenTakeover) return false
+    if (!this.#context.policy.provenTakeover) return false // mutant: take-over-name
     if (this.#state === 'gone' || this.#state === 'in-use') {
       this.#pingOther(formatAddress(address, port), now)
       return false

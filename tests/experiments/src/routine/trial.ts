@@ -57,11 +57,11 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     await admit()
   }
 
-  /** Waits until the crashes so far have been detected. Two undetected crashes are more than routine. */
-  async function afterCrashes(): Promise<void> {
+  /** Waits until no replica lists a member with one of these statuses, and any crash has been noticed. */
+  async function afterCrashes(...statuses: string[]): Promise<void> {
     await sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + DETECTION_MS - world.now)))
-    const hasSuspect = ({ node }: Application): boolean => node.members().some(({ status }) => status === 'suspect')
-    while (serving().some(hasSuspect)) await sleep(500)
+    const listsAny = ({ node }: Application): boolean => node.members().some(({ status }) => statuses.includes(status))
+    while (serving().some(listsAny)) await sleep(500)
   }
 
   const steps: Record<Step, () => Promise<void>> = {
@@ -83,7 +83,8 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       await job.stop()
     },
     async crash() {
-      await afterCrashes()
+      // Overlapping crashes are more than routine: a member that is still listed as dead delays the next verdict.
+      await afterCrashes('suspect', 'dead')
       const crashed = anyReplica()
       crashed.crash()
       if (serving().length === 0) ledger.writes.clear()
@@ -91,7 +92,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       await add(service.hasStaticSeeds ? crashed.host : undefined)
     },
     async 'crash loop'() {
-      await afterCrashes()
+      await afterCrashes('suspect')
       const host = service.newHost()
       for (let count = 0; count < 2; count++) {
         const looping = await service.start(host, true)
@@ -139,7 +140,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     }
     await sleep(3000 * random())
     await Promise.all(serving().map((replica) => replica.finishCalls()))
-    await afterCrashes()
+    await afterCrashes('suspect')
     await sleep(2 * REPLICATION_MS)
     serving().forEach(checkReplica)
     ledger.trace('FULL STOP')
