@@ -231,6 +231,7 @@ describe('after all servers have stopped', () => {
 
   it('a server gets the ring although this member has reached it before its join', async () => {
     const { scene, ours } = await stopped(1)
+    await scene.finish(ours[0]!.node.ring('application').join({ tokens: 4 }))
     const server = await scene.member('old-0-0000000b', seeds[0]!, [])
     await scene.wait(5000)
     expect(server.memberlist.members()).toHaveLength(2)

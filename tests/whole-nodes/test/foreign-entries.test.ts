@@ -367,9 +367,15 @@ describe("hearsay's own entries", () => {
     await scene.finish(server.memberlist.leave())
     server.process.crash()
     await scene.wait(5000)
-    const next = await scene.member('server-0000000b', seeds[0]!, [])
+    const next = await scene.server('restarted', seeds[0]!, [], 'server-0000000b')
     await scene.wait(10_000)
-    for (const { kv } of [next, deployed]) expect(kv.get(key, ringDesc)!.names()).toEqual(['worker-1', 'worker-3'])
+    for (const { kv } of [next, deployed])
+      expect(
+        kv
+          .get(key, ringDesc)!
+          .names()
+          .filter((name) => name !== 'restarted'),
+      ).toEqual(['worker-1', 'worker-3'])
   })
 
   it('keep locks and a stopped replica when the application restarts without dataDir, and then the server', async () => {
