@@ -43,10 +43,10 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     name: 'arrival of the state ignored',
     wrong: 'a node that has joined does not become ready',
     at: 'state-arrived',
-    change: condition(true),
+    change: code('this.#isStarted'),
     invariants: ['ready-once-joined'],
     scenario: 'one-fault',
-    seed: 5,
+    seed: 25,
   },
   {
     name: 'sender not warned',

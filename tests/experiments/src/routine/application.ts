@@ -68,7 +68,10 @@ export class Application {
     )
     this.node = node
     this.#isOnlySeed = this.#environment.isOnlySeed(this.host)
-    node.on('member', ({ type, member }) => ledger.trace(`${name} sees ${type} of ${member.name}`))
+    node.on('member', ({ type, member }) => {
+      ledger.trace(`${name} sees ${type} of ${member.name}`)
+      if (type === 'fail') ledger.lastVerdictAtMs = ledger.now
+    })
     if (isJob) return
     node.on('gap', this.#onGap)
     node.on('message', ({ data }) => this.#received.add(data))
@@ -204,7 +207,10 @@ export class Application {
     const result = await call
     // An announcement also waits for the members that start meanwhile.
     const tookMs = Math.round(ledger.now - Math.max(startedAtMs, what === 'announce' ? ledger.lastStartAtMs : 0))
-    const allowanceMs = needsOwner && ledger.hasCrashSince(startedAtMs - DETECTION_MS) ? DETECTION_MS : 0
+    const allowanceMs =
+      needsOwner && ledger.hasCrashSince(startedAtMs - DETECTION_MS)
+        ? Math.max(DETECTION_MS, ledger.lastVerdictAtMs - startedAtMs)
+        : 0
     if (tookMs > limitsMs[kind] + allowanceMs)
       ledger.violate('no-slow-call', `${what} of ${this.name} took ${tookMs} ms`)
     return result

@@ -25,6 +25,7 @@ export class Ledger {
   /** The names of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
   lastStartAtMs = 0
+  lastVerdictAtMs = 0
   readonly #world: World
 
   constructor(world: World) {

@@ -39,11 +39,10 @@ export class Orchestrator implements Environment {
 
   readonly serving = (): Application[] => this.#applications.filter(({ state }) => state === 'serving')
 
-  readonly isTrue = (code: string, { seed, forgotten }: Readonly<Record<string, unknown>>): boolean => {
+  readonly isTrue = (code: string, { seed, reason, forgotten }: Readonly<Record<string, unknown>>): boolean => {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.ledger.crashes.has(String(forgotten))
     if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined
-    const isShared = seed === BALANCER || String(seed).includes(DNS_NAME)
-    const isBehindSeed = ({ host }: Application): boolean => isShared || host.address === seed
+    const isBehindSeed = ({ host }: Application): boolean => seed === BALANCER || String(reason).includes(host.address)
     return code === 'HEARSAY_SEED_UNREACHABLE' && (this.serving().length < 2 || !this.serving().some(isBehindSeed))
   }
 
