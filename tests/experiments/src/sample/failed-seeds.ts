@@ -189,4 +189,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   { command: outages('one-fault'), seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
   { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
+  { command: 'routine --seed SEED', seeds: [397], reason: 'a replica in a crash loop did not count as replaced' },
+  { command: 'routine --seed SEED', seeds: [766], reason: 'queued gossip revived an instance that had left' },
 ]
