@@ -6,7 +6,7 @@ import { run } from '../src/chaos/tools.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-it('a seed address on the loopback interface passes requireJoin, but warns at the start and at a leave', async () => {
+it('a seed address on the loopback interface passes requireJoin, but warns at the start, and not of a loss', async () => {
   await using network = await Network.make('shared-address', 1)
   const { program, args } = network.commandIn(0, 'ip', ['address', 'add', '192.0.2.1/32', 'dev', 'lo'])
   await run(program, args)
@@ -21,5 +21,5 @@ it('a seed address on the loopback interface passes requireJoin, but warns at th
   expect(node.logged(/HEARSAY_SEED_ON_LOOPBACK/)).toHaveLength(1)
   await node.write('key', 'by', 'a')
   await node.leave()
-  expect(node.logged(/HEARSAY_STORE_NOT_TRANSFERRED/)).toHaveLength(1)
+  expect(node.logged(/HEARSAY_STORE_NOT_TRANSFERRED/)).toEqual([])
 })

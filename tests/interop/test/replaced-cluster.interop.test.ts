@@ -31,10 +31,13 @@ it.for([
   expect(node.kv.remembered(KEY)).toEqual(['old'])
   if (joinsItself) await after.join(node.address)
   else seed = after.address
+  await waitFor('the new server is listed', () => node.member('after')?.status === 'alive')
+  await after.register(KEY, 'new', [2])
+  await waitFor('the new entry arrives', () => node.kv.get(KEY, ringDesc)?.get('new') !== undefined)
   await waitFor('the ring is current', () => node.kv.remembered(KEY).length === 0)
   await sleep(2 * PUSH_PULL_MS)
-  const expected = joinsItself ? ['old'] : []
-  expect([await namesIn(after), node.kv.get(KEY, ringDesc)?.names() ?? []]).toEqual([expected, expected])
+  const expected = joinsItself ? ['new', 'old'] : ['new']
+  expect([await namesIn(after), node.kv.get(KEY, ringDesc)?.names().toSorted()]).toEqual([expected, expected])
 })
 
 it.for([
