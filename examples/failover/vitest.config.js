@@ -1,4 +1,7 @@
 import { defineProject } from 'vitest/config'
-import { nativeSources, shared } from '../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
-export default defineProject({ ...shared, test: { ...nativeSources, name: 'failover' } })
+export default defineProject({
+  ...shared,
+  test: { ...nativeSources, name: 'failover', testTimeout: usual.testTimeout },
+})
