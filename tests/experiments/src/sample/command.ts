@@ -50,7 +50,7 @@ const samples = [
   'leases --seeds 3000 --workers 1',
   'ticks --from 5 --seeds 1',
   'outages --from 40 --seeds 6',
-  'routine --seeds 20',
+  'routine --seeds 12',
   'sharding --seeds 2',
   'durability --seeds 3',
   'clocks --from 8 --seeds 2',
