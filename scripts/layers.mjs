@@ -82,6 +82,7 @@ const folders = {
     'node',
   ],
   'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
+  'packages/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'node'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|deprecated)\.ts$/.test(file)
 

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { decodeSnapshot, encodeSnapshot } from '../src/snapshots.ts'
+import { decodeSnapshot, encodeSnapshot } from '../src/copies/snapshots.ts'
 
 const moved = <T>(value: T): T => decodeSnapshot(encodeSnapshot(value)) as T
 

@@ -1,7 +1,7 @@
 /** Lists the live keys of all hosts. */
 import type { HearsayNode, MessagingError } from '@hearsay/node'
-import { ShardingError } from './errors.ts'
-import { parseShard, requestName, SHARD_COUNT } from './protocol.ts'
+import { ShardingError } from '../errors.ts'
+import { parseShard, requestName, SHARD_COUNT } from '../protocol.ts'
 import type { Shards } from './shards.ts'
 
 /** Key count at which no more shards are added to a response. */

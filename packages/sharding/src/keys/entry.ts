@@ -2,14 +2,14 @@
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { Fifo } from '@hearsay/runtime'
 import { detached, inCurrentContext, isThenable, messageOf } from '@hearsay/runtime/internal'
-import { type CallSource, Frame, frames, prefixOf } from './call-chain.ts'
-import type { Checkpoints } from './checkpoints.ts'
-import type { Copy } from './copy.ts'
-import { holderError } from './errors.ts'
-import { KeyStore, RefusedError, type StoreHost } from './key-store.ts'
-import type { CallReply, Refusal } from './protocol.ts'
-import { isOutline } from './snapshots.ts'
-import { inTime, TimeoutError } from './time-limit.ts'
+import { type CallSource, Frame, frames, prefixOf } from '../calls/call-chain.ts'
+import type { Copy } from '../copies/copy.ts'
+import { isOutline } from '../copies/snapshots.ts'
+import { holderError } from '../errors.ts'
+import type { CallReply, Refusal } from '../protocol.ts'
+import type { Checkpoints } from '../storage/checkpoints.ts'
+import { KeyStore, RefusedError, type StoreHost } from '../storage/key-store.ts'
+import { inTime, TimeoutError } from '../time-limit.ts'
 
 export interface EntryHost extends StoreHost {
   readonly counters: { calls: number }

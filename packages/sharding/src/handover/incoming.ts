@@ -2,10 +2,10 @@
 
 import { decodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
-import { Copy } from './copy.ts'
-import type { Entry } from './entry.ts'
-import { MAX_UNSETTLED_MS } from './key-store.ts'
-import type { Settings } from './options.ts'
+import { Copy } from '../copies/copy.ts'
+import type { Entry } from '../keys/entry.ts'
+import type { Shards } from '../keys/shards.ts'
+import type { Settings } from '../options.ts'
 import {
   HANDOVER_TIMEOUT_MS,
   MAX_DELIVERY_BYTES,
@@ -14,8 +14,8 @@ import {
   parseOffer,
   parsePiece,
   requestName,
-} from './protocol.ts'
-import type { Shards } from './shards.ts'
+} from '../protocol.ts'
+import { MAX_UNSETTLED_MS } from '../storage/key-store.ts'
 
 /** Maximum number of finished handovers remembered, so that a repeated offer or delivery gets the same response. */
 export const MAX_REMEMBERED_HANDOVERS = 4096

@@ -1,8 +1,8 @@
 /** The entries that a host adds to `node.problems()`. */
 import type { HearsayNode } from '@hearsay/node'
 import { messageOf } from '@hearsay/runtime/internal'
-import type { Outgoing } from './outgoing.ts'
-import type { Shards } from './shards.ts'
+import type { Outgoing } from '../handover/outgoing.ts'
+import type { Shards } from '../keys/shards.ts'
 
 export type Problem = ReturnType<HearsayNode['problems']>[number]
 

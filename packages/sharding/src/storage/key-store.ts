@@ -3,15 +3,10 @@
  * operations one at a time.
  */
 import { messageOf, pause } from '@hearsay/runtime/internal'
-import { Copy } from './copy.ts'
-import { at, type Difference, differences, isEqual, numberOf } from './differences.ts'
-import { isOpaque, withFields, withFlagsSet } from './fields.ts'
-import { hasHiddenProperties } from './hidden-state.ts'
-import type { Settings } from './options.ts'
-import type { PartitionWatch } from './partition-watch.ts'
-import { Doubt } from './protocol.ts'
-import type { Reports } from './reports.ts'
-import type { Rivals } from './rivals.ts'
+import { Copy } from '../copies/copy.ts'
+import { at, type Difference, differences, isEqual, numberOf } from '../copies/differences.ts'
+import { isOpaque, withFields, withFlagsSet } from '../copies/fields.ts'
+import { hasHiddenProperties } from '../copies/hidden-state.ts'
 import {
   hasAdvanced,
   hasOtherData,
@@ -22,10 +17,15 @@ import {
   isStep,
   isTime,
   type RowComparison,
-} from './row-comparison.ts'
+} from '../copies/row-comparison.ts'
+import { isOutline, isPartial, isSameBytes } from '../copies/snapshots.ts'
+import type { Settings } from '../options.ts'
+import type { PartitionWatch } from '../placement/partition-watch.ts'
+import type { Rivals } from '../placement/rivals.ts'
+import { Doubt } from '../protocol.ts'
+import type { Reports } from '../reports.ts'
+import { TimeoutError } from '../time-limit.ts'
 import { type Reading, readRow } from './row-reading.ts'
-import { isOutline, isPartial, isSameBytes } from './snapshots.ts'
-import { TimeoutError } from './time-limit.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
 const LATE_COMMIT_MS = 60_000

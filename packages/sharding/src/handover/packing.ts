@@ -1,11 +1,11 @@
 /** Decides how a key reaches the receiver of its shard: as a snapshot, through the database, or not at all. */
 import { backoff, pause, TimeLimit } from '@hearsay/runtime/internal'
-import type { Copy } from './copy.ts'
-import type { Entry } from './entry.ts'
-import { MAX_SNAPSHOT_BYTES } from './options.ts'
-import { Doubt, historyBytesOf, MAX_DELIVERY_BYTES } from './protocol.ts'
-import type { Shards } from './shards.ts'
-import { asPlainData, encodeDegraded, isOutline } from './snapshots.ts'
+import type { Copy } from '../copies/copy.ts'
+import { asPlainData, encodeDegraded, isOutline } from '../copies/snapshots.ts'
+import type { Entry } from '../keys/entry.ts'
+import type { Shards } from '../keys/shards.ts'
+import { MAX_SNAPSHOT_BYTES } from '../options.ts'
+import { Doubt, historyBytesOf, MAX_DELIVERY_BYTES } from '../protocol.ts'
 
 /** Bounds of the exponential backoff before a failed `save` is retried. */
 const FIRST_RETRY_MS = 50

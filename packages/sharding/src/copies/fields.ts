@@ -4,9 +4,9 @@
  */
 import { isUint8Array } from 'node:util/types'
 import { detached } from '@hearsay/runtime/internal'
+import type { Settings } from '../options.ts'
 import { applyDifferences, at, type Difference, isEqual, isRecord } from './differences.ts'
 import { mayHideState } from './hidden-state.ts'
-import type { Settings } from './options.ts'
 import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isPartial, isSameBytes } from './snapshots.ts'
 
 /** The field for what no property shows: the snapshot of the state with all other fields emptied. */

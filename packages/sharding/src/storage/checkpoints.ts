@@ -1,10 +1,10 @@
 /** Saves changed keys before their deadlines, and retries failed saves. Its cost follows the keys that are in use. */
 import { Fifo } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
+import type { Settings } from '../options.ts'
+import type { Reports } from '../reports.ts'
+import { timeSlices } from '../time-limit.ts'
 import type { KeyStore } from './key-store.ts'
-import type { Settings } from './options.ts'
-import type { Reports } from './reports.ts'
-import { timeSlices } from './time-limit.ts'
 
 /** Maximum number of concurrent `save` calls of a sharded state, each for checkpoints, retries and idle keys. */
 export const MAX_CONCURRENT_SAVES = 32

@@ -1,8 +1,8 @@
 /** Saves and unloads the keys that are idle, and the least recently used near `maxKeys`. */
-import { MAX_CONCURRENT_SAVES } from './checkpoints.ts'
+import { MAX_CONCURRENT_SAVES } from '../storage/checkpoints.ts'
+import { timeSlices } from '../time-limit.ts'
 import type { Entry } from './entry.ts'
 import type { Shards } from './shards.ts'
-import { timeSlices } from './time-limit.ts'
 
 /** Fractions of `maxKeys` at which unloading starts and stops. */
 const HIGH_WATER = 0.9

@@ -1,10 +1,10 @@
 /** Empties a leaving host. Its shards are handed over, or saved if no host takes them. */
 import { pause } from '@hearsay/runtime/internal'
+import type { Entry } from '../keys/entry.ts'
+import type { Shard, Shards } from '../keys/shards.ts'
+import { HANDOVER_TIMEOUT_MS } from '../protocol.ts'
 import type { Claims } from './claims.ts'
-import type { Entry } from './entry.ts'
 import type { Outgoing } from './outgoing.ts'
-import { HANDOVER_TIMEOUT_MS } from './protocol.ts'
-import type { Shard, Shards } from './shards.ts'
 
 const POLL_MS = 10
 /** How long saved keys remain callable, for the callbacks of other hosts and states that are stopping too. */

@@ -1,9 +1,9 @@
 /** Tracks whether other hosts may have served this member's keys, during a partition or while it was paused. */
 import type { TaggedMemberEvent } from '@hearsay/node'
-import type { Settings } from './options.ts'
+import type { Settings } from '../options.ts'
+import { Doubt } from '../protocol.ts'
+import type { System } from '../system.ts'
 import type { Placement } from './placement.ts'
-import { Doubt } from './protocol.ts'
-import type { System } from './system.ts'
 
 /** Time without a poll that counts as a pause. Declaring a member dead takes longer. */
 const PAUSE_MS = 3000

@@ -5,9 +5,9 @@
  */
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { backoff, pause } from '@hearsay/runtime/internal'
-import type { Settings } from './options.ts'
-import { type Claim, type ClaimReply, isShardList, parseClaim, requestName } from './protocol.ts'
-import type { Shard, Shards } from './shards.ts'
+import type { Shard, Shards } from '../keys/shards.ts'
+import type { Settings } from '../options.ts'
+import { type Claim, type ClaimReply, isShardList, parseClaim, requestName } from '../protocol.ts'
 
 const CLAIM_TIMEOUT_MS = 5000
 const FIRST_RETRY_MS = 10

@@ -1,6 +1,6 @@
 /** Tracks which method is making a call, so that a call cycle back to the same key fails instead of deadlocking. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { ShardingError } from './errors.ts'
+import { ShardingError } from '../errors.ts'
 
 let lastFrameId = 0
 

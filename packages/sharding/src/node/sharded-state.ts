@@ -2,21 +2,21 @@
 import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
 import { shown } from '@hearsay/runtime'
 import { detached, type NodeActivity } from '@hearsay/runtime/internal'
-import { Caller } from './caller.ts'
-import { ShardingError } from './errors.ts'
-import { Host } from './host.ts'
-import { listKeys } from './key-list.ts'
+import { Caller } from '../calls/caller.ts'
+import { ShardingError } from '../errors.ts'
+import { listKeys } from '../keys/key-list.ts'
 import {
   type Methods,
   type Settings,
   type ShardedClientOptions,
   type ShardedStateOptions,
   settingsOf,
-} from './options.ts'
-import { Placement } from './placement.ts'
+} from '../options.ts'
+import { Placement } from '../placement/placement.ts'
+import { MAX_KEY_LENGTH, UNLOAD } from '../protocol.ts'
+import { Host } from './host.ts'
 import type { CheckedName } from './plain-types.ts'
 import type { Problem } from './problems.ts'
-import { MAX_KEY_LENGTH, UNLOAD } from './protocol.ts'
 
 /** The methods of one key, without their first parameter. Each rejects with a {@link ShardingError}. */
 export type KeyMethods<M> = {

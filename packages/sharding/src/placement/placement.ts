@@ -3,7 +3,7 @@
  * acquired the shard.
  */
 import type { HearsayNode, Ring } from '@hearsay/node'
-import { SHARD_COUNT } from './protocol.ts'
+import { SHARD_COUNT } from '../protocol.ts'
 
 const TOKENS_PER_SHARD = 2 ** 32 / SHARD_COUNT
 

@@ -6,13 +6,13 @@ import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { droppable, Fifo, shown } from '@hearsay/runtime'
 import { detached, inCurrentContext } from '@hearsay/runtime/internal'
+import { fromHandler, ShardingError, type ShardingErrorCode } from '../errors.ts'
+import { DEFAULT_CALL_TIMEOUT_MS, type Settings } from '../options.ts'
+import type { Placement } from '../placement/placement.ts'
+import { type CallReply, MAX_ARGUMENTS, type Refusal, requestName, SHARD_COUNT, shardOf, UNLOAD } from '../protocol.ts'
+import type { Reports } from '../reports.ts'
 import { type CallSource, runningFrame } from './call-chain.ts'
-import { fromHandler, ShardingError, type ShardingErrorCode } from './errors.ts'
 import { followNested } from './nested-calls.ts'
-import { DEFAULT_CALL_TIMEOUT_MS, type Settings } from './options.ts'
-import type { Placement } from './placement.ts'
-import { type CallReply, MAX_ARGUMENTS, type Refusal, requestName, SHARD_COUNT, shardOf, UNLOAD } from './protocol.ts'
-import type { Reports } from './reports.ts'
 
 /** Bounds of the exponential backoff before refused calls are resent. */
 const FIRST_RETRY_MS = 2

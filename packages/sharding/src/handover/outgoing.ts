@@ -8,11 +8,10 @@ import { encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { Fifo, shown } from '@hearsay/runtime'
 import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
-import type { Claims } from './claims.ts'
-import type { Copy } from './copy.ts'
-import type { Entry } from './entry.ts'
-import type { Settings } from './options.ts'
-import { Packing } from './packing.ts'
+import type { Copy } from '../copies/copy.ts'
+import type { Entry } from '../keys/entry.ts'
+import type { Shard, Shards } from '../keys/shards.ts'
+import type { Settings } from '../options.ts'
 import {
   type DeliveredKey,
   type Delivery,
@@ -24,8 +23,9 @@ import {
   type Offer,
   type Piece,
   requestName,
-} from './protocol.ts'
-import type { Shard, Shards } from './shards.ts'
+} from '../protocol.ts'
+import type { Claims } from './claims.ts'
+import { Packing } from './packing.ts'
 
 /**
  * Key count at which no more shards are added to an offer, since calls to its keys are blocked until they are

@@ -1,15 +1,15 @@
 /** The shards of this member, and their keys. */
 import type { HearsayNode } from '@hearsay/node'
 import { OrderedMap } from '@hearsay/runtime'
-import { Checkpoints } from './checkpoints.ts'
+import { RowComparison } from '../copies/row-comparison.ts'
+import type { Settings } from '../options.ts'
+import { PartitionWatch } from '../placement/partition-watch.ts'
+import type { Placement } from '../placement/placement.ts'
+import { Rivals } from '../placement/rivals.ts'
+import { type Refusal, SHARD_COUNT, shardOf } from '../protocol.ts'
+import { Reports } from '../reports.ts'
+import { Checkpoints } from '../storage/checkpoints.ts'
 import { Entry, type EntryHost, type EntryShard } from './entry.ts'
-import type { Settings } from './options.ts'
-import { PartitionWatch } from './partition-watch.ts'
-import type { Placement } from './placement.ts'
-import { type Refusal, SHARD_COUNT, shardOf } from './protocol.ts'
-import { Reports } from './reports.ts'
-import { Rivals } from './rivals.ts'
-import { RowComparison } from './row-comparison.ts'
 
 export class Shard implements EntryShard {
   readonly index: number

@@ -5,10 +5,10 @@
 import { createHash } from 'node:crypto'
 import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
-import type { Copy } from './copy.ts'
-import type { Settings } from './options.ts'
+import type { Copy } from '../copies/copy.ts'
+import type { Settings } from '../options.ts'
+import { type RivalQuery, requestName } from '../protocol.ts'
 import type { Placement } from './placement.ts'
-import { type RivalQuery, requestName } from './protocol.ts'
 
 /** How long the checks of one epoch wait for hosts that this member has yet to meet again. */
 const REUNION_MS = 5000

@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto'
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
+import type { Settings } from '../options.ts'
+import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from '../protocol.ts'
 import { applyDifferences, at, type Difference, differences } from './differences.ts'
 import { fieldsOf, migrated, withFields } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
-import type { Settings } from './options.ts'
-import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
 import { isRemoval, type Known } from './row-comparison.ts'
 import {
   decodeSnapshot,

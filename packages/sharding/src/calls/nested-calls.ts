@@ -4,11 +4,11 @@
  */
 import { droppable } from '@hearsay/runtime'
 import { asyncStack } from '@hearsay/runtime/internal'
+import type { ShardingError } from '../errors.ts'
+import type { Reports } from '../reports.ts'
+import type { System } from '../system.ts'
+import { AWAITING_FUNCTION } from '../time-limit.ts'
 import type { Frame } from './call-chain.ts'
-import type { ShardingError } from './errors.ts'
-import type { Reports } from './reports.ts'
-import type { System } from './system.ts'
-import { AWAITING_FUNCTION } from './time-limit.ts'
 
 const FIRST_PROBE_MS = 10
 const LAST_PROBE_MS = 250

@@ -1,8 +1,16 @@
 /** Loads the row of a live copy, and separates what `load` itself changes from what a writer has changed. */
-import type { Copy } from './copy.ts'
-import { applyDifferences, at, type Difference, differences, isEqual, lengthOf, numberOf } from './differences.ts'
-import { type Comparison, isSameIn, isStep, isTime, type RowComparison } from './row-comparison.ts'
-import { isSameBytes } from './snapshots.ts'
+import type { Copy } from '../copies/copy.ts'
+import {
+  applyDifferences,
+  at,
+  type Difference,
+  differences,
+  isEqual,
+  lengthOf,
+  numberOf,
+} from '../copies/differences.ts'
+import { type Comparison, isSameIn, isStep, isTime, type RowComparison } from '../copies/row-comparison.ts'
+import { isSameBytes } from '../copies/snapshots.ts'
 
 export interface Reading extends Comparison {
   readonly row: Copy
