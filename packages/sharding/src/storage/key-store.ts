@@ -26,6 +26,7 @@ import { Doubt } from '../protocol.ts'
 import type { Reports } from '../reports.ts'
 import { TimeoutError } from '../time-limit.ts'
 import { type Reading, readRow } from './row-reading.ts'
+import { assertWritten } from './save-result.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
 const LATE_COMMIT_MS = 60_000
@@ -448,8 +449,7 @@ export class KeyStore {
       const write = (): Promise<unknown> => this.#entry.callBack(() => save!(key, state))
       const result = await (this.#unstoredFlags ? withFlagsSet(state, this.#unstoredFlags, write) : write())
       if (result === false) throw new RefusedError()
-      if (durable && result === 0)
-        throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
+      if (durable && result !== state) assertWritten(result)
     } catch (error) {
       host.unsavedStates.add(state)
       // If this save has committed, no read-back will show what it has overwritten.
