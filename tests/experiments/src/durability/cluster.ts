@@ -26,7 +26,7 @@ export class Cluster implements Environment {
   constructor(level: Level, seed: number) {
     this.#world = new World({ seed })
     this.random = this.#world.random(level)
-    this.setup = randomSetup(level, this.random)
+    this.setup = randomSetup(level, this.random, this.#world.random('rows'))
     this.shape = shapes[this.setup.shape]()
     const maxDelayMs = this.pick([1, 5, 20])
     const delays = this.#world.random('delays')

@@ -5,6 +5,8 @@ import type { Ledger, Write } from './ledger.ts'
 export interface Row {
   readonly version: number
   readonly ops: readonly number[]
+  readonly setting: number
+  readonly updatedAt: number
 }
 
 export const DATABASE_FAULTS = [
@@ -17,6 +19,7 @@ export const DATABASE_FAULTS = [
 ] as const
 export type DatabaseFault = (typeof DATABASE_FAULTS)[number]
 
+const EPOCH_MS = 1.8e12
 const MAX_LATENCY_MS = 20
 
 export class Database {
@@ -49,7 +52,7 @@ export class Database {
   }
 
   row(key: string): Row {
-    return this.#rows.get(key) ?? { version: 0, ops: [] }
+    return this.#rows.get(key) ?? { version: 0, ops: [], setting: 0, updatedAt: EPOCH_MS }
   }
 
   async read(key: string): Promise<Row | 'error'> {
@@ -71,7 +74,12 @@ export class Database {
     const outcome = this.#sleep(atMs - this.#world.now).then(() => {
       if (version !== undefined && version !== this.row(key).version) return 'refused'
       this.#ledger.committed(write, this.row(key).ops)
-      this.#rows.set(key, { version: version === undefined ? 0 : version + 1, ops: [...ops] })
+      this.#rows.set(key, {
+        version: version === undefined ? 0 : version + 1,
+        ops: [...ops],
+        setting: write.setting,
+        updatedAt: EPOCH_MS + Math.round(this.#world.now),
+      })
       return isResponseLost ? 'error' : 'committed'
     })
     return isLate ? 'error' : outcome

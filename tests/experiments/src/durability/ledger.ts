@@ -1,7 +1,7 @@
 /** The record of every call, kept outside the members, and the invariants of the three levels of durability. */
 import type { World } from '@hearsay/simulator'
 import { Journal } from '../sharding/journal.ts'
-import type { Setup } from './setup.ts'
+import { SETTING_KEY, type Setup } from './setup.ts'
 
 const DEFAULT_SAVE_INTERVAL_MS = 5000
 const METHOD_TIMEOUT_MS = 10_000
@@ -22,6 +22,7 @@ export interface Process {
 export interface Write {
   readonly key: string
   readonly ops: readonly number[]
+  readonly setting: number
   readonly by: Process
   readonly sentAtMs: number
   /** What the same process last loaded or saved. */
@@ -68,6 +69,10 @@ export class Ledger extends Journal {
   readonly #committed = new Set<string>()
   /** The contents of the saves that have not succeeded. Repeating one is right, even if it has committed. */
   readonly #unconfirmed = new Set<string>()
+  /** Every value that the row of {@link SETTING_KEY} has had. */
+  readonly #settings: number[] = [0]
+  /** The calls that have set a value, in the order in which they ran. */
+  readonly #sets: { readonly id: number; readonly value: number; readonly on: Process }[] = []
   #lastId = 0
   #wasSplit = false
   #seedless: Process | undefined
@@ -140,6 +145,25 @@ export class Ledger extends Journal {
     for (const op of this.#known(predecessors)) hold(op, on)
   }
 
+  ranSet(id: number, value: number, held: number, on: Process): void {
+    this.note(`${on.label} sets ${held} to ${value} in call ${id}`)
+    this.count(value === held ? 'sets of the value held' : 'sets of a new value')
+    this.#sets.push({ id, value, on })
+  }
+
+  /**
+   * Begins a durable call that sets a value, and returns the check of its acknowledgement: at some time during the
+   * call, the row had that value, or that of a later call on the same holder, with which it can have shared a save.
+   */
+  setting(id: number): () => void {
+    const from = this.#settings.length - 1
+    return () => {
+      const since = this.#sets.slice(this.#sets.findIndex((each) => each.id === id))
+      const isInRow = since.some(({ value, on }) => on === since[0]!.on && this.#settings.includes(value, from))
+      this.require(isInRow, 'nothing-lost', () => `call ${id} resolved, but the row never had its value`)
+    }
+  }
+
   merged(ids: readonly number[], on: Process): void {
     for (const op of this.#known(ids)) {
       op.appliedAtMs = this.now
@@ -161,6 +185,7 @@ export class Ledger extends Journal {
 
   /** Checks a call of `save`. */
   saving({ key, ops, by, stored }: Write): void {
+    if (key === SETTING_KEY) return
     // After a fault, a process may not know what another one has saved.
     const isUnchanged =
       ops.length === 0 || `${ops}` === `${stored}` || (!this.#hadFault && this.#committed.has(`${ops}`))
@@ -179,6 +204,7 @@ export class Ledger extends Journal {
 
   committed(write: Write, previous: readonly number[]): void {
     this.note(`database commits ${write.key} ${summary(write.ops)} of ${write.by.label}`)
+    if (write.key === SETTING_KEY) this.#settings.push(write.setting)
     this.#committed.add(`${write.ops}`)
     for (const op of this.#known(previous)) op.overwrittenBy = write
     for (const op of this.#known(write.ops)) {

@@ -3,14 +3,15 @@ import { createNode, type HearsayNode } from '@hearsay/node'
 import { type ShardedState, type ShardingError, shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
 import { overriding } from '../sharding/confused-ring.ts'
-import type { Database } from './database.ts'
+import type { Database, Row } from './database.ts'
 import { type Ledger, type Process, summary } from './ledger.ts'
-import { KEYS, pick, type Setup, WRITTEN_KEYS } from './setup.ts'
+import { KEYS, pick, SETTING_KEY, type Setup, WRITTEN_KEYS } from './setup.ts'
 import type { Data, Shape } from './shapes.ts'
 
 /** Mean interval between the bursts of calls in the whole cluster. */
 const BURST_INTERVAL_MS = 400
 const MAX_CALLS_IN_FLIGHT = 24
+const LOADED_MESSAGES = 5
 const MAX_RESPONSE_MS = 10
 
 export interface Environment {
@@ -27,11 +28,16 @@ export interface Environment {
 interface Room {
   version: number
   data: Data
+  setting: number
+  /** One item for each operation, if the database does not return exactly what was saved. */
+  messages?: { op: number; id?: number }[]
+  updatedAt?: number
 }
 
 interface RoomMethods {
   append(room: Room, key: string, op: number): void
   appendSlowly(room: Room, key: string, op: number): Promise<void>
+  set(room: Room, op: number, value: number): Promise<void>
   read(room: Room, key: string): number[]
 }
 
@@ -70,6 +76,7 @@ export class Service implements Process {
       const ops = shape.decode(key, room.data)
       ledger.ran(key, op, ops, this)
       room.data = shape.encode(key, [...ops, op])
+      room.messages?.push({ op })
     }
     ledger.note(`${this.label} starts`)
     this.node = await createNode({ ...this.process.options, name: this.name, join, logger: false })
@@ -85,6 +92,11 @@ export class Service implements Process {
       methods: {
         append,
         appendSlowly: (room, key, op) => this.#sleep(30).then(() => append(room, key, op)),
+        set: async (room, op, value) => {
+          ledger.ranSet(op, value, room.setting, this)
+          room.setting = value
+          await this.#sleep(15)
+        },
         read: (room, key) => [...shape.decode(key, room.data)],
       },
     })
@@ -135,8 +147,22 @@ export class Service implements Process {
       for (let count = isSilent ? 0 : pick(this.#random, [1, 1, 1, 3]); count > 0; count--)
         if (mayWrite && this.#random() < 0.75) void this.append(key)
         else void this.#track(key, async () => ledger.replied(key, await this.rooms.for(key).read(key)))
+      if (setup.level === 'durable' && this.traffic === 'writes' && !isSilent) await this.#setTwice()
       await this.#sleep(2 * BURST_INTERVAL_MS * setup.hostCount)
     }
+  }
+
+  /** The second call tends to arrive while the first one loads or runs. */
+  async #setTwice(): Promise<void> {
+    const value = pick(this.#random, [0, 1])
+    const set = async (op: number): Promise<void> => {
+      const acknowledged = this.#environment.ledger.setting(op)
+      await this.rooms.for(SETTING_KEY).set(op, value)
+      acknowledged()
+    }
+    void this.#track(SETTING_KEY, set)
+    await this.#sleep(40)
+    if (this.traffic === 'writes') void this.#track(SETTING_KEY, set)
   }
 
   async #track(key: string, call: (op: number) => Promise<void>): Promise<boolean> {
@@ -154,14 +180,19 @@ export class Service implements Process {
   }
 
   async #load(key: string): Promise<Room> {
-    const { ledger, database, shape } = this.#environment
+    const { ledger, database, setup, shape } = this.#environment
     const row = this.reachesDatabase ? await database.read(key) : 'error'
     // The response passes through the event loop of this process, which may be paused or have crashed.
     await this.#sleep(MAX_RESPONSE_MS)
     ledger.note(`${this.label} loads ${key} ${row === 'error' ? row : `${summary(row.ops)} v${row.version}`}`)
     if (row === 'error') throw new Error('database error')
     this.#stored.set(key, row.ops)
-    return { version: row.version, data: shape.encode(key, row.ops) }
+    return {
+      version: row.version,
+      data: shape.encode(key, row.ops),
+      setting: row.setting,
+      ...inexactFields(row, setup),
+    }
   }
 
   async #save(key: string, room: Room): Promise<boolean> {
@@ -169,6 +200,7 @@ export class Service implements Process {
     const write = {
       key,
       ops: shape.decode(key, room.data),
+      setting: room.setting,
       by: this,
       sentAtMs: ledger.now,
       stored: this.#stored.get(key),
@@ -198,6 +230,7 @@ export class Service implements Process {
     ledger.count('merges')
     ledger.merged(missing, this)
     kept.data = shape.encode(key, [...keptOps, ...missing])
+    kept.messages?.push(...missing.map((op) => ({ op })))
   }
 
   #warn(message: string, { code, key }: Readonly<Record<string, unknown>> = {}): void {
@@ -226,4 +259,9 @@ export class Service implements Process {
   #sleep(maxMs: number): Promise<void> {
     return new Promise((resolve) => this.process.options.system.arm(this.#random() * maxMs, resolve))
   }
+}
+
+function inexactFields({ ops, updatedAt }: Row, { rows }: Setup): Partial<Room> {
+  if (rows === 'added fields') return { messages: ops.map((op, index) => ({ op, id: index + 1 })), updatedAt }
+  return rows === 'truncated' ? { messages: ops.slice(-LOADED_MESSAGES).map((op) => ({ op })) } : {}
 }

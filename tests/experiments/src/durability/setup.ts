@@ -6,10 +6,14 @@ export type Level = (typeof LEVELS)[number]
 
 export const WRITTEN_KEYS: readonly string[] = ['a', 'b', 'c', 'd', 'e'].map((name) => `room-${name}`)
 export const KEYS: readonly string[] = [...WRITTEN_KEYS, 'read-only']
+/** The key on which durable calls set a value. */
+export const SETTING_KEY = 'setting'
 
 export interface Setup {
   readonly level: Level
   readonly shape: keyof typeof shapes
+  /** How the result of `load` differs from what was saved. */
+  readonly rows: 'exact' | 'added fields' | 'truncated'
   readonly hostCount: number
   /** Whom members join: all addresses, the first one, or the first one while that member itself has no seeds. */
   readonly seeds: 'all' | 'first' | 'first, which has none'
@@ -28,10 +32,12 @@ export interface Setup {
 export const pick = <const Item>(random: () => number, items: readonly Item[]): Item =>
   items[Math.floor(random() * items.length)]!
 
-export function randomSetup(level: Level, random: () => number): Setup {
+/** `rowRandom` is a separate sequence, so that recorded seeds keep their episodes. */
+export function randomSetup(level: Level, random: () => number, rowRandom: () => number): Setup {
   const isConditional = level === 'durable' || (level === 'saved' && random() < 0.6)
   return {
     level,
+    rows: level === 'memory' ? 'exact' : pick(rowRandom, ['exact', 'exact', 'added fields', 'truncated']),
     hostCount: pick(random, [1, 2, 2, 2, 2, 3, 3, 3, 4, 5]),
     seeds: pick(random, ['all', 'all', 'first', 'first', 'first, which has none']),
     versioning: isConditional ? pick(random, ['before the write', 'after the write', 'after the write']) : 'none',
