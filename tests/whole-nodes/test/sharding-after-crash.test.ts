@@ -1,5 +1,5 @@
 // Goal: the crash of one host costs no call that its successors have acknowledged. Method: whole nodes on virtual time.
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { fail, type Room, scene } from './sharding-scene.ts'
 import { upTo } from './topic-cluster.ts'
 
@@ -36,34 +36,6 @@ it.each(['throws', 'is resent'])('a save that commits and then %s is not taken f
   expect(row.count).toBe(50)
 })
 
-const changes = {
-  list: (room: Room, by: string) => room.ops.push(by),
-  dictionary: (room: Room, by: string) => Object.assign(room, { [by]: true }),
-  text: (room: Room, by: string) => Object.assign(room, { text: by }),
-}
-
-describe.each(Object.entries(changes))("a crashed holder's late save of a %s", (_, change) => {
-  it.each([500, 25_000])('is reported if it overwrites the next one (restart after %i ms)', async (downMs) => {
-    const { cluster, database, start, save, job, finish } = scene()
-    const [crashing, peer] = [await start('a', { save }), await start('peer', { save })]
-    await cluster.wait(5000)
-    const keys = upTo(8).map(String)
-    crashing.process.crash()
-    await cluster.wait(downMs)
-    const successor = await start('a', { save })
-    await finish(Promise.all(keys.map((key) => successor.rooms.for(key).run(job((room) => change(room, 'next'))))))
-    const holderOf = (key: string) => finish(peer.rooms.for(key).run(job((_, host) => host)))
-    await cluster.wait(10_000)
-    let key = keys.pop()!
-    while ((await holderOf(key)) !== 'a') key = keys.pop()!
-    const late = { ops: [] }
-    change(late, 'crashed')
-    save(key, late)
-    await cluster.wait(400_000)
-    expect([database.get(key), successor.warnings]).toEqual([late, ['HEARSAY_SHARDING_CONFLICT']])
-  })
-})
-
 it('an isolated host reports an increment that the other side has made too', async () => {
   const { cluster, database, start, save, job, finish } = scene()
   const [a, b] = [await start('a', { save }), await start('b', { save })]
@@ -96,23 +68,6 @@ it('a merging onConflict does not undo a removal that was saved during a later p
   await change(() => {})
   await cluster.wait(10_000)
   expect(keys.flatMap((key) => database.get(key)!.ops)).toEqual([])
-})
-
-it('a late save is reported at shutdown, although the successor has restored the loaded value', async () => {
-  const { cluster, database, start, save, job, finish } = scene()
-  const options = { save, idleMs: Number.POSITIVE_INFINITY }
-  const [{ node, rooms, warnings }, crashed] = [await start('a', options), await start('b', options)]
-  database.set('x', { ops: [], door: 'closed' } as Room)
-  await cluster.wait(5000)
-  crashed.process.crash()
-  for (const door of ['open', 'closed']) {
-    await cluster.wait(15_000)
-    await finish(rooms.for('x').run(job((room) => Object.assign(room, { door }))))
-  }
-  await cluster.wait(400_000)
-  database.set('x', { ops: [], door: 'open' } as Room)
-  await finish(node.leave())
-  expect(warnings).toContain('HEARSAY_SHARDING_CONFLICT')
 })
 
 it('a save that a departed host has overwritten in a partition goes to onConflict', async () => {

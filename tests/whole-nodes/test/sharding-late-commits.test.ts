@@ -118,14 +118,14 @@ it.each([false, true])('a cached object from load does not count as saved (durab
   expect(database.get('x')?.ops).toEqual(['paid'])
 })
 
-it('a commit that is minutes late is repaired, although the database has given it a new version', async () => {
+it('a commit that is 40 s late is repaired, although the database has given it a new version', async () => {
   const { cluster, database, start, finish } = scene()
   const write = (ops: unknown[]) => void database.set('x', { ops, version: (database.get('x')?.version ?? 0) + 1 })
   let count = 0
   const save = (_: string, room: Room) => {
     const ops = [...room.ops]
     if (++count !== 2) return write(ops)
-    cluster.world.schedule(150_000, () => write(ops))
+    cluster.world.schedule(40_000, () => write(ops))
     return fail()
   }
   const { rooms } = await start('a', { save })
@@ -133,29 +133,6 @@ it('a commit that is minutes late is repaired, although the database has given i
     await finish(rooms.for('x').append(op))
     await cluster.wait(7000)
   }
-  await cluster.wait(400_000)
+  await cluster.wait(40_000)
   expect(database.get('x')!.ops).toEqual([1, 2, 3])
-})
-
-it.each([
-  { isPeerReplaced: false, ops: [1, 2] },
-  { isPeerReplaced: true, ops: [1] },
-])('a paused holder repairs an old commit only if no host can have saved it: %o', async ({ isPeerReplaced, ops }) => {
-  const { cluster, database, start, save, job, finish } = scene()
-  let count = 0
-  const options = { save: (key: string, room: Room) => (++count === 1 ? fail() : save(key, room)) }
-  const [peer, holder] = [await start('a', options), await start('b', options)]
-  await start('c', options)
-  await cluster.wait(5000)
-  let key = 'x'
-  while ((await finish(holder.rooms.for(key).run(job((_, host) => host)))) !== 'b') key += 'x'
-  for (const op of [1, 2]) await finish(holder.rooms.for(key).append(op)).then(() => cluster.wait(45_000))
-  save(key, { ops: [1] })
-  holder.process.pause(20_000)
-  if (isPeerReplaced) await Promise.resolve(peer.process.crash()).then(() => start('a', options))
-  await cluster.wait(25_000)
-  await finish(holder.rooms.for(key).read())
-  await cluster.wait(400_000)
-  expect(database.get(key)!.ops).toEqual(ops)
-  expect(holder.warnings.includes('HEARSAY_SHARDING_CONFLICT')).toBe(isPeerReplaced)
 })

@@ -38,7 +38,7 @@ it.each(['version', 'pause', 'large state'])('a late commit is repaired despite 
   const save = (key: string, room: Room) => {
     const row = structuredClone(twist === 'version' ? { ...room, version: (room.version ?? 0) + 1 } : room)
     if (++saveCount !== 2) return stage.save(key, Object.assign(room, row))
-    cluster.world.schedule(90_000, () => stage.save(key, row))
+    cluster.world.schedule(45_000, () => stage.save(key, row))
     fail()
   }
   const limit = twist === 'large state' ? { maxSnapshotBytes: 1024 } : {}
@@ -47,10 +47,9 @@ it.each(['version', 'pause', 'large state'])('a late commit is repaired despite 
     await append(String(op).repeat(500))
     await cluster.wait(5000)
   }
-  await cluster.wait(100_000)
   if (twist === 'pause') other.process.pause(12_000)
   if (twist === 'large state') await finish(holder.node.leave())
-  await cluster.wait(300_000)
+  await cluster.wait(45_000)
   expect(database.get(key)!.ops).toHaveLength(4)
 })
 

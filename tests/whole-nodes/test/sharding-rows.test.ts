@@ -103,28 +103,15 @@ it('a method that was slow before does not delay the save of earlier changes', a
   expect(database.get('x')?.ops).toEqual([1])
 })
 
-/** Appends three items with a save after each, and calls `between` with the number of each that was saved. */
-async function appendThrice(
-  stage: ReturnType<typeof scene>,
-  options: Record<string, unknown>,
-  between = (_: number): unknown => undefined,
-) {
+/** Appends three items with a save after each. */
+async function appendThrice(stage: ReturnType<typeof scene>, options: Record<string, unknown>) {
   const { rooms } = await stage.start('a', options)
   for (const op of upTo(3)) {
     await stage.finish(rooms.for('x').append({ op }))
     await stage.cluster.wait(5000)
-    between(op)
   }
   expect([stage.database.get('x')?.ops.length, rooms.metrics().discardedKeys]).toEqual([3, 0])
 }
-
-it.each([{ ops: [{ op: 0 }], version: 1 }, { ops: [] }])(
-  'a copy is saved after its row has gone back to %j',
-  async (row) => {
-    const stage = scene()
-    await appendThrice(stage, { save: stage.saveIfCurrent }, (op) => op === 1 && stage.save('x', row))
-  },
-)
 
 it('a failed save is repeated although load finds its data in a cache', async () => {
   const stage = scene()

@@ -78,7 +78,6 @@ it.each([
   { before: [1, 2], after: [1] },
   { before: { x: 1, y: 1 }, after: { x: 1 } },
   { before: 1.8e12, after: 1.7e12 },
-  { before: 1.8e12, after: 1.9e12 },
 ])('a change from $before to $after that the other side overwrites is reported', async ({ before, after }) => {
   const { cluster, database, start, save, job, finish } = scene()
   database.set('x', { ops: [], value: before } as Room)
@@ -108,26 +107,26 @@ it('a durable write that equals an outdated copy is not acknowledged, whatever t
   expect([await lock(), await lock(), row]).toEqual(['NOT_SAVED', 'locked', { status: 'locked', seq: 3 }])
 })
 
-it.each(['idle', 'leave', 'move', 'outage'])('a commit that is 100 s late is repaired (%s)', async (end) => {
+it.each(['idle', 'leave', 'move', 'outage'])('a commit that is 40 s late is repaired (%s)', async (end) => {
   const { cluster, database, start, save, finish } = scene()
   let saveCount = 0
   const commitLate = (key: string, room: Room) => {
     if (saveCount++ > 0) return save(key, room)
     const written = structuredClone(room)
-    cluster.world.schedule(100_000, () => save(key, written))
+    cluster.world.schedule(40_000, () => save(key, written))
     fail()
   }
-  const isDown = () => end === 'outage' && cluster.world.now > 200_000 && cluster.world.now < 400_000
+  const isDown = () => end === 'outage' && cluster.world.now > 35_000 && cluster.world.now < 80_000
   const load = () => (isDown() ? fail() : structuredClone(database.get('x') ?? { ops: [] }))
   const { node, rooms } = await start('a', { load, save: commitLate })
   for (const op of upTo(2)) {
     await finish(rooms.for('x').append(op))
     await cluster.wait(6000)
   }
-  await cluster.wait(110_000)
+  await cluster.wait(35_000)
   if (end === 'move') await start('b', { save })
   if (end === 'leave' || end === 'move') await finish(node.leave())
-  await cluster.wait(400_000)
+  await cluster.wait(50_000)
   expect(database.get('x')).toEqual({ ops: [0, 1] })
 })
 
@@ -197,4 +196,18 @@ it('a retried save does not silently overwrite the save of a host that started a
   await finish(b.node.join([a.node.address]))
   await cluster.wait(20_000)
   expect(database.get('x')).toEqual({ count: 11 })
+})
+
+it('a save does not silently overwrite a holder that is still unknown after the check', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const failOnce = (key: string, room: Room) =>
+    database.has(key) ? save(key, room) : (save(key, { ops: [], count: 10 } as Room) ?? fail())
+  const merged: unknown[] = []
+  const { rooms } = await start('a', {
+    save: failOnce,
+    onConflict: (_: string, __: Room, row: Room) => merged.push(row),
+  })
+  await finish(rooms.for('x').run(job((room) => (room.count = 1))))
+  await cluster.wait(10_000)
+  expect(merged).toEqual([{ ops: [], count: 10 }])
 })

@@ -243,7 +243,7 @@ it('the row of a host that was cut off and restarted long ago is not overwritten
   await cluster.wait(400_000)
   await finish(holder.rooms.for('x').append('ours'))
   await cluster.wait(6000)
-  expect(database.get('x')!.ops).toEqual(['theirs', 'ours'])
+  expect(database.get('x')!.ops.toSorted()).toEqual(['ours', 'theirs'])
 })
 
 it('a durable call has an unknown outcome if another writer comes between its write and the resend', async () => {

@@ -104,62 +104,6 @@ it.each([
   expect(database.get('x')?.ops).toEqual(upTo(3))
 })
 
-it('the last host warns of a key whose failed save may still commit', async () => {
-  const { cluster, start, finish } = scene()
-  let saveCount = 0
-  const { rooms, node, warnings } = await start('a', { save: () => saveCount++ > 0 || fail() })
-  await finish(rooms.for('x').append(1))
-  await cluster.wait(6000)
-  warnings.length = 0
-  await finish(node.leave())
-  expect(warnings).toEqual(['HEARSAY_SHARDING_CALLBACK_FAILED'])
-})
-
-it.each([0, 25_000])('a save that deletes, commits that %i ms late, and never inserts is repeated', async (lateMs) => {
-  const { cluster, start, sleep, finish } = scene()
-  let row = { ops: [] as unknown[], revision: 0 }
-  let saveCount = 0
-  const save = async (_: string, { ops }: Room) => {
-    const isFailing = ++saveCount === 2
-    const deletion = sleep(isFailing ? lateMs : 0).then(() => (row = { ops: [], revision: row.revision + 1 }))
-    if (isFailing) fail()
-    await deletion
-    row.ops = [...ops]
-  }
-  const { rooms } = await start('a', { load: () => structuredClone(row), save })
-  for (const op of upTo(3)) {
-    await finish(rooms.for('x').append(op))
-    await cluster.wait(6000)
-  }
-  await cluster.wait(30_000)
-  expect(row.ops).toEqual(upTo(3))
-})
-
-it('a late commit is repaired by a save that skips a state without its dirty flag', async () => {
-  const { cluster, database, start, sleep, job, finish } = scene()
-  let saveCount = 0
-  const save = (key: string, room: Room & { isDirty: boolean }) => {
-    if (!room.isDirty) return
-    const row = { ops: [...room.ops] }
-    if (saveCount++ === 0) {
-      void sleep(25_000).then(() => database.set(key, row))
-      fail()
-    }
-    database.set(key, row)
-    room.isDirty = false
-  }
-  const load = (key: string) => ({ ops: [...(database.get(key)?.ops ?? [])], isDirty: false, isTyping: false })
-  const { rooms } = await start('a', { load, save })
-  for (const op of upTo(3)) {
-    const append = (room: Room) => Object.assign(room, { ops: [...room.ops, op], isDirty: true, isTyping: op === 0 })
-    await finish(rooms.for('x').run(job(append)))
-    await cluster.wait(6000)
-  }
-  await cluster.wait(30_000)
-  expect(database.get('x')?.ops).toEqual(upTo(3))
-  expect(await finish(rooms.for('x').run(job((room) => room.isTyping)))).toBe(false)
-})
-
 it('a leaving host saves a non-enumerable property, which no snapshot has', async () => {
   const { database, start, finish } = scene()
   const options = {

@@ -5,10 +5,9 @@ import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
 import type { Settings } from '../options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from '../protocol.ts'
-import { applyDifferences, at, type Difference, differences } from './differences.ts'
+import { applyDifferences, at, type Difference, differences, isScalar } from './differences.ts'
 import { fieldsOf, migrated, withFields } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
-import { isRemoval, type Known } from './row-comparison.ts'
 import {
   decodeSnapshot,
   encodeOutline,
@@ -43,7 +42,8 @@ export class Copy {
   #inherited: Uint8Array | undefined
   /** Whether one of the attempts may have timed out. Later failures must not evict it. */
   #hasTimedOut = false
-  #hasEvictedAttempt = false
+  /** Whether a save that may have timed out is missing from the attempts. */
+  hasEvictedAttempt = false
   /** The snapshot, while there is no object. */
   #bytes: Uint8Array | undefined
   /** The application's object, or `undefined` while the copy is a snapshot. */
@@ -58,21 +58,13 @@ export class Copy {
   loaded: Uint8Array | undefined
   /** The recent saves that did not succeed, and may have committed or still commit. */
   attempts = NO_ATTEMPTS
-  /** The unconditional saves with an unknown outcome for which the row is no longer checked periodically. */
-  oldAttempts: readonly Attempt[] | undefined
   /** When the first method since the last checkpoint started. */
   changedAtMs: number | undefined
   doubt: number = Doubt.none
   /** Until when the other side of a partition may turn out to have overwritten a save of this copy. */
   contestedUntilMs = 0
-  /** The base before the latest such save that has removed data, which shows whether a row has undone that. */
-  beforeRemoval: Uint8Array | undefined
-  /** The base before the saves that the save of a missing or crashed host may overwrite. */
-  beforeContest: Uint8Array | undefined
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
-  /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
-  hasUnfinishedCheck = false
   /** Whether a failed save has left the row uncertain, so that even a state that equals the base has to be saved. */
   isUnconfirmed = false
 
@@ -107,9 +99,6 @@ export class Copy {
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     if (history?.isContested) copy.contestedUntilMs = now + (history.contestedMs ?? Infinity)
-    copy.oldAttempts = history?.oldAttempts
-    copy.beforeContest = history?.beforeContest
-    copy.beforeRemoval = history?.beforeRemoval
     copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
@@ -145,12 +134,9 @@ export class Copy {
       base: isDirty ? this.base : undefined,
       loaded: this.loaded === this.base ? undefined : this.loaded,
       attempts: this.attempts.length > 0 ? this.attempts : undefined,
-      oldAttempts: this.oldAttempts,
-      beforeContest: this.beforeContest,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
       contestedMs: this.isContested && this.contestedUntilMs < Infinity ? this.contestedUntilMs - now : undefined,
-      beforeRemoval: this.beforeRemoval,
       hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
     }
@@ -195,13 +181,7 @@ export class Copy {
     if (this.#settings.save) this.base = snapshot
     this.#syncedAtMs = this.#settings.system.now()
     this.changedAtMs = this.#inherited = undefined
-    this.isUnconfirmed = this.#hasEvictedAttempt = false
-  }
-
-  /** Records a save during a partition. Call it before {@link markSaved}. */
-  markContested(saved: Uint8Array, durationMs: number): void {
-    this.contestedUntilMs = Math.max(this.contestedUntilMs, this.#settings.system.now() + durationMs)
-    if (differences(this.fields(this.base), this.fields(saved)).some(isRemoval)) this.beforeRemoval = this.base
+    this.isUnconfirmed = this.hasEvictedAttempt = false
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */
@@ -211,19 +191,13 @@ export class Copy {
     this.#hasTimedOut = durationMs >= TIMED_OUT_MS || (this.#hasTimedOut && length > 0)
     const limit = this.#hasTimedOut ? Math.min(MAX_SAVE_ATTEMPTS, ATTEMPTS_BYTES / snapshot.length) : 0
     const excess = length < Math.max(FEW_ATTEMPTS, limit) ? 0 : 1
-    this.#hasEvictedAttempt ||= this.#hasTimedOut && excess > 0
+    this.hasEvictedAttempt ||= this.#hasTimedOut && excess > 0
     this.attempts = [...this.attempts.toSpliced(-FEW_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
 
   /** Whether a save has an unknown outcome. */
   get hasUnsettledSave(): boolean {
     return this.attempts.some(([, isRefused]) => !isRefused)
-  }
-
-  /** Remembers the attempts beyond the periodic checks, with a few from earlier failures. */
-  retireAttempts(): void {
-    const earlier = this.oldAttempts?.slice(-FEW_ATTEMPTS) ?? []
-    this.oldAttempts = [...earlier, ...this.attempts].slice(-MAX_SAVE_ATTEMPTS)
   }
 
   forgetRefusals(): void {
@@ -238,19 +212,6 @@ export class Copy {
   /** Decodes a snapshot of this key for a comparison. */
   fields(snapshot = this.snapshot()): unknown {
     return fieldsOf(snapshot, this.#key, this.#settings)
-  }
-
-  known(): Known {
-    return {
-      current: this.fields(),
-      base: this.fields(this.base),
-      hasBase: this.base !== undefined,
-      hasUnreadSave: this.hasUnreadSave,
-      hasEvictedAttempt: this.#hasEvictedAttempt,
-      isPartial: isPartial(this.snapshot()),
-      loaded: this.fields(this.loaded),
-      attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: this.fields(bytes), isRefused })),
-    }
   }
 
   /** Takes over versions, tokens and timestamps from the row. */
@@ -313,21 +274,29 @@ export class Copy {
       isSameBytes(each, bytes) ? snapshot : migrated(each, this.#key, this.#settings)
     this.base &&= convert(this.base)
     this.loaded &&= convert(this.loaded)
-    this.beforeContest &&= convert(this.beforeContest)
-    this.oldAttempts &&= this.oldAttempts.map(([each, isRefused]) => [convert(each), isRefused])
     this.#inherited &&= convert(this.#inherited)
     this.attempts = this.attempts.map(([each, isRefused]) => [convert(each), isRefused])
     return this.state
   }
 
-  /** Undoes the changes since a snapshot. With an outline, only numbers can be reset. */
-  revert(snapshot: Uint8Array): void {
-    if (this.detach(snapshot)) return
-    const found = differences(this.fields(), this.fields(snapshot))
-    applyDifferences(
-      this.state,
-      found.filter(({ path, after }) => typeof after === 'number' && typeof at(this.state, path) === 'number'),
+  /**
+   * Returns a function that undoes the changes since this snapshot. It keeps the object if it can. Of a state with an
+   * outline, it resets only the lists at the top level, and numbers and flags.
+   */
+  undoable(snapshot: Uint8Array): () => void {
+    const state = this.restore()
+    const entries = isOutline(snapshot) ? Object.entries(state) : []
+    const lists = entries.flatMap(([name, value]) =>
+      value?.constructor === Array ? [[name, [...value]] as const] : [],
     )
+    return () => {
+      if (isSameBytes(snapshot, this.snapshot())) return
+      for (const [name, items] of lists) Reflect.set(state, name, items)
+      const isResettable = ({ path, after }: Difference): boolean =>
+        isOutline(snapshot) ? isScalar(after) && typeof after === typeof at(state, path) : !this.#settings.snapshot
+      applyDifferences(state, differences(this.fields(), this.fields(snapshot)).filter(isResettable))
+      if (!isSameBytes(snapshot, this.snapshot())) this.detach(snapshot)
+    }
   }
 
   /** Replaces the application's object by a snapshot. Returns false, and keeps the object, for an outline. */

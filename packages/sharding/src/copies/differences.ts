@@ -117,6 +117,12 @@ export function applyDifferences(value: unknown, found: readonly Difference[]): 
 
 export const at = (value: unknown, path: readonly string[]): unknown => path.reduce(field, value)
 
+/** Whether `fields` has the value that a difference starts from. */
+export const isSameIn = (fields: unknown, { path, before }: Difference): boolean => isEqual(before, at(fields, path))
+
+export const isEmpty = (value: unknown): boolean =>
+  !value || includesAll([], value) || (value instanceof Uint8Array && !value.some(Boolean))
+
 export const lengthOf = (value: unknown): number => listOf(value)?.length ?? 0
 
 export const isScalar = (value: unknown): boolean =>

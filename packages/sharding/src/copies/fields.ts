@@ -5,7 +5,7 @@
 import { isUint8Array } from 'node:util/types'
 import { detached } from '@hearsay/runtime/internal'
 import type { Settings } from '../options.ts'
-import { applyDifferences, at, type Difference, isEqual, isRecord } from './differences.ts'
+import { applyDifferences, type Difference, isEqual, isRecord } from './differences.ts'
 import { mayHideState } from './hidden-state.ts'
 import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isPartial, isSameBytes } from './snapshots.ts'
 
@@ -57,26 +57,6 @@ export function migrated(bytes: Uint8Array, key: string, settings: Settings): Ui
   } catch {
     return bytes
   }
-}
-
-/**
- * Sets those of the flags that are `false` in the state, for the duration of `save`. One that `save` does not clear may
- * be data rather than a dirty flag, so the save is then repeated without it.
- */
-export async function withFlagsSet<T>(state: object, flags: readonly Difference[], save: () => Promise<T>): Promise<T> {
-  const cleared = flags.filter(({ path }) => at(state, path) === false)
-  const set = (after: boolean): void =>
-    applyDifferences(
-      state,
-      cleared.map((each) => ({ ...each, after })),
-    )
-  set(true)
-  let dirtyFlags = cleared
-  const result = await save().finally(() => {
-    dirtyFlags = cleared.filter(({ path }) => !at(state, path))
-    set(false)
-  })
-  return result === false || dirtyFlags.length === cleared.length ? result : withFlagsSet(state, dirtyFlags, save)
 }
 
 /** Whether this snapshot may hide a version or a token. */

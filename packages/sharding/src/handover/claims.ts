@@ -16,6 +16,8 @@ const LAST_RETRY_MS = 500
 const DISCOVERY_MS = 3000
 /** How long a leaving host that cannot save its keys waits for a host that has been declared dead. */
 const RETURN_MS = 15_000
+/** Time without a response after which a leaving host with `save` does not wait for a member. */
+const SILENT_MS = 800
 
 /** The reply assumed for a member that has not registered this sharded state. */
 const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false, isStarting: true }
@@ -25,6 +27,9 @@ export class Claims {
   readonly #settings: Settings
   readonly #shards: Shards
   readonly #closed: AbortSignal
+  /** The members that have not responded to {@link findSilent} in time, nor since. */
+  readonly silent: Set<string> = new Set()
+  #polled: Promise<void> = Promise.resolve()
   #isRunning = false
   /** Until this time, no shard is acquired unless a member responds that has been running for longer. */
   #startingUntilMs: number
@@ -68,6 +73,23 @@ export class Claims {
     return { busy, bootId: this.#node.bootId, version, isHost, kept, isStarting: this.#isStarting }
   }
 
+  /** Polls all members, so that a leaving host need not wait until one that has just crashed is declared dead. */
+  findSilent(): void {
+    const pending = new Set(this.#shards.placement.liveMembers().filter((member) => member !== this.#node.name))
+    const poll = async (member: string): Promise<void> => {
+      if (await this.#request(member, { shards: [], members: [] })) pending.delete(member)
+    }
+    for (const member of pending) void poll(member)
+    this.#polled = pause(this.#settings.system, SILENT_MS, this.#closed, false).then(() => {
+      for (const member of pending) this.silent.add(member)
+    })
+  }
+
+  /** Resolves with the response to a request, or with `undefined` once its member is found silent. */
+  unlessSilent<T>(member: string, response: Promise<T>): Promise<T | undefined> {
+    return Promise.race([response, this.#polled.then(() => (this.silent.has(member) ? undefined : response))])
+  }
+
   /** Whether a host runs the first release of the protocol. Resolves with `undefined` if it does not respond. */
   async isLegacy(host: string): Promise<boolean | undefined> {
     const reply = await this.#request(host, { shards: [], members: [] })
@@ -84,7 +106,9 @@ export class Claims {
     if (!save && keyCount > 0 && system.now() < partitions.failedAtMs + RETURN_MS) return false
     const members = this.#shards.placement.liveMembers()
     const others = members.filter((member) => member !== this.#node.name)
-    const replies = await Promise.all(others.map((member) => this.#request(member, { shards: [], members })))
+    const replies = await Promise.all(
+      others.map((member) => this.unlessSilent(member, this.#request(member, { shards: [], members }))),
+    )
     // With `save`, ignoring an unresponsive member loses no state.
     return replies.every((reply) => (reply ? !reply.isHost : save !== undefined))
   }
@@ -140,6 +164,7 @@ export class Claims {
     try {
       const name = requestName(this.#settings.name, 'claim')
       const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs: CLAIM_TIMEOUT_MS })
+      this.silent.delete(member)
       if (!reply.isStarting) this.#startingUntilMs = Number.NEGATIVE_INFINITY
       return isShardList(reply.busy) && isShardList(reply.kept ?? []) ? reply : undefined
     } catch (error) {

@@ -36,7 +36,7 @@ export class Departure {
       const isLast = !placement.hasOwners && (await this.#claims.isLastHost())
       if (isLast && this.#outgoing.isIdle) sinceMs = system.now()
       shards.isHandoverStalled ||= system.now() - Math.max(sinceMs, this.#outgoing.progressAtMs) >= HANDOVER_TIMEOUT_MS
-      if (isLast || shards.isHandoverStalled) this.#drain(isLast)
+      if (isLast || shards.isHandoverStalled || this.#hasOnlySilentOwners()) this.#drain(isLast)
       else shards.admits = 'all'
       if (!isEmpty()) await pause(system, POLL_MS, closed)
     }
@@ -51,7 +51,15 @@ export class Departure {
     // A lone process that never saves, such as a test, has no way to keep its state.
     if (hasLeft || settings.save || placement.hasHadPeers) this.#release(all, error, !hasLeft)
     this.#outgoing.reportRest(error)
-    this.#shards.reports.flush(this.#shards.partitions.epoch)
+  }
+
+  /** Whether the remaining keys can only move through the database. One whose save has failed needs a next holder. */
+  #hasOnlySilentOwners(): boolean {
+    const { all, placement } = this.#shards
+    const { silent } = this.#claims
+    const isStranded = (shard: Shard): boolean =>
+      silent.has(placement.owner(shard.index) ?? '') && !shard.liveEntries().some(({ store }) => store.isWatching)
+    return silent.size > 0 && this.#outgoing.isIdle && all.every((shard) => !shard.isPresent || isStranded(shard))
   }
 
   /**

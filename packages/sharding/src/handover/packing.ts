@@ -114,7 +114,6 @@ export class Packing {
     }
     while (failure && save && !shards.closed.aborted) {
       try {
-        await entry.store.findLateCommit()
         await entry.store.checkpoint()
         break
       } catch (error) {
@@ -140,13 +139,8 @@ export class Packing {
   #snapshotOf({ store }: Entry, copy: Copy, maxBytes = Number.POSITIVE_INFINITY): Uint8Array {
     const snapshot = copy.snapshot()
     if (isOutline(snapshot)) throw copy.snapshotError
-    if (store.isPartlySaved) throw new Error('save() has changed the state, and is still running')
-    const isBehind = copy.hasUnreadSave && this.#shards.isVersionInRow === true
-    if (
-      this.isLegacy &&
-      this.#shards.settings.save &&
-      (isBehind || store.mayBeFenced || store.isWatching || store.doubt() > Doubt.none)
-    )
+    const isBehind = copy.hasUnreadSave && this.#shards.readsBack === true
+    if (this.isLegacy && this.#shards.settings.save && (isBehind || store.isWatching || store.doubt() > Doubt.none))
       throw new Error('the copy has to be checked against the database, which the release of its next holder cannot do')
     const bytes = this.isLegacy ? asPlainData(snapshot) : snapshot
     const historyBytes = historyBytesOf(copy)

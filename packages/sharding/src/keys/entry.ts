@@ -8,6 +8,7 @@ import { isOutline } from '../copies/snapshots.ts'
 import { holderError } from '../errors.ts'
 import type { CallReply, Refusal } from '../protocol.ts'
 import type { Checkpoints } from '../storage/checkpoints.ts'
+import { assertCurrent, commit, dropIfDoubtful } from '../storage/durable.ts'
 import { KeyStore, RefusedError, type StoreHost } from '../storage/key-store.ts'
 import { inTime, TimeoutError } from '../time-limit.ts'
 
@@ -47,6 +48,8 @@ export interface Invocation {
 
 interface Waiting {
   readonly invocation: Invocation
+  /** The position of the call among all that have waited for this key. */
+  readonly number: number
   /** Starts the call in the async context of its request. */
   readonly start: () => void
   readonly resolve: (reply: CallReply) => void
@@ -55,9 +58,9 @@ interface Waiting {
 
 /** Durable calls that have run, and whose replies wait for one save. */
 interface Batch {
-  readonly replies: { readonly method: unknown; readonly isWrite: boolean; send(): void; reject(error: Error): void }[]
-  /** Whether the copy was loaded before the first call arrived. */
-  readonly isCached: boolean
+  readonly replies: { readonly method: unknown; send(): void; reject(error: Error): void }[]
+  /** Whether the row has to confirm the copy if the calls change nothing. */
+  needsCheck: boolean
   closesAtMs: number
 }
 
@@ -83,6 +86,9 @@ export class Entry implements CallSource {
   /** Operations that run before any queued call. */
   #tasks: (() => Promise<void> | void)[] | undefined
   #batch: Batch | undefined
+  #callCount = 0
+  /** The number of the last call that arrived before the latest load began, and so cannot get an outdated copy. */
+  #loadedFor = 0
   #isRunning = false
   #frame: Frame | undefined
   /** Number of handovers that have announced a copy of the key but not yet delivered it. */
@@ -159,7 +165,13 @@ export class Entry implements CallSource {
       return this.#callNow(state, invocation)
     return new Promise((resolve, reject) => {
       const run = (): void => void this.#exclusively(() => this.#callLater(call).catch(reject))
-      const call: Waiting = { invocation, start: isIdle ? run : inCurrentContext(run), resolve, reject }
+      const call: Waiting = {
+        invocation,
+        number: ++this.#callCount,
+        start: isIdle ? run : inCurrentContext(run),
+        resolve,
+        reject,
+      }
       invocation.cancel = (error) => {
         invocation.cancel = undefined
         reject(error)
@@ -201,11 +213,8 @@ export class Entry implements CallSource {
   /** Saves the copy if it has changed, and drops it if `isUnwanted` says so afterwards. Rejects if saving fails. */
   checkpoint(isUnwanted?: () => boolean): Promise<void> {
     const run = async (): Promise<void> => {
-      if (isUnwanted || this.isDraining) await this.store.findLateCommit()
       await this.store.checkpoint()
-      // The last load may have invalidated the copy's fencing token, so waiting calls get a new copy.
-      const mayBeFenced = this.store.copy?.hasUnfinishedCheck === true && !this.store.isNeeded
-      if (isUnwanted?.() && (this.waitingCount === 0 || mayBeFenced) && !this.#isStuck) this.store.copy = undefined
+      if (isUnwanted?.() && this.waitingCount === 0 && !this.#isStuck) this.store.copy = undefined
     }
     return new Promise((resolve, reject) => this.#enqueue(() => run().then(resolve, reject)))
   }
@@ -241,7 +250,11 @@ export class Entry implements CallSource {
   }
 
   #joinsBatch({ closesAtMs }: Batch): boolean {
-    return this.usedAtMs < closesAtMs && this.#waiting!.first!.invocation.method !== undefined
+    const { invocation, number } = this.#waiting!.first!
+    const { partitions, writingMethods } = this.#host
+    // A read waits for the next load, since a check afterwards could only reject it.
+    const needsLoad = number > this.#loadedFor && !writingMethods.has(invocation.method) && partitions.mayLackHost
+    return this.usedAtMs < closesAtMs && invocation.method !== undefined && !needsLoad
   }
 
   #enqueue(task: () => Promise<void> | void): void {
@@ -285,13 +298,12 @@ export class Entry implements CallSource {
     }
   }
 
-  async #callLater({ invocation, resolve, reject }: Waiting): Promise<void> {
+  async #callLater({ invocation, number, resolve, reject }: Waiting): Promise<void> {
     const { method, args, chain } = invocation
     const { durable } = this.#host.settings
     const frame = new Frame(this, invocation)
     this.#frame = frame
     if (method === undefined) {
-      await this.store.findLateCommit().catch((error: unknown) => Promise.reject(notSaved(error)))
       await this.#saveFirst()
       if (this.store.isNeeded) throw notSaved('a save that failed within the last minute may still overwrite the row')
       this.store.copy = undefined
@@ -299,8 +311,10 @@ export class Entry implements CallSource {
     }
     if (this.#wouldDelaySave(invocation))
       await this.store.checkpoint().catch((error: unknown) => this.#host.checkpoints.failed(this, error))
-    const cached = this.store.copy
+    if (durable && !this.#batch) dropIfDoubtful(this.store, this.#host, this.#host.writingMethods.has(method))
+    const loadedFor = this.store.copy ? this.#loadedFor : this.#callCount
     const state = await this.#open()
+    this.#loadedFor = loadedFor
     const hadChanges = this.#begin(frame)
     let send: () => void
     let isWrite = false
@@ -314,8 +328,9 @@ export class Entry implements CallSource {
     }
     this.#end(frame, hadChanges)
     if (!durable || frame.isDiscarding) return send() // mutant: await-commit
-    this.#batch ??= { replies: [], isCached: this.store.copy === cached, closesAtMs: this.usedAtMs + BATCH_MS }
-    this.#batch.replies.push({ method, isWrite, send, reject })
+    this.#batch ??= { replies: [], needsCheck: false, closesAtMs: this.usedAtMs + BATCH_MS }
+    this.#batch.needsCheck ||= number > loadedFor && (isWrite || this.#host.partitions.mayLackHost) // mutant: check-unchanged
+    this.#batch.replies.push({ method, send, reject })
     // The next method could await the key that is waiting for this reply.
     if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
   }
@@ -444,13 +459,13 @@ export class Entry implements CallSource {
   }
 
   async #commit(): Promise<void> {
-    const { replies, isCached } = this.#batch!
+    const { replies, needsCheck } = this.#batch!
     try {
       const { writingMethods } = this.#host
       const { method } = replies[0]!
-      if (await this.store.commit()) {
+      if (await commit(this.store, this.#host)) {
         if (replies.every((each) => each.method === method)) writingMethods.add(method)
-      } else if (isCached && replies.some((each) => each.isWrite)) await this.store.assertCurrent()
+      } else if (needsCheck) await assertCurrent(this.store, this.#host)
       for (const { send } of replies) send()
     } catch (error) {
       const isRefused = error instanceof RefusedError

@@ -1,7 +1,6 @@
 /** The shards of this member, and their keys. */
 import type { HearsayNode } from '@hearsay/node'
 import { OrderedMap } from '@hearsay/runtime'
-import { RowComparison } from '../copies/row-comparison.ts'
 import type { Settings } from '../options.ts'
 import { PartitionWatch } from '../placement/partition-watch.ts'
 import type { Placement } from '../placement/placement.ts'
@@ -9,6 +8,7 @@ import { Rivals } from '../placement/rivals.ts'
 import { type Refusal, SHARD_COUNT, shardOf } from '../protocol.ts'
 import { Reports } from '../reports.ts'
 import { Checkpoints } from '../storage/checkpoints.ts'
+import { Stamps } from '../storage/stamps.ts'
 import { Entry, type EntryHost, type EntryShard } from './entry.ts'
 
 export class Shard implements EntryShard {
@@ -103,7 +103,7 @@ export class Shards implements EntryHost {
   readonly partitions: PartitionWatch
   readonly rivals: Rivals
   readonly all: readonly Shard[]
-  readonly rows: RowComparison = new RowComparison()
+  readonly stamps: Stamps = new Stamps()
   readonly unsavedStates: WeakSet<object> = new WeakSet()
   /** Every key with its shard, least recently used first. */
   readonly byLastUse: OrderedMap<Entry, Shard> = new OrderedMap()
@@ -114,8 +114,7 @@ export class Shards implements EntryHost {
   savedAtMs = Number.NEGATIVE_INFINITY
   refusedAtMs = Number.NEGATIVE_INFINITY
   unsettledUntilMs = Number.NEGATIVE_INFINITY
-  isVersionInRow: boolean | undefined
-  isRowConverted = false
+  readsBack: boolean | undefined
   readonly slowMethods = new Map<unknown, number>()
   readonly writingMethods = new Set<unknown>()
   readonly #name: string

@@ -103,7 +103,6 @@ export class Host {
     let sweepCounts = new Map<string, number>()
     for (;;) {
       this.shards.partitions.poll()
-      this.shards.reports.flush(this.shards.partitions.epoch)
       await pause(this.#settings.system, SWEEP_MS, this.#closed, false)
       if (this.#closed.aborted) return
       // Polls the join state, because no event reports that the only seed turned out to be this member.
@@ -133,6 +132,7 @@ export class Host {
     this.shards.isLeaving = true
     this.shards.placement.refresh()
     this.rebalance()
+    if (this.#settings.save) this.#claims.findSilent()
     await this.departure.run()
     await this.#stopCallers()
   }
@@ -145,7 +145,7 @@ export class Host {
     const name = requestName(this.#settings.name, 'leaving')
     const others = this.shards.placement.liveMembers().filter((member) => member !== this.#node.name)
     const notify = (member: string): Promise<unknown> =>
-      this.#node.request(member, name, undefined, { timeoutMs: LEAVING_TIMEOUT_MS })
+      this.#claims.unlessSilent(member, this.#node.request(member, name, undefined, { timeoutMs: LEAVING_TIMEOUT_MS }))
     await Promise.allSettled(others.map(notify))
   }
 }

@@ -34,10 +34,11 @@ export class PartitionWatch {
   #polledAtWallMs = Number.POSITIVE_INFINITY
   #absenceEpoch = 0
   #suspendedAtMs = Number.NEGATIVE_INFINITY
-  /** Until when a suspected member, or a host that failed before this one started, may mean a partition. */
-  #uncertainUntilMs = 0
-  /** When a failed host was last missing. */
-  #lackedHostAtMs = Number.NEGATIVE_INFINITY
+  /** When a member was last suspected or declared dead, or a host was found absent. */
+  #uncertainAtMs = Number.NEGATIVE_INFINITY
+  /** Until when a failed caller, or a host that failed before this one started, may mean a partition. */
+  #lacksHostUntilMs = 0
+  #hadAbsentHosts = false
   #aloneAtMs = Number.NEGATIVE_INFINITY
   /** Increases with each event that puts all copies in doubt. */
   epoch = 0
@@ -54,7 +55,7 @@ export class PartitionWatch {
     this.#isDurable = durable
     this.#placement = placement
     this.#returned = returned
-    if (placement.followsCrash) this.#lackedHostAtMs = system.now()
+    if (placement.followsCrash) this.#uncertainAtMs = system.now()
   }
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
@@ -70,19 +71,14 @@ export class PartitionWatch {
     return this.isSplit || atMs < this.#reunitedAtMs + REUNION_MS
   }
 
-  /** Whether the ring has listed a failed host in this time, even one that failed before this member started. */
-  lackedHostWithin(durationMs: number): boolean {
-    return this.#system.now() - this.#lackedHostAtMs < durationMs
+  /** Whether any moment of the last `durationMs` was within five minutes after a sign of a partition. */
+  wasUncertainWithin(durationMs: number): boolean {
+    return this.#system.now() - durationMs < this.#uncertainAtMs + STOPPED_HOST_MS
   }
 
-  /** Whether a save can race with that of another host, including a crashed one whose save is still queued. */
-  get mayRace(): boolean {
-    return this.isSplit || this.lackedHostWithin(STOPPED_HOST_MS)
-  }
-
-  /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */
-  get mayHaveRival(): boolean {
-    return this.isSplit || this.isAlone || this.#system.now() < this.#uncertainUntilMs
+  /** Like {@link isSplit}, but the other side may also have hosts that are unknown here. */
+  get mayLackHost(): boolean {
+    return this.isSplit || this.#system.now() < this.#lacksHostUntilMs
   }
 
   /** Whether at most half of the hosts are left since a failure. */
@@ -117,18 +113,17 @@ export class PartitionWatch {
     if (gapMs > now - this.#polledAtMs + PAUSE_MS) this.#suspendedAtMs = now
     this.#polledAtMs = now
     if (!this.#placement.hasHadPeers) this.#aloneAtMs = now
-    if (this.#placement.hasAbsentHosts && this.failedAtMs === Number.NEGATIVE_INFINITY) this.#doubtFor(FAILED_HOST_MS)
-    if (this.#placement.hasAbsentHosts) this.#lackedHostAtMs = now
+    if (this.#placement.hasAbsentHosts && !this.#hadAbsentHosts) {
+      this.#uncertainAtMs = now
+      if (this.failedAtMs === Number.NEGATIVE_INFINITY) this.#lacksHostUntilMs = now + FAILED_HOST_MS
+    }
+    this.#hadAbsentHosts = this.#placement.hasAbsentHosts
     this.#polledAtWallMs = wallNow
     if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return
     if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch
     this.verdictAtMs = now + VERDICT_MS
     this.#reunitedAtMs = now
     this.#returned(false)
-  }
-
-  #doubtFor(durationMs: number): void {
-    this.#uncertainUntilMs = Math.max(this.#uncertainUntilMs, this.#system.now() + durationMs)
   }
 
   declaredDead(): void {
@@ -141,8 +136,8 @@ export class PartitionWatch {
   memberChanged({ type, member: { name, incarnation } }: TaggedMemberEvent): void {
     const { hosts } = this.#placement
     const failure = this.#failed.get(name)
-    if (type === 'suspect') this.#doubtFor(STOPPED_HOST_MS)
-    else if (type === 'fail' && !this.#placement.isInRing(name)) this.#doubtFor(FAILED_HOST_MS)
+    if (type === 'suspect' || type === 'fail') this.#uncertainAtMs = this.#system.now()
+    if (type === 'fail' && !this.#placement.isInRing(name)) this.#lacksHostUntilMs = this.#system.now() + FAILED_HOST_MS
     if (type === 'fail' && this.#placement.isInRing(name)) {
       const hostCount = new Set([...hosts, name]).size
       const untilMs =

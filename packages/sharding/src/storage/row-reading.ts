@@ -1,118 +1,117 @@
-/** Loads the row of a live copy, and separates what `load` itself changes from what a writer has changed. */
+/** Finds the write of a copy that its row contains. A row is what `load` returns, so it may lack or add details. */
 import type { Copy } from '../copies/copy.ts'
 import {
-  applyDifferences,
   at,
   type Difference,
   differences,
+  includesAll,
+  isEmpty,
   isEqual,
+  isPartOf,
+  isSameIn,
   lengthOf,
-  numberOf,
 } from '../copies/differences.ts'
-import { type Comparison, isSameIn, isStep, isTime, type RowComparison } from '../copies/row-comparison.ts'
 import { isSameBytes } from '../copies/snapshots.ts'
+import type { Attempt } from '../protocol.ts'
+import { hasAdvanced, isTime, type Stamps, stepsOf } from './stamps.ts'
 
-export interface Reading extends Comparison {
+export interface Reading {
   readonly row: Copy
-  /** Whether the row proves another writer. */
-  readonly isNewer: boolean
-  /** Whether the only sign of another holder is a random value, which may be a token or just an id. */
-  readonly isUndecided?: boolean
-  /** Whether another holder has taken a fencing token. */
-  readonly hasSkippedToken?: boolean
-  /** Whether every load encodes some data differently, so that it proves neither a change nor its absence. */
-  readonly isRebuilt: boolean
-  /** Counters that every load increments: fencing tokens. */
-  readonly tokens: readonly Difference[]
-  /** Other fields that every load changes. Each is either an opaque token or a random default. */
-  readonly volatile: readonly Difference[]
+  /** The failed save that the row contains. Otherwise the row is compared with the copy's base. */
+  readonly attempt?: Attempt | undefined
+  /** The versions that differ from the copy's, in either direction. */
+  readonly versions: readonly Difference[]
+  /** The stamps that have advanced in the row. */
+  readonly stamps: readonly Difference[]
+  /** The fields that the write explains only if they are not stored intact. */
+  readonly inexact: readonly Difference[]
+  /** The fields that the write does not explain. The row is the copy's own if there are none. */
+  readonly foreign: readonly Difference[]
 }
 
-const UNCHANGED: Omit<Reading, 'row'> = {
-  attempt: -1,
-  showsWrite: true,
-  isNewer: false,
-  isRebuilt: false,
-  updates: [],
-  ambiguous: [],
-  unexplained: [],
-  tokens: [],
-  volatile: [],
-}
-
-export async function readRow(
-  copy: Copy,
-  load: () => Promise<Copy>,
-  rows: RowComparison,
-  hadRival: boolean,
-  isContended = true,
-): Promise<Reading> {
-  const mayHaveFencedItself = copy.hasUnfinishedCheck && !hadRival
-  copy.hasUnfinishedCheck = true
-  let row = await load()
+/** `rebuilt` are fields that every load returns differently. */
+export function readRow(copy: Copy, row: Copy, known: Stamps, rebuilt: readonly Difference[] = []): Reading {
   // An object from a cache in this process says nothing about the row.
-  copy.isUnconfirmed ||= row.isUnconfirmed && !hadRival
-  if (row.isUnconfirmed || row.state === copy.state || isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
-  let known = copy.known()
-  const first = copy.fields(row.base!)
-  let comparison = rows.compare(first, known, hadRival, isContended)
-  if (comparison.updates.length + comparison.unexplained.length === 0) return { ...UNCHANGED, ...comparison, row }
+  if (row.isUnconfirmed || row.state === copy.state || isSameBytes(row.base!, copy.base))
+    return { row, versions: [], stamps: [], inexact: [], foreign: [] }
+  const [found, base, loaded, current] = [row.base, copy.base, copy.loaded, undefined].map((each) => copy.fields(each))
+  known.learnData(differences(base, current))
+  const isIn = (fields: unknown, { path, after }: Difference): boolean => isEqual(after, at(fields, path))
+  const isRebuilt = ({ path }: Difference): boolean => rebuilt.some((each) => isEqual(each.path, path))
+  const changes = differences(base, found)
+  const versions = changes.filter((each) => known.isVersion(each) && !isIn(current, each))
+  const isNext = versions.every((each) => hasAdvanced(each) && !(stepsOf(each) > 1))
 
-  row = await load()
-  let last = copy.fields(row.base!)
-  const between = differences(first, last)
-  const fromBase = (each: Difference): Difference => ({ ...each, before: at(known.base, each.path) })
-  const isUntouched = (each: Difference): boolean => each.path.length > 0 && isSameIn(known.current, fromBase(each))
-  // Otherwise a write has committed between the two loads.
-  const isOfLoad = (each: Difference): boolean =>
-    (isUntouched(each) || isTime(each)) && !isEqual(each.before, at(known.loaded, each.path))
-  const isRegenerated = (each: Difference): boolean =>
-    typeof each.after === 'string' ||
-    (typeof each.after === 'number' && !isStep(each)) ||
-    (Array.isArray(each.after) && each.after.length === lengthOf(each.before))
-  const encodings = between.filter(
-    (each) => each.after instanceof Uint8Array || (isRegenerated(each) && !isUntouched(each) && !isTime(each)),
-  )
-  const others = between.filter((each) => !encodings.includes(each))
-  const mayBeOfLoad = others.every((each) => isOfLoad(each) || isTime(each))
-  // A single write would not change the same data again, but `load` does.
-  if (mayBeOfLoad && !between.every(isTime)) {
-    row = await load()
-    last = copy.fields(row.base!)
+  function compare(written: unknown, attempt?: Attempt): Reading {
+    const isUntouched = (each: Difference): boolean => isSameIn(base, each) && isSameIn(current, each)
+    const isStamp = (each: Difference): boolean =>
+      known.isStamp(each) &&
+      isUntouched(each) &&
+      !isIn(loaded, each) &&
+      (copy.base !== undefined || known.isVersion(each))
+    const all = differences(written, found).filter((each) => !known.isVersion(each) || isStamp(each))
+    const stamps = all.filter(isStamp)
+    const isUnread = attempt !== undefined || copy.hasUnreadSave
+    const rest = all.filter((each) => !isStamp(each) && (isUnread || !isIn(loaded, each)))
+    // A new version needs a write of this copy that can have raised it.
+    const mayHaveRaised = attempt ? isNext : isNext && ((isUnread && !known.isVersioned) || copy.hasUnsettledSave)
+    if (versions.length > 0 && !mayHaveRaised && !(attempt && !known.isVersioned)) {
+      const data = [...rest, ...stamps.filter((each) => !known.isVersion(each) && !isTime(each))]
+      const lowered = attempt ? [] : versions.filter((each) => !hasAdvanced(each))
+      return { row, attempt, versions, stamps, inexact: [], foreign: [...data, ...lowered] }
+    }
+    const isExplained = (each: Difference): boolean => {
+      const { path, before, after } = each
+      if (isIn(loaded, each) || isRebuilt(each) || (isUnread && isTime(each))) return true
+      // A failed save may have run only some of its statements, and `load` may derive other fields from them.
+      if (attempt) return isPartOf(after, before) || (!attempt[1] && (isIn(base, each) || isUntouched(each)))
+      // A limit on a list cannot be lower than a length that `load` has returned before.
+      const mayBeCut = isUnread && lengthOf(after) >= lengthOf(at(loaded, path)) && isPartOf(after, before)
+      // The methods may write the row themselves.
+      return mayBeCut || isIn(current, each)
+    }
+    const foreign = rest.filter((each) => !isExplained(each))
+    return { row, attempt, versions, stamps, inexact: rest.filter(isExplained), foreign }
   }
-  const isRepeated = between.every((each) => isTime(each) || !isEqual(each.after, at(last, each.path)))
-  const isRebuilt = isRepeated && encodings.length > 0 && !between.some(rows.isVersion)
-  if (isRebuilt) known = { ...known, isPartial: true }
-  const renewed = isRebuilt || (isRepeated && encodings.every(isOfLoad)) ? between : []
-  const adopted = (each: Difference): Difference => ({
-    ...fromBase(each),
-    after: at(copy.fields(row.base!), each.path),
+
+  let best = compare(base)
+  for (const attempt of copy.possibleWrites) {
+    const written = copy.fields(attempt[0])
+    const isFromIt = (each: Difference): boolean =>
+      !isSameIn(written, each) &&
+      (isIn(written, each) || (!isIn(loaded, each) && isPartOf(each.after, at(written, each.path))))
+    const next = changes.some(isFromIt) ? compare(written, attempt) : undefined
+    if (next?.foreign.length === 0 && (best.foreign.length > 0 || distanceOf(next) <= distanceOf(best))) best = next
+  }
+  return best
+}
+
+const distanceOf = ({ stamps, inexact, versions }: Reading): number =>
+  inexact.length + stamps.filter(({ path }) => !versions.some((each) => isEqual(each.path, path))).length
+
+/** Whether a row differs without having lost a whole field, as a missing row would have. */
+export const hasOtherData = ({ foreign }: Reading): boolean =>
+  foreign.length > 0 && !foreign.some(({ after }) => isEmpty(after))
+
+/** Whether a row has the copy's unsaved changes, in a number and no new list item, as another holder's may. */
+export function hasSameIncrement(copy: Copy, { row, attempt }: Reading, known: Stamps): boolean {
+  const [unsaved, loaded] = [copy.fields(attempt?.[0]), copy.fields(copy.loaded)]
+  const shared = differences(copy.fields(copy.base), row.fields()).filter(
+    ({ path, after }) => isEqual(after, at(unsaved, path)) && !isEqual(after, at(loaded, path)),
+  )
+  const isAmount = (each: Difference): boolean =>
+    typeof each.after === 'number' && !isTime(each) && !known.isVersion(each)
+  return shared.some(isAmount) && !shared.some(({ before, after }) => includesAll(after, before))
+}
+
+/**
+ * Whether a save has replaced another writer's data, given the rows before and after it. A field that the database
+ * stores as it was saved can only have differed for that reason.
+ */
+export function wasOverwritten({ foreign, inexact }: Reading, saved: unknown, row: unknown): boolean {
+  return [...foreign, ...inexact].some(({ path, after: replaced }, index) => {
+    const [now, own] = [at(row, path), at(saved, path)]
+    const hadOtherItems = index < foreign.length && isPartOf(now, own) && !isPartOf(replaced, own)
+    return !isEqual(now, replaced) && (isEqual(now, own) || hadOtherItems)
   })
-  applyDifferences(
-    last,
-    renewed.map((each) => ({ ...each, after: at(known.base, each.path) })),
-  )
-  comparison = rows.compare(last, known, hadRival, isContended)
-  const tokens = renewed.filter(isStep)
-  rows.tokenPath ??= tokens[0]?.path.join('.')
-  // Another holder would have taken a token too.
-  const isSoleHolder = tokens.some(({ path, before }) => numberOf(before) === numberOf(at(known.base, path)) + 1)
-  const { ambiguous, unexplained } = comparison
-  const isFenced =
-    tokens.length > 0
-      ? !isSoleHolder && !mayHaveFencedItself
-      : hadRival && !(isRebuilt ? others : renewed).every(isTime)
-  const isNewer = rows.isNewer(comparison, known) || (isFenced && (unexplained.length > 0 || known.isPartial))
-  const isUndecided = isFenced && isNewer && tokens.length + unexplained.length === 0
-  return {
-    ...comparison,
-    ...(isSoleHolder && !isNewer && { ambiguous: [...ambiguous, ...unexplained], unexplained: [] }),
-    row,
-    isNewer,
-    isUndecided,
-    hasSkippedToken: tokens.length > 0 && isFenced,
-    isRebuilt,
-    tokens: tokens.map(adopted),
-    volatile: renewed.filter((each) => !isStep(each) && isUntouched(each)).map(adopted),
-  }
 }
