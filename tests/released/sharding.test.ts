@@ -101,3 +101,58 @@ it.each(['ac46a89', '9c2d927'] as const)(
     expect(row).toEqual({ stock: 99, views: 8 })
   },
 )
+
+it.each(['unconditional', 'conditional', 'durable'])(
+  'a deploy from 9c2d927 and back loses no call with a save that is %s',
+  async (kind) => {
+    const cluster = new MixedCluster()
+    const rows = new Map(KEYS.map((key) => [key, { calls: [] as number[], version: 0 }]))
+    const acknowledged: number[] = []
+    let losesReplies = false
+    const start = async (name: string, version: Version) => {
+      const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
+      const node = await cluster.start(name, version)
+      const starting = shardedState(node, 'rooms', {
+        system: cluster.world.system(name),
+        logger: false,
+        host: name !== 'caller',
+        durable: kind === 'durable',
+        saveIntervalMs: 500,
+        load: (key) => structuredClone(rows.get(key)!),
+        save: (key, room): boolean => {
+          if (room.version !== rows.get(key)!.version) return false
+          const next = kind === 'unconditional' ? 0 : room.version + 1
+          rows.set(key, { calls: [...room.calls], version: next })
+          if (losesReplies) throw new Error('the connection was reset')
+          room.version = next
+          return true
+        },
+        methods: { append: (room, call: number) => room.calls.push(call) },
+      })
+      return { node, rooms: await cluster.finish(starting) }
+    }
+    const { rooms } = await start('caller', '9c2d927')
+    const callAll = async (): Promise<void> => {
+      await cluster.finish(Promise.all(KEYS.map((key) => rooms.for(key).append(acknowledged.length))))
+      acknowledged.push(acknowledged.length)
+    }
+    let host = await start('first', '9c2d927')
+    for (const version of ['today', '9c2d927'] as const) {
+      // The copies then move with unsaved changes, and with saves whose outcome is unknown.
+      losesReplies = kind !== 'durable'
+      await callAll()
+      await cluster.wait(500)
+      const next = await start(`host-${version}`, version)
+      await callAll()
+      await cluster.finish(
+        Promise.all([host.node.leave(), ...KEYS.map((key) => rooms.for(key).append(acknowledged.length))]),
+      )
+      acknowledged.push(acknowledged.length)
+      losesReplies = false
+      await cluster.wait(1000)
+      host = next
+    }
+    await cluster.finish(host.node.leave())
+    expect(KEYS.map((key) => rows.get(key)!.calls)).toEqual(KEYS.map(() => acknowledged))
+  },
+)

@@ -81,6 +81,7 @@ it.each([
 it.each([
   ['restored from a backup', { ops: [0], version: 1 }, 5000],
   ['restored to a version that the copy has never loaded', { ops: [0, 1], version: 2 }, 5000],
+  ['shortened by another writer', { ops: [1, 2], version: 4 }, 5000],
   ['deleted', undefined, 70_000],
 ])('a row that is %s wins, and unsaved changes go to onConflict', async (_, row, waitMs) => {
   const { cluster, database, start, save, saveIfCurrent, finish } = scene()

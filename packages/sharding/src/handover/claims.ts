@@ -17,7 +17,7 @@ const DISCOVERY_MS = 3000
 /** How long a leaving host that cannot save its keys waits for a host that has been declared dead. */
 const RETURN_MS = 15_000
 /** Time without a response after which a leaving host with `save` does not wait for a member. */
-const SILENT_MS = 800
+const SILENT_MS = 600
 
 /** The reply assumed for a member that has not registered this sharded state. */
 const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false, isStarting: true }

@@ -328,7 +328,7 @@ export class KeyStore {
     const [saved, found] = [copy.fields(), (row ?? copy).fields()]
     if (row && this.doubt() === Doubt.none) {
       host.stamps.learnVersions(setBySave.filter(({ path, after }) => isEqual(after, at(found, path))))
-      const reading = readRow(copy, row, host.stamps)
+      const reading = readRow(copy, row, host.stamps, { isReadBack: true })
       const { attempt, foreign, versions, stamps } = reading
       const isDisputed = foreign.length > 0 && (versions.length > 0 || this.#isContended() || this.isWatching)
       if (!attempt && !isDisputed) this.#accept(copy, reading)
@@ -405,7 +405,7 @@ export class KeyStore {
     // Another holder would have taken a token too.
     if (first.stamps.some((each) => stepsOf(each) > 1) && !this.isWatching) return first
     const row = await this.load()
-    return readRow(copy, row, stamps, differences(first.row.fields(), row.fields()).filter(mayBeRebuilt))
+    return readRow(copy, row, stamps, { rebuilt: differences(first.row.fields(), row.fields()).filter(mayBeRebuilt) })
   }
 
   /** Takes a row as the result of the copy's own write, and adopts its stamps. */

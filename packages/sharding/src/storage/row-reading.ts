@@ -11,6 +11,7 @@ import {
   isSameIn,
   lengthOf,
 } from '../copies/differences.ts'
+import { isOpaque } from '../copies/fields.ts'
 import { isSameBytes } from '../copies/snapshots.ts'
 import type { Attempt } from '../protocol.ts'
 import { hasAdvanced, isTime, type Stamps, stepsOf } from './stamps.ts'
@@ -29,8 +30,19 @@ export interface Reading {
   readonly foreign: readonly Difference[]
 }
 
-/** `rebuilt` are fields that every load returns differently. */
-export function readRow(copy: Copy, row: Copy, known: Stamps, rebuilt: readonly Difference[] = []): Reading {
+interface Circumstances {
+  /** The fields that every load returns differently. */
+  readonly rebuilt?: readonly Difference[]
+  /** Whether the row was loaded just after a successful save. */
+  readonly isReadBack?: boolean
+}
+
+export function readRow(
+  copy: Copy,
+  row: Copy,
+  known: Stamps,
+  { rebuilt = [], isReadBack }: Circumstances = {},
+): Reading {
   // An object from a cache in this process says nothing about the row.
   if (row.isUnconfirmed || row.state === copy.state || isSameBytes(row.base!, copy.base))
     return { row, versions: [], stamps: [], inexact: [], foreign: [] }
@@ -50,14 +62,18 @@ export function readRow(copy: Copy, row: Copy, known: Stamps, rebuilt: readonly 
       !isIn(loaded, each) &&
       (copy.base !== undefined || known.isVersion(each))
     const all = differences(written, found).filter((each) => !known.isVersion(each) || isStamp(each))
-    const stamps = all.filter(isStamp)
+    const stamps: Difference[] = all.filter(isStamp)
     const isUnread = attempt !== undefined || copy.hasUnreadSave
     const rest = all.filter((each) => !isStamp(each) && (isUnread || !isIn(loaded, each)))
     // A new version needs a write of this copy that can have raised it.
-    const mayHaveRaised = attempt ? isNext : isNext && ((isUnread && !known.isVersioned) || copy.hasUnsettledSave)
-    if (versions.length > 0 && !mayHaveRaised && !(attempt && !known.isVersioned)) {
-      const data = [...rest, ...stamps.filter((each) => !known.isVersion(each) && !isTime(each))]
-      const lowered = attempt ? [] : versions.filter((each) => !hasAdvanced(each))
+    const mayHaveRaised = attempt
+      ? !attempt[1] && (known.isVersioned ? isNext : versions.every(hasAdvanced))
+      : isNext && isUnread && !known.isVersioned && (isReadBack || isOpaque(row.base!))
+    if (versions.length > 0 && !mayHaveRaised) {
+      // A failed save may have committed nothing but its version, if its changes are in fields that are not stored.
+      const stored = rest.filter((each) => !(isNext && copy.isUnconfirmed && isIn(loaded, each)))
+      const data = [...stored, ...stamps.filter((each) => !known.isVersion(each) && !isTime(each))]
+      const lowered = attempt?.[1] === false ? [] : versions.filter((each) => !hasAdvanced(each))
       return { row, attempt, versions, stamps, inexact: [], foreign: [...data, ...lowered] }
     }
     const isExplained = (each: Difference): boolean => {
@@ -71,7 +87,12 @@ export function readRow(copy: Copy, row: Copy, known: Stamps, rebuilt: readonly 
       return mayBeCut || isIn(current, each)
     }
     const foreign = rest.filter((each) => !isExplained(each))
-    return { row, attempt, versions, stamps, inexact: rest.filter(isExplained), foreign }
+    const inexact = rest.filter(isExplained)
+    // Adopting the derived fields also keeps them if another writer has set them.
+    const isDerived = (each: Difference): boolean =>
+      isUntouched(each) && !isIn(loaded, each) && !isRebuilt(each) && !isPartOf(each.after, each.before)
+    if (attempt && versions.length > 0) stamps.push(...inexact.filter(isDerived))
+    return { row, attempt, versions, stamps, inexact, foreign }
   }
 
   let best = compare(base)
@@ -79,7 +100,10 @@ export function readRow(copy: Copy, row: Copy, known: Stamps, rebuilt: readonly 
     const written = copy.fields(attempt[0])
     const isFromIt = (each: Difference): boolean =>
       !isSameIn(written, each) &&
-      (isIn(written, each) || (!isIn(loaded, each) && isPartOf(each.after, at(written, each.path))))
+      (isIn(written, each) ||
+        (!isIn(loaded, each) &&
+          isPartOf(each.after, at(written, each.path)) &&
+          !(versions.length > 0 && isPartOf(each.after, each.before))))
     const next = changes.some(isFromIt) ? compare(written, attempt) : undefined
     if (next?.foreign.length === 0 && (best.foreign.length > 0 || distanceOf(next) <= distanceOf(best))) best = next
   }

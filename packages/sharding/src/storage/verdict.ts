@@ -63,7 +63,7 @@ async function byHosts(reading: Reading, check: Check, host: StoreHost): Promise
   const differs = isHidden || foreign.length > 0 || (wasAbsent && inexact.length > 0)
   // A client that returns `false` while its server is down may also report every row as missing.
   if (!copy.isDirty() && !attempt && differs && (wasAbsent || refusedAtMs <= savedAtMs)) return 'stale'
-  const haveSaved = await rivals.haveSaved(key, copy, epoch)
+  const haveSaved = copy.doubt > Doubt.none ? await rivals.haveSaved(key, copy, epoch) : undefined
   if (haveSaved) return 'stale'
   // The ring of a minority may have forgotten the other hosts, and the age of a copy omits a suspension.
   const isDenied = haveSaved === false && !partitions.isMinority && !partitions.wasSuspendedWithin(copy.lineage[1])
