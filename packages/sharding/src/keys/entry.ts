@@ -329,7 +329,7 @@ export class Entry implements CallSource {
     this.#end(frame, hadChanges)
     if (!durable || frame.isDiscarding) return send() // mutant: await-commit
     this.#batch ??= { replies: [], needsCheck: false, closesAtMs: this.usedAtMs + BATCH_MS }
-    this.#batch.needsCheck ||= number > loadedFor && (isWrite || this.#host.partitions.mayLackHost) // mutant: check-unchanged
+    this.#batch.needsCheck ||= number > loadedFor && (isWrite || this.#host.partitions.mayLackHost)
     this.#batch.replies.push({ method, send, reject })
     // The next method could await the key that is waiting for this reply.
     if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
