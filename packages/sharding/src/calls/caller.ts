@@ -21,8 +21,8 @@ const LAST_RETRY_MS = 100
 const RESERVED_SHARE = 0.1
 /** How long to avoid a member that announced its departure. By then the ring no longer lists it. */
 const AVOID_MS = 5000
-/** Time for which a call waits for the first seed before a warning says so. */
-const UNJOINED_WARNING_MS = 2500
+/** Time after which a call that no member has served is reported to `onLongWait`. */
+const LONG_WAIT_MS = 2500
 const MAX_ID = 0x7fff_ffff
 /** Maximum calls of a sharded state in flight to one member. Further calls wait at the caller, until they time out. */
 export const MAX_CALLS_IN_FLIGHT = 32_768
@@ -116,11 +116,12 @@ export class Caller {
   readonly #leavingUntilMs = new Map<string, number>()
   #lastId: number
   #lastOrder = 0
-  #hasWarnedUnjoined = false
+  readonly #onLongWait: () => void
   isClosed = false
   failedCalls = 0
 
-  constructor(node: HearsayNode, settings: Settings, placement: Placement, reports: Reports) {
+  constructor(node: HearsayNode, settings: Settings, placement: Placement, reports: Reports, onLongWait: () => void) {
+    this.#onLongWait = onLongWait
     this.#reports = reports
     this.#node = node
     this.#settings = settings
@@ -332,22 +333,11 @@ export class Caller {
       else if (isFutile) this.#fail(lane, call, 'UNAVAILABLE', 'all hosts are leaving, and none has the key any more')
       else if (call.startMs > oldestMs) calls.push(call)
       else this.#fail(lane, call, 'UNAVAILABLE', `the key was not served within ${callTimeoutMs} ms: ${lane.reason}`)
-    if (calls[0] && system.now() - calls[0].startMs >= UNJOINED_WARNING_MS) this.#warnIfUnjoined()
+    if (calls[0] && system.now() - calls[0].startMs >= LONG_WAIT_MS) this.#onLongWait()
     lane.waiting = target === undefined && calls.length > 0 ? calls : undefined
     if (target === undefined || calls.length === 0) return this.#continue(lane)
     lane.target = target
     for (const call of calls) call.send!()
-  }
-
-  /** The call keeps waiting, because replicas may start in any order. */
-  #warnIfUnjoined(): void {
-    if (this.#hasWarnedUnjoined || this.#placement.hasJoined || this.#node.joined) return
-    this.#hasWarnedUnjoined = true
-    const { logger, name } = this.#settings
-    logger.warn(
-      `calls to the sharded state ${name} are waiting until this member reaches one of its seeds; start another member, or remove the seeds (the join option) to run alone`,
-      { state: name, code: 'HEARSAY_SHARDING_UNAVAILABLE' },
-    )
   }
 
   /** Rejects a call. As with requests, only a caller's mistake can become an unhandled rejection. */

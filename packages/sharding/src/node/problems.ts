@@ -1,4 +1,4 @@
-/** The entries that a host adds to `node.problems()`. */
+/** The entries that a host adds to `node.problems()`, and the warning of a member that waits for its seeds. */
 import type { HearsayNode } from '@hearsay/node'
 import { messageOf } from '@hearsay/runtime/internal'
 import type { Outgoing } from '../handover/outgoing.ts'
@@ -20,6 +20,19 @@ export function problemsOf(shards: Shards, outgoing: Outgoing): Problem[] {
   return found.flatMap(([code, text]) =>
     text ? [{ code, message: `the sharded state ${shards.settings.name} ${text}` }] : [],
   )
+}
+
+/** Returns a function that warns once if calls wait for a seed. They keep waiting, as replicas start in any order. */
+export function seedWarning(node: HearsayNode, { placement, settings }: Shards): () => void {
+  let hasWarned = false
+  return () => {
+    if (hasWarned || placement.hasJoined || node.joined) return
+    hasWarned = true
+    settings.logger.warn(
+      `calls to the sharded state ${settings.name} are waiting until this member reaches one of its seeds; start another member, or remove the seeds (the join option) to run alone`,
+      { state: settings.name, code: 'HEARSAY_SHARDING_UNAVAILABLE' },
+    )
+  }
 }
 
 function refusal({ placement, settings, isLeaving }: Shards): string | undefined {

@@ -16,7 +16,7 @@ import { Placement } from '../placement/placement.ts'
 import { MAX_KEY_LENGTH, UNLOAD } from '../protocol.ts'
 import { Host } from './host.ts'
 import type { CheckedName } from './plain-types.ts'
-import type { Problem } from './problems.ts'
+import { type Problem, seedWarning } from './problems.ts'
 
 /** The methods of one key, without their first parameter. Each rejects with a {@link ShardingError}. */
 export type KeyMethods<M> = {
@@ -138,7 +138,7 @@ async function start(node: HearsayNode & NodeInternals, settings: Settings): Pro
   // A call-only member also responds to shard acquisition polls, since it may list a host that the requester does not.
   const host = new Host(node, settings, placement, closed.signal)
   const { shards } = host
-  const caller = new Caller(node, settings, placement, shards.reports)
+  const caller = new Caller(node, settings, placement, shards.reports, seedWarning(node, shards))
   const changes = ring.changes({ signal: closed.signal })
   const changed = (): void => {
     placement.refresh()

@@ -173,7 +173,9 @@ export class KeyStore {
     if (arrived.isDuplicateOf(own)) return
     const loser = isReplaced ? own : arrived
     // Its changes are merged or reported now, so their late commit must not cost the winner's changes too.
-    if (loser.isDirty() && !this.#host.stamps.isVersioned)
+    const { stamps, readsBack } = this.#host
+    const mayBeConditional = readsBack === false ? stamps.isVersioned : stamps.hasVersion(loser.fields())
+    if (loser.isDirty() && !mayBeConditional)
       for (const attempt of loser.attempts) this.copy!.addAttempt(...attempt, LATE_COMMIT_MS)
     if (this.isWatching) this.#watch()
     await this.#discard(loser)

@@ -98,12 +98,13 @@ export function readRow(
   let best = compare(base)
   for (const attempt of copy.possibleWrites) {
     const written = copy.fields(attempt[0])
-    const isFromIt = (each: Difference): boolean =>
-      !isSameIn(written, each) &&
-      (isIn(written, each) ||
-        (!isIn(loaded, each) &&
-          isPartOf(each.after, at(written, each.path)) &&
-          !(versions.length > 0 && isPartOf(each.after, each.before))))
+    const isFromIt = (each: Difference): boolean => {
+      if (isSameIn(written, each)) return false
+      if (isIn(written, each) || isRebuilt(each)) return true
+      // Another writer's removal also leaves a part of what this save was writing.
+      const mayBeRemoval = versions.length > 0 && isPartOf(each.after, each.before)
+      return !isIn(loaded, each) && !mayBeRemoval && isPartOf(each.after, at(written, each.path))
+    }
     const next = changes.some(isFromIt) ? compare(written, attempt) : undefined
     if (next?.foreign.length === 0 && (best.foreign.length > 0 || distanceOf(next) <= distanceOf(best))) best = next
   }
