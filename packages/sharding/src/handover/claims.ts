@@ -27,9 +27,8 @@ export class Claims {
   readonly #settings: Settings
   readonly #shards: Shards
   readonly #closed: AbortSignal
-  /** The members that have not responded to {@link findSilent} in time, nor since. */
-  readonly silent: Set<string> = new Set()
-  #polled: Promise<void> = Promise.resolve()
+  /** While this host leaves, the time of the first request to each member since its last response. */
+  readonly #unansweredSinceMs = new Map<string, number>()
   #isRunning = false
   /** Until this time, no shard is acquired unless a member responds that has been running for longer. */
   #startingUntilMs: number
@@ -73,21 +72,10 @@ export class Claims {
     return { busy, bootId: this.#node.bootId, version, isHost, kept, isStarting: this.#isStarting }
   }
 
-  /** Polls all members, so that a leaving host need not wait until one that has just crashed is declared dead. */
-  findSilent(): void {
-    const pending = new Set(this.#shards.placement.liveMembers().filter((member) => member !== this.#node.name))
-    const poll = async (member: string): Promise<void> => {
-      if (await this.#request(member, { shards: [], members: [] })) pending.delete(member)
-    }
-    for (const member of pending) void poll(member)
-    this.#polled = pause(this.#settings.system, SILENT_MS, this.#closed, false).then(() => {
-      for (const member of pending) this.silent.add(member)
-    })
-  }
-
-  /** Resolves with the response to a request, or with `undefined` once its member is found silent. */
-  unlessSilent<T>(member: string, response: Promise<T>): Promise<T | undefined> {
-    return Promise.race([response, this.#polled.then(() => (this.silent.has(member) ? undefined : response))])
+  /** Whether a leaving host goes on without a member, which may have crashed and not be declared dead yet. */
+  isSilent(member: string): boolean {
+    const { save, system } = this.#settings
+    return save !== undefined && system.now() - (this.#unansweredSinceMs.get(member) ?? Infinity) >= SILENT_MS
   }
 
   /** Whether a host runs the first release of the protocol. Resolves with `undefined` if it does not respond. */
@@ -105,10 +93,9 @@ export class Claims {
     const { keyCount, partitions } = this.#shards
     if (!save && keyCount > 0 && system.now() < partitions.failedAtMs + RETURN_MS) return false
     const members = this.#shards.placement.liveMembers()
-    const others = members.filter((member) => member !== this.#node.name)
-    const replies = await Promise.all(
-      others.map((member) => this.unlessSilent(member, this.#request(member, { shards: [], members }))),
-    )
+    const others = members.filter((member) => member !== this.#node.name && !this.isSilent(member))
+    const timeoutMs = save ? SILENT_MS : CLAIM_TIMEOUT_MS
+    const replies = await Promise.all(others.map((member) => this.#request(member, { shards: [], members }, timeoutMs)))
     // With `save`, ignoring an unresponsive member loses no state.
     return replies.every((reply) => (reply ? !reply.isHost : save !== undefined))
   }
@@ -160,16 +147,20 @@ export class Claims {
   }
 
   /** Requests a member's use of the given shards. Resolves with `undefined` if the member does not respond. */
-  async #request(member: string, claim: Claim): Promise<ClaimReply | undefined> {
+  async #request(member: string, claim: Claim, timeoutMs: number = CLAIM_TIMEOUT_MS): Promise<ClaimReply | undefined> {
+    if (this.#shards.isLeaving && !this.#unansweredSinceMs.has(member))
+      this.#unansweredSinceMs.set(member, this.#settings.system.now())
     try {
       const name = requestName(this.#settings.name, 'claim')
-      const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs: CLAIM_TIMEOUT_MS })
-      this.silent.delete(member)
+      const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs })
+      this.#unansweredSinceMs.delete(member)
       if (!reply.isStarting) this.#startingUntilMs = Number.NEGATIVE_INFINITY
       return isShardList(reply.busy) && isShardList(reply.kept ?? []) ? reply : undefined
     } catch (error) {
       const { code } = error as MessagingError
-      return code === 'NO_HANDLER' || code === 'NOT_SUPPORTED' ? uninvolved : undefined
+      if (code !== 'NO_HANDLER' && code !== 'NOT_SUPPORTED') return undefined
+      this.#unansweredSinceMs.delete(member)
+      return uninvolved
     }
   }
 }

@@ -56,10 +56,11 @@ export class Departure {
   /** Whether the remaining keys can only move through the database. One whose save has failed needs a next holder. */
   #hasOnlySilentOwners(): boolean {
     const { all, placement } = this.#shards
-    const { silent } = this.#claims
     const isStranded = (shard: Shard): boolean =>
-      silent.has(placement.owner(shard.index) ?? '') && !shard.liveEntries().some(({ store }) => store.isWatching)
-    return silent.size > 0 && this.#outgoing.isIdle && all.every((shard) => !shard.isPresent || isStranded(shard))
+      this.#claims.isSilent(placement.owner(shard.index) ?? '') &&
+      !shard.liveEntries().some(({ store }) => store.isWatching)
+    const rest = this.#outgoing.isIdle ? all.filter(({ isPresent }) => isPresent) : []
+    return rest.length > 0 && rest.every(isStranded)
   }
 
   /**

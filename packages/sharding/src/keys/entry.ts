@@ -468,7 +468,7 @@ export class Entry implements CallSource {
       } else if (needsCheck) await assertCurrent(this.store, this.#host)
       for (const { send } of replies) send()
     } catch (error) {
-      const isRefused = error instanceof RefusedError
+      const isRefused = error instanceof RefusedError // mutant: tell-refusal
       this.#host.checkpoints.failed(this, error)
       const failure = isRefused ? notSaved(error) : holderError('OUTCOME_UNKNOWN', `save failed: ${messageOf(error)}`)
       for (const { reject } of replies) reject(failure)

@@ -132,7 +132,6 @@ export class Host {
     this.shards.isLeaving = true
     this.shards.placement.refresh()
     this.rebalance()
-    if (this.#settings.save) this.#claims.findSilent()
     await this.departure.run()
     await this.#stopCallers()
   }
@@ -145,7 +144,7 @@ export class Host {
     const name = requestName(this.#settings.name, 'leaving')
     const others = this.shards.placement.liveMembers().filter((member) => member !== this.#node.name)
     const notify = (member: string): Promise<unknown> =>
-      this.#claims.unlessSilent(member, this.#node.request(member, name, undefined, { timeoutMs: LEAVING_TIMEOUT_MS }))
-    await Promise.allSettled(others.map(notify))
+      this.#node.request(member, name, undefined, { timeoutMs: LEAVING_TIMEOUT_MS })
+    await Promise.allSettled(others.filter((member) => !this.#claims.isSilent(member)).map(notify))
   }
 }

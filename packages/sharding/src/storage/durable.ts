@@ -40,7 +40,7 @@ export async function commit(store: KeyStore, host: StoreHost): Promise<boolean>
     copy.changedAtMs = undefined
     return isDirty
   } catch (error) {
-    store.copy = undefined // mutant: reset-durable
+    store.copy = undefined
     if (!(error instanceof RefusedError)) host.unsettledUntilMs = host.settings.system.now() + MAX_UNSETTLED_MS
     throw error
   }
