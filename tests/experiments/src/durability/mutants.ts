@@ -45,6 +45,6 @@ export const durabilityMutants: readonly Mutant[] = [
     change: code('true'),
     invariants: ['honest-error'],
     scenario: 'durable',
-    seed: 15,
+    seed: 3,
   },
 ]
