@@ -13,18 +13,17 @@ it.each([
   const { cluster, database, start, saveIfCurrent, job, sleep, finish } = scene()
   const set = (room: Room, value: boolean) => Object.assign(room, { ops: [value] }) && result
   const options = { durable: true, save: saveIfCurrent, methods: { append: set } }
-  const [a, b] = [await start('a', options), await start('b', options)]
+  // Without `join`, the scene adds a third member, which would bridge the partition.
+  const [a, b] = [await start('a', options, { join: [] }), await start('b', options)]
   saveIfCurrent('x', { ops: [true] })
   await cluster.wait(3000)
   cluster.isolate(a, [b])
   await cluster.wait(20_000)
+  for (const { rooms } of [a, b]) await finish(rooms.for('x').read())
   void codeOf(b.rooms.for('x').run(job(() => sleep(15))))
-  const setInTurn = async () => {
-    await sleep(2)
-    await a.rooms.for('x').append(false)
-    await b.rooms.for('x').append(true)
-  }
-  await finish(setInTurn())
+  await cluster.wait(2)
+  await finish(a.rooms.for('x').append(false))
+  await finish(b.rooms.for('x').append(true))
   expect(database.get('x')!.ops).toEqual([true])
 })
 
