@@ -7,6 +7,7 @@ import {
   type Checks,
   hasMethods,
   isInstance,
+  loggerOfNode,
   mustWithoutValue as must,
 } from '@hearsay/runtime/internal'
 import type { Hono } from 'hono'
@@ -48,8 +49,7 @@ export interface AdminOptions {
   /** Maximum size of a request body. Default 1 MiB. */
   readonly maxBodyBytes?: number | undefined
   /**
-   * Logs internal errors and encryption key changes; `false` disables logging. Default: errors are emitted as process
-   * warnings.
+   * Logs internal errors and encryption key changes; `false` disables logging. Default: the node's logger.
    */
   readonly logger?:
     | false
@@ -83,7 +83,11 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
   assertOptions(options, checks, (message) => new AdminOptionsError(message))
   const access: AccessOptions = { apiToken: options.apiToken, allowedHosts: options.allowedHosts ?? [] }
   const system = options.system ?? hostSystem
-  const currentNode = typeof node === 'function' ? node : () => node
+  let knownNode = typeof node === 'function' ? undefined : node
+  const currentNode = (): AdminNode | undefined => {
+    if (typeof node === 'function') knownNode = node()
+    return knownNode
+  }
   const streams = new EventStreams(system)
   const events = new EventLog()
   const stopLogging = logEvents(currentNode, system, events)
@@ -91,9 +95,12 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
   registerAll(registry, currentNode, options.metricsOf, options.distributors)
   let overview: Overview | undefined
   let closed = false
+  const ownLogger = loggerOf<'error'>(options.logger)
   const app = router({
     node: currentNode,
-    options: { ...options, logger: loggerOf<'error'>(options.logger) },
+    options: { ...options },
+    // The node may not exist yet, and the error to log may come from the function that returns it.
+    logger: () => (options.logger === undefined && loggerOfNode(knownNode)) || ownLogger,
     system,
     streams,
     events,

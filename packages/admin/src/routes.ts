@@ -34,7 +34,8 @@ type AdminLogger = Pick<ProblemLogger, 'error'> & Partial<Pick<ProblemLogger, 'i
 /** The dependencies of the route handlers. */
 interface Parts {
   readonly node: () => AdminNode | undefined
-  readonly options: Omit<AdminOptions, 'logger'> & { readonly logger: AdminLogger }
+  readonly options: Omit<AdminOptions, 'logger'>
+  logger(): AdminLogger
   readonly system: AdminSystem
   readonly streams: EventStreams
   readonly events: EventLog
@@ -50,7 +51,7 @@ export function router(parts: Parts): Hono<AdminEnv> {
   app.notFound(({ req }) => problemResponse(new ProblemError('not-found', `no resource at ${req.path}`)))
   app.onError((error, { req }) => {
     if (error instanceof ProblemError) return problemResponse(error)
-    parts.options.logger.error('a request failed', {
+    parts.logger().error('a request failed', {
       method: req.method,
       path: req.path,
       error,
@@ -69,7 +70,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     if (!node) throw new ProblemError('not-started', 'the node is starting; retry in a moment')
     return node
   }
-  const logForget: ForgetLog = (fields) => options.logger.info?.('removed an instance from the ring on request', fields)
+  const logForget: ForgetLog = (fields) => parts.logger().info?.('removed an instance from the ring on request', fields)
   return {
     '/live': { GET: () => new Response('ok\n') },
     '/ready': {
@@ -138,7 +139,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       POST: async ({ req }) => {
         const node = started()
         const action = await changeKeys(node, req.raw, maxBodyBytes)
-        options.logger.info?.('encryption key request', { action, keys: node.keyring.fingerprints() })
+        parts.logger().info?.('encryption key request', { action, keys: node.keyring.fingerprints() })
         return Response.json(encryptionKeysJson(node))
       },
     },

@@ -29,6 +29,9 @@ const levels = ['debug', 'info', 'warn', 'error'] as const
 
 const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
+/** Returns the logger of a node, for a package that is given one. Earlier releases and test doubles have none. */
+export const loggerOfNode = (node: unknown): Logger | undefined => Object(node).sharedLogger
+
 /**
  * Resolves a `logger` option. `undefined` emits warnings and errors as process warnings, and `false` disables logging.
  * Loggers that take the fields first, such as pino and bunyan, are adapted. An invalid value is returned unchanged, so

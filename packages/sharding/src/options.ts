@@ -10,6 +10,7 @@ import {
   each,
   flag,
   hasMethods,
+  loggerOfNode,
   loggerWith,
   must,
   required,
@@ -80,7 +81,7 @@ export interface ShardedStateOptions<
   readonly methodTimeoutMs?: number | undefined
   /** Timeout for a call, including its wait for the key. Default: 30 s. */
   readonly callTimeoutMs?: number | undefined
-  /** Receives warnings; `false` disables them. Default: `process.emitWarning`. */
+  /** Receives warnings; `false` disables them. Default: the node's logger. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /** Timers and random numbers, for simulations. Default: those of Node.js. */
   readonly system?: System | undefined
@@ -180,7 +181,7 @@ export function settingsOf(node: unknown, name: string, options: AnyOptions): Se
     problems.require(!options.snapshot || options.restore !== undefined, 'restore', 'is required with snapshot')
   }
   throwIfAny(problems, (message) => new ShardingError('CONFIG_INVALID', `shardedState: ${message}`))
-  const { logger, methods = {}, system = nodeSystem, ...rest } = options
+  const { logger = loggerOfNode(node), methods = {}, system = nodeSystem, ...rest } = options
   return {
     ...defaults,
     idleMs: options.save ? 300_000 : Number.POSITIVE_INFINITY,

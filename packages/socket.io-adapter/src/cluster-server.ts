@@ -4,7 +4,7 @@
  */
 import type { RequestContext } from '@hearsay/node'
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
-import { codeOf, guarded, stackOf } from '@hearsay/runtime/internal'
+import { codeOf, guarded, loggerOfNode, stackOf } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
 import { decode, type Message, type Target } from './codec.ts'
 import type { Link } from './link.ts'
@@ -59,7 +59,7 @@ export class ClusterServer {
     const { directory, slots } = link
     this.link = link
     this.#io = io
-    this.#warnings = new ThrottledLogger(nodeClock, loggerOf<'warn'>(options.logger))
+    this.#warnings = new ThrottledLogger(nodeClock, loggerOf<'warn'>(options.logger ?? loggerOfNode(link.node)))
     this.#reconnectsOnGap = options.reconnectClientsOnGap ?? true
     this.outbox = new Outbox(link, this.#warnings)
     this.number = slots.take((body, context) => this.#receive(body, context))

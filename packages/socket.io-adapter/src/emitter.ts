@@ -1,5 +1,6 @@
 /** Sends events to the clients of Socket.IO servers from a process that is not one of them. */
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
+import { loggerOfNode } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, MessageType } from 'socket.io-adapter'
 import { plainOptions } from './answers.ts'
 import type { ClusterNode } from './cluster-node.ts'
@@ -151,7 +152,7 @@ function outboxOf(node: ClusterNode, { key = DEFAULT_KEY, logger }: EmitterOptio
   const link = linkOf(node, key)
   const known = outboxes.get(link)
   if (known) return known
-  const outbox = new Outbox(link, new ThrottledLogger(nodeClock, loggerOf<'warn'>(logger)))
+  const outbox = new Outbox(link, new ThrottledLogger(nodeClock, loggerOf<'warn'>(logger ?? loggerOfNode(node))))
   outboxes.set(link, outbox)
   link.directory.watch(() => outbox.refresh())
   void outbox.introduce().then(() => outbox.release())

@@ -18,7 +18,7 @@ export interface AdapterOptions {
   readonly key?: string | undefined
   /**
    * Receives a warning when messages between servers are lost; `false` disables warnings. Default:
-   * `process.emitWarning`.
+   * the node's logger.
    */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /**
@@ -39,7 +39,7 @@ export interface AdapterOptions {
 export interface EmitterOptions {
   /** The `key` of the servers that receive the events. Default: `default`. */
   readonly key?: string | undefined
-  /** Receives a warning when a server is unreachable; `false` disables warnings. Default: `process.emitWarning`. */
+  /** Receives a warning when a server is unreachable; `false` disables warnings. Default: the node's logger. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 

@@ -1,7 +1,7 @@
 // Nodes on a memory network, and Socket.IO servers on them.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
+import { createNode, type HearsayNode, type Logger, memoryNetwork } from '@hearsay/node'
 import { Server, type ServerOptions, type Socket as ServerSocket } from 'socket.io'
 import { type Socket as ClientSocket, io as connect } from 'socket.io-client'
 import { expect, onTestFinished, vi } from 'vitest'
@@ -18,14 +18,14 @@ export class Nodes {
   readonly network = memoryNetwork()
   #count = 0
 
-  async add(): Promise<HearsayNode> {
+  async add(logger: Logger | false = false): Promise<HearsayNode> {
     const join = this.all.slice(0, 1).map(({ address }) => address)
     const node = await createNode({
       name: `server-${++this.#count}`,
       transport: this.network,
       join,
       tuning,
-      logger: false,
+      logger,
     })
     this.all.push(node)
     return node

@@ -119,6 +119,21 @@ it('an emitter delivers events flushed before its node leaves, and warns of even
   expect(warnings).toEqual(['HEARSAY_SOCKET_IO_NOT_SENT'])
 })
 
+it('an adapter and an emitter without a logger use that of their node', async () => {
+  const warnings: unknown[] = []
+  const warn = (_text: string, fields?: Record<string, unknown>): number => warnings.push(fields?.code)
+  const node = await cluster().add({ debug() {}, info() {}, warn, error: warn })
+  const { io } = await site(node, { logger: undefined })
+  io.serverSideEmit('ping', () => expect.unreachable())
+  await expect.poll(() => warnings).toContain('HEARSAY_SOCKET_IO_CALLBACK_FAILED')
+  const emitter = new Emitter(node)
+  await emitter.flush()
+  await node.leave()
+  emitter.emit('too late')
+  await emitter.flush()
+  expect(warnings).toContain('HEARSAY_SOCKET_IO_NOT_SENT')
+})
+
 it('the adapter warns when a session cannot be stored for recovery', async () => {
   const nodes = cluster()
   const recovery = { connectionStateRecovery: {} }
