@@ -1115,6 +1115,12 @@ importers:
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../../packages/lease
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
       '@kubernetes/client-node':
         specifier: 'catalog:'
         version: 1.4.0(bare-buffer@3.7.4)
@@ -1136,6 +1142,9 @@ importers:
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0
+      libsql:
+        specifier: 'catalog:'
+        version: 0.5.29
       node-cron:
         specifier: 'catalog:'
         version: 4.6.0

@@ -1,4 +1,7 @@
 export { type MethodContext, methodContext } from './calls/call-chain.ts'
+export { type PostgresJs, type PostgresPool, postgresStorage, postgresStorageSql } from './databases/postgres.ts'
+export { type SqliteDatabase, sqliteStorage } from './databases/sqlite.ts'
+export type { RowVersion, StateStorage, StorageOptions } from './databases/storage.ts'
 export { ShardingError, type ShardingErrorCode } from './errors.ts'
 export { type KeyMethods, type ShardedState, type ShardingMetrics, shardedState } from './node/sharded-state.ts'
 export type { Methods, ShardedClientOptions, ShardedStateOptions } from './options.ts'

@@ -14,7 +14,7 @@ const left = /^@hearsay\/(cli|config|daemon|runtime|simulator)$|\/(internal|laws
 /** The most commonly used exports, which are listed first. */
 const first = ['createNode', 'HearsayNode', 'Rpc', 'RingRpc', 'Topic', 'KvStore', 'TypedKey', 'CrdtKey', 'Ring']
 /** Interfaces that applications implement rather than call. */
-const implemented = ['AdminNode', 'AdminRing', 'Disk', 'RingStore', 'SeedProvider', 'TransportSource']
+const implemented = ['AdminNode', 'AdminRing', 'Disk', 'PostgresJs', 'RingStore', 'SeedProvider', 'TransportSource']
 /** The variable name that the manual uses for an instance of each type. */
 const objects = {
   HearsayNode: 'node',

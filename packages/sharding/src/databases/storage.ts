@@ -1,0 +1,133 @@
+/** A conditional `load` and `save` on a table with one row per key, for any SQL database. */
+import { randomUUID } from 'node:crypto'
+import { wellFormed } from '@hearsay/encoding/plain-data'
+import { type OptionProblems, shown } from '@hearsay/runtime'
+import { type Check, callable, checkOptions, required, throwIfAny } from '@hearsay/runtime/internal'
+import { decodeSnapshot, encodeSnapshot } from '../copies/snapshots.ts'
+import { ShardingError } from '../errors.ts'
+
+/** Options of {@link postgresStorage} and {@link sqliteStorage}. */
+export interface StorageOptions<State extends object> {
+  /** The table name. Each sharded state needs its own. In PostgreSQL it may include a schema, as in `app.accounts`. */
+  readonly table: string
+  /** Returns the state of a key that has no row, as a plain object. It is stored once a method has changed it. */
+  readonly initial: (key: string) => State | Promise<State>
+}
+
+/** The properties that a storage adds to each state. They move with the key, and only `save` may change them. */
+export interface RowVersion {
+  /** Number of saves of the key. */
+  readonly _version: number
+  /** Random id of the latest save, or empty before the first. Unlike a version, it does not recur after a restore. */
+  readonly _etag: string
+}
+
+/** The `load` and `save` options of {@link shardedState}. */
+export interface StateStorage<State extends object> {
+  /** Reads the state of a key, or returns its initial state. */
+  readonly load: (key: string) => Promise<State & RowVersion>
+  /** Writes a state that came from `load`. Resolves with `false` if its row has changed since. */
+  readonly save: (key: string, state: State & RowVersion) => Promise<boolean>
+}
+
+/** Runs one statement, and resolves with its rows. */
+export type Query = (sql: string, values: unknown[]) => Promise<readonly unknown[]>
+
+export interface Table {
+  /** The name, quoted for SQL. */
+  readonly name: string
+  /** Returns the placeholder of a parameter, counted from 1. Each occurs once in a statement, and in order. */
+  readonly parameter: (position: number) => string
+  readonly read: Query
+  /** Resolves after the commit. */
+  readonly write: Query
+  isMissing(error: unknown): boolean
+  create(): Promise<unknown>
+}
+
+/** Drivers differ in the types that they return for integers and bytes. */
+interface Row {
+  readonly version: number | bigint | string
+  readonly etag: string
+  readonly state: Uint8Array | ArrayBuffer
+}
+
+export function tableStorage<State extends object>(
+  table: Table,
+  initial: StorageOptions<State>['initial'],
+): StateStorage<State> {
+  const { name, parameter: $ } = table
+  const select = `SELECT version, etag, state FROM ${name} WHERE key = ${$(1)}`
+  const insert = `INSERT INTO ${name} (version, etag, state, key) VALUES (${$(1)}, ${$(2)}, ${$(3)}, ${$(4)})
+    ON CONFLICT (key) DO NOTHING RETURNING 1`
+  const update = `UPDATE ${name} SET version = ${$(1)}, etag = ${$(2)}, state = ${$(3)}
+    WHERE key = ${$(4)} AND version = ${$(5)} AND etag = ${$(6)} RETURNING 1`
+
+  async function read(key: string): Promise<Row | undefined> {
+    const rows = await table.read(select, [key]).catch(async (error: unknown) => {
+      if (!table.isMissing(error)) throw error
+      await table.create()
+      return table.read(select, [key])
+    })
+    return rows[0] as Row | undefined
+  }
+
+  /** A write whose reply is lost has committed, although it fails, or is refused when the client sends it again. */
+  async function write(key: string, etag: string, sql: string, values: unknown[]): Promise<boolean> {
+    try {
+      if ((await table.write(sql, values)).length > 0) return true
+    } catch (error) {
+      if ((await read(key).catch(() => undefined))?.etag === etag) return true
+      throw error
+    }
+    return (await read(key))?.etag === etag
+  }
+
+  return {
+    async load(key) {
+      assertStorableKey(key)
+      const row = await read(key)
+      // The initial state is copied, so that keys share no object.
+      const bytes = row ? new Uint8Array(row.state) : encodeSnapshot(asRecord(await initial(key)))
+      return { ...(decodeSnapshot(bytes) as State), _version: Number(row?.version ?? 0), _etag: row?.etag ?? '' }
+    },
+
+    async save(key, state) {
+      assertStorableKey(key)
+      const { _version, _etag, ...data } = asRecord(state)
+      if (!Number.isSafeInteger(_version) || typeof _etag !== 'string')
+        throw new TypeError('the state has lost its _version or _etag. Methods, snapshot and restore must keep both')
+      const next: RowVersion = { _version: _version + 1, _etag: randomUUID() }
+      const values = [next._version, next._etag, Buffer.from(encodeSnapshot(data)), key]
+      const isSaved = await (_version === 0
+        ? write(key, next._etag, insert, values)
+        : write(key, next._etag, update, [...values, _version, _etag]))
+      if (isSaved) Object.assign(state, next)
+      return isSaved
+    },
+  }
+}
+
+/** Databases reject or cut text at a NUL, and replace a lone surrogate, which would give two keys one row. */
+export const isStorableText = (text: unknown): text is string =>
+  typeof text === 'string' && text !== '' && !text.includes('\0') && wellFormed(text) === text
+
+function assertStorableKey(key: string): void {
+  if (!isStorableText(key))
+    throw new TypeError(`a stored key must be text without NUL characters or lone surrogates, not ${shown(key)}`)
+}
+
+function asRecord<State>(state: State): State {
+  // The length of the prototype chain recognizes plain objects of any realm.
+  const isObject = typeof state === 'object' && state !== null
+  if (isObject && Object.getPrototypeOf(Object.getPrototypeOf(state) ?? state) === null) return state
+  throw new TypeError(`a stored state must be a plain object, such as { items: [] }, not ${shown(state)}`)
+}
+
+export const quoted = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`
+
+/** Throws CONFIG_INVALID, listing `problems` and those of the options. */
+export function assertValidOptions(callee: string, problems: OptionProblems, options: unknown, table: Check): void {
+  checkOptions<StorageOptions<object>>(problems, options ?? {}, { table: required(table), initial: required(callable) })
+  throwIfAny(problems, (message) => new ShardingError('CONFIG_INVALID', `${callee}: ${message}`))
+}
