@@ -175,9 +175,9 @@ export const firstCall = ({ keys, rounds, warmUpRounds, manyHosts }) =>
  *
  * @param {{ durableKeys: number, poolSizes: number[], rounds: number, warmUpRounds: number, roundMs: number }} size
  */
-export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs }) =>
+export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs }, isReadyMade = false) =>
   withPostgres((port, version) =>
-    withCluster({ hosts: HOSTS, stateBytes: 1000, databasePort: port }, async (cluster) => {
+    withCluster({ hosts: HOSTS, stateBytes: 1000, databasePort: port, isReadyMade }, async (cluster) => {
       const { caller } = cluster
       const pools = Object.fromEntries(poolSizes.map((size) => [`pool_${size}`, size]))
       // Each system has a table with its name.
@@ -211,17 +211,20 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
           compare({ what: `${what}, p99`, other, unit: 'ns' }, ...both('p99')),
         ]
       }
+      const what = isReadyMade ? 'postgresStorage, durable calls' : 'durable calls'
       const rows = [
-        ...(await measure('durable calls to one key', 1, 5)),
-        ...(await measure(`durable calls to ${count(durableKeys)} keys`, durableKeys, 1)),
+        ...(await measure(`${what} to one key`, 1, 5)),
+        ...(await measure(`${what} to ${count(durableKeys)} keys`, durableKeys, 1)),
       ]
       // The calls must be in the table, not only in the memory of the hosts.
-      await caller.ask('transactions', 'saved', 'sharding', 1)
       for (const [system, calls] of Object.entries({ saved: made.sharding, ...made }))
         await cluster.assertCounted(system, durableKeys, calls)
       return rows
     }),
   )
+
+/** Like {@link durable}, with `postgresStorage` instead of a hand-written `save`. */
+export const storage = (size) => durable(size, true)
 
 /**
  * The CPU time of a burst of unawaited calls, beside a burst of half the size.

@@ -25,6 +25,8 @@ export interface Settings {
   readonly stateBytes: number
   /** The port of PostgreSQL, which makes the state durable. */
   readonly databasePort?: number
+  /** Whether the state is saved by `postgresStorage`, instead of a hand-written `save`. */
+  readonly isReadyMade?: boolean
   readonly tuning?: NodeOptions['tuning']
   readonly callTimeoutMs?: number
 }
@@ -47,20 +49,21 @@ interface Storage {
   readonly durable?: boolean
 }
 
-async function storage(): Promise<Storage> {
+async function storage({ isReadyMade }: Settings): Promise<Storage> {
   if (databasePort) {
-    const { database } = await import('./postgres.ts')
+    const { database, readyMade } = await import('./postgres.ts')
+    if (isReadyMade) return { ...readyMade(databasePort, CONNECTIONS_PER_HOST, stateBytes), durable: true }
     return { ...database(databasePort, 'sharding', CONNECTIONS_PER_HOST), durable: true }
   }
   // Serializes as a driver would, but stores nothing, so a key that is reloaded instead of handed over fails the run.
   return { load: (key) => newState(key, stateBytes), save: async (_key, state) => JSON.stringify(state) }
 }
 
-async function shardedCounters({ callTimeoutMs }: Settings): Promise<Counters> {
+async function shardedCounters(settings: Settings): Promise<Counters> {
   const counters = await shardedState(node, 'counters', {
     host: isHost,
-    callTimeoutMs,
-    ...(await storage()),
+    callTimeoutMs: settings.callTimeoutMs,
+    ...(await storage(settings)),
     methods: { increment: (state: State) => ++state.count, read: (state: State) => state.count },
   })
   metrics = counters.metrics
@@ -94,6 +97,10 @@ const commands: Record<string, (...words: string[]) => unknown> = {
       tuning: settings.tuning,
     })
     systems.sharding = await shardedCounters(settings)
+    if (databasePort) {
+      const { load } = await storage(settings)
+      systems.saved = { ...systems.sharding, read: async (key) => (await load(key)).count }
+    }
     return node.address
   },
   async ring() {

@@ -1,4 +1,5 @@
 /** Counters in PostgreSQL: as the database of a durable sharded state, and with a transaction per call. */
+import { postgresStorage, type StateStorage } from '@hearsay/sharding'
 import pg from 'pg'
 import { newState, type State } from './load.ts'
 import type { Counters } from './member.ts'
@@ -46,6 +47,9 @@ export function database(port: number, table: string, connections: number): Data
     },
   }
 }
+
+export const readyMade = (port: number, connections: number, stateBytes: number): StateStorage<State> =>
+  postgresStorage(connect(port, connections), { table: 'ready_made', initial: (key) => newState(key, stateBytes) })
 
 export function transactionCounters(port: number, table: string, connections: number): Counters {
   const pool = connect(port, connections)
