@@ -37,17 +37,16 @@ export class Database {
    * Stores all posts, or none. Returns `false` if one of their positions or ids exists, or if the post before
    * them is missing, as after a failover to a database that is behind.
    * @param {string} room
-   * @param {Post[]} posts
+   * @param {Post[]} posts At least one.
    */
   async insert(room, posts) {
     const [first] = posts
-    if (!first) return true
     /** @type {unknown[]} */
     const values = []
     const bind = (/** @type {unknown} */ value) => `$${values.push(value)}`
     const rows = posts.map((post) => `(${[room, post.position, post.id, JSON.stringify(post)].map(bind).join()})`)
     let sql = `INSERT INTO posts SELECT column1, CAST(column2 AS BIGINT), column3, column4 FROM (VALUES ${rows.join()}) v`
-    if (first.position > 0)
+    if (first?.position)
       sql += ` WHERE EXISTS (SELECT 1 FROM posts WHERE room = ${bind(room)}
         AND position = ${bind(first.position - 1)} AND id = COALESCE(${bind(first.previousId ?? null)}, id))`
     try {
