@@ -229,6 +229,21 @@ describe('postgresStorage', () => {
       expect(await postgresStorage(database.admin, options).load(key)).toMatchObject({ balance: 2 })
   })
 
+  it('passes a change to onConflict if another holder has saved an equal one', async () => {
+    const storage = postgresStorage(database.admin, newTable())
+    await set(storage, 'a', 10)
+    const accounts = await shardedState(await startNode(), 'accounts', {
+      ...storage,
+      saveIntervalMs: 600_000,
+      onConflict: (_key, kept, discarded) => methods.deposit(kept, discarded.balance - 10),
+      methods,
+    })
+    await accounts.for('a').deposit(1)
+    await set(storage, 'a', 11)
+    await accounts.unload('a')
+    expect(await storage.load('a')).toMatchObject({ balance: 12 })
+  })
+
   it('keeps a row that was restored from a backup, and passes unsaved changes to onConflict', async () => {
     const options = newTable()
     const { table } = options

@@ -96,7 +96,10 @@ export function readRow(
   }
 
   let best = compare(base)
+  // The ready-made storage recognizes its own commits, so a save that it has refused is not in the row.
+  const isRefusalFinal = ['_version', '_etag'].every((name) => at(base, [name]) !== undefined)
   for (const attempt of copy.possibleWrites) {
+    if (attempt[1] && isRefusalFinal) continue
     const written = copy.fields(attempt[0])
     const isFromIt = (each: Difference): boolean => {
       if (isSameIn(written, each)) return false
