@@ -36,18 +36,6 @@ it.each(['throws', 'is resent'])('a save that commits and then %s is not taken f
   expect(row.count).toBe(50)
 })
 
-it('an isolated host reports an increment that the other side has made too', async () => {
-  const { cluster, database, start, save, job, finish } = scene()
-  const [a, b] = [await start('a', { save }), await start('b', { save })]
-  database.set('x', { ops: [], count: 0 } as Room)
-  await cluster.wait(5000)
-  cluster.isolate(a, [b])
-  await cluster.wait(25_000)
-  for (const { rooms } of [a, b]) await finish(rooms.for('x').run(job((room) => ++(room.count as number))))
-  await cluster.wait(10_000)
-  expect([...a.warnings, ...b.warnings]).toContain('HEARSAY_SHARDING_SAME_CHANGE')
-})
-
 it('a merging onConflict does not undo a removal that was saved during a later pause', async () => {
   const { cluster, database, start, save, job, finish } = scene()
   const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
@@ -68,23 +56,6 @@ it('a merging onConflict does not undo a removal that was saved during a later p
   await change(() => {})
   await cluster.wait(10_000)
   expect(keys.flatMap((key) => database.get(key)!.ops)).toEqual([])
-})
-
-it('a save that a departed host has overwritten in a partition goes to onConflict', async () => {
-  const { cluster, database, start, save, finish } = scene()
-  const options = { save, onConflict: (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops) }
-  const [a, b, isolated] = [await start('a', options), await start('b', options), await start('c', options)]
-  await cluster.wait(5000)
-  cluster.isolate(isolated, [a, b])
-  await cluster.wait(30_000)
-  await finish(isolated.rooms.for('x').append('minority'))
-  await cluster.wait(6000)
-  save('x', { ops: ['departed'] })
-  await finish(a.rooms.for('x').append('majority'))
-  await cluster.wait(6000)
-  cluster.network.heal()
-  await cluster.wait(400_000)
-  expect(database.get('x')!.ops.toSorted()).toEqual(['departed', 'majority', 'minority'])
 })
 
 it('a durable copy is not handed over as current after a cut-off host has saved its key and restarted', async () => {

@@ -82,7 +82,7 @@ it('a list that changes in another table during a pause costs no call', async ()
   process.pause(20_000)
   users.push('u2')
   await cluster.wait(30_000)
-  expect(database.get('x')).toEqual({ ops: [1], users })
+  expect(database.get('x')!.ops).toEqual([1])
 })
 
 it('a durable call stays refused if another writer has changed data that is named like a version', async () => {

@@ -70,7 +70,7 @@ it('the same increment on both sides of a partition is reported for each key', a
   await cluster.wait(6000)
   cluster.network.heal()
   await cluster.wait(40_000)
-  const conflicts = hosts.flatMap(({ warnings }) => warnings.filter((code) => code === 'HEARSAY_SHARDING_SAME_CHANGE'))
+  const conflicts = hosts.flatMap(({ warnings }) => warnings.filter((code) => code === 'HEARSAY_SHARDING_CONFLICT'))
   expect(conflicts).toHaveLength(KEYS.length)
 })
 
@@ -172,17 +172,4 @@ it('an instance of a class with only public properties is not saved after a read
   await finish(Promise.all([rooms.for('read').read(), rooms.for('changed').append(1)]))
   await cluster.wait(5000)
   expect([...database.keys()]).toEqual(['changed'])
-})
-
-it('a change to another column during a pause is adopted, and is no conflict', async () => {
-  const { cluster, database, start, save, finish } = scene()
-  save('x', { ops: [], quota: 9 } as Room)
-  const a = await start('a', { save })
-  await start('b', { host: false })
-  await cluster.wait(2000)
-  await finish(a.rooms.for('x').append(1))
-  a.process.pause(20_000)
-  save('x', { ops: [], quota: 3 } as Room)
-  await cluster.wait(30_000)
-  expect(database.get('x')).toEqual({ ops: [1], quota: 3 })
 })

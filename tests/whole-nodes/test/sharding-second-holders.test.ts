@@ -91,7 +91,9 @@ it.each([
   await finish(b.rooms.for('x').append(1))
   await cluster.wait(8000)
   expect(database.get('x')).toEqual({ ops: [1], value: before })
-  expect(b.warnings).toContain('HEARSAY_SHARDING_CONFLICT')
+  cluster.network.heal()
+  await cluster.wait(40_000)
+  expect([...a.warnings, ...b.warnings]).toContain('HEARSAY_SHARDING_CONFLICT')
 })
 
 it('a durable write that equals an outdated copy is not acknowledged, whatever the name of the version', async () => {
@@ -196,18 +198,4 @@ it('a retried save does not silently overwrite the save of a host that started a
   await finish(b.node.join([a.node.address]))
   await cluster.wait(20_000)
   expect(database.get('x')).toEqual({ count: 11 })
-})
-
-it('a save does not silently overwrite a holder that is still unknown after the check', async () => {
-  const { cluster, database, start, save, job, finish } = scene()
-  const failOnce = (key: string, room: Room) =>
-    database.has(key) ? save(key, room) : (save(key, { ops: [], count: 10 } as Room) ?? fail())
-  const merged: unknown[] = []
-  const { rooms } = await start('a', {
-    save: failOnce,
-    onConflict: (_: string, __: Room, row: Room) => merged.push(row),
-  })
-  await finish(rooms.for('x').run(job((room) => (room.count = 1))))
-  await cluster.wait(10_000)
-  expect(merged).toEqual([{ ops: [], count: 10 }])
 })

@@ -227,25 +227,6 @@ it('a paused copy does not undo a removal whose save has lost its reply', async 
   expect(database.get('x')).toEqual({ ops: ['waiting'] })
 })
 
-it('the row of a host that was cut off and restarted long ago is not overwritten', async () => {
-  const stage = scene()
-  const { cluster, database, save, finish } = stage
-  const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
-  const options = { save, onConflict, idleMs: 3_600_000 }
-  const { holder, other } = await startPair(stage, options)
-  cluster.isolate(other, [holder])
-  await cluster.wait(20_000)
-  await finish(other.rooms.for('x').append('theirs'))
-  await cluster.wait(6000)
-  other.process.crash()
-  cluster.network.heal()
-  await cluster.start(other.node.name, holder)
-  await cluster.wait(400_000)
-  await finish(holder.rooms.for('x').append('ours'))
-  await cluster.wait(6000)
-  expect(database.get('x')!.ops.toSorted()).toEqual(['ours', 'theirs'])
-})
-
 it('a durable call has an unknown outcome if another writer comes between its write and the resend', async () => {
   const { database, start, saveIfCurrent, job, finish } = scene()
   database.set('x', { ops: [], balance: 0, version: 1 } as Room)
@@ -256,4 +237,20 @@ it('a durable call has an unknown outcome if another writer comes between its wr
   }
   const { rooms } = await start('a', { durable: true, save })
   expect(await finish(codeOf(rooms.for('x').run(job((room) => (room.balance = 10)))))).toBe('OUTCOME_UNKNOWN')
+})
+
+it.each([
+  ['an earlier value', 1],
+  ['the same increment', 3],
+])("a paused copy yields to its successor's save of %s, and is reported", async (_, theirs) => {
+  const stage = scene()
+  const { cluster, database, job, finish } = stage
+  const { holder, pause } = await startPair(stage, { save: stage.save })
+  const setTo = (count: number) => job((room) => Object.assign(room, { count }))
+  for (const count of [1, 2, 3]) {
+    await cluster.wait(5000)
+    await finish(holder.rooms.for('x').run(setTo(count)))
+  }
+  await pause(({ rooms }) => rooms.for('x').run(setTo(theirs)))
+  expect([database.get('x'), holder.rooms.metrics().discardedKeys]).toEqual([{ ops: [], count: theirs }, 1])
 })

@@ -61,8 +61,8 @@ export class Copy {
   /** When the first method since the last checkpoint started. */
   changedAtMs: number | undefined
   doubt: number = Doubt.none
-  /** Until when the other side of a partition may turn out to have overwritten a save of this copy. */
-  contestedUntilMs = 0
+  /** Whether the copy has been saved since its load, on any host. */
+  wasSaved = false
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
   /** Whether a failed save has left the row uncertain, so that even a state that equals the base has to be saved. */
@@ -98,7 +98,7 @@ export class Copy {
     copy.#bytes = bytes
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
-    if (history?.isContested) copy.contestedUntilMs = now + (history.contestedMs ?? Infinity)
+    copy.wasSaved = history?.wasSaved === true
     copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
@@ -110,10 +110,6 @@ export class Copy {
     copy.isUnconfirmed = isUnsaved && isSameBytes(bytes, copy.base)
     if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0)
     return copy
-  }
-
-  get isContested(): boolean {
-    return this.#settings.system.now() < this.contestedUntilMs
   }
 
   get lineage(): Lineage {
@@ -135,8 +131,7 @@ export class Copy {
       loaded: this.loaded === this.base ? undefined : this.loaded,
       attempts: this.attempts.length > 0 ? this.attempts : undefined,
       doubt: this.doubt || undefined,
-      isContested: this.isContested || undefined,
-      contestedMs: this.isContested && this.contestedUntilMs < Infinity ? this.contestedUntilMs - now : undefined,
+      wasSaved: this.wasSaved || undefined,
       hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
     }
@@ -242,7 +237,7 @@ export class Copy {
   supersedes(other: Copy): boolean {
     const [earlier, later] = this.#syncedAtMs > other.#syncedAtMs ? [other, this] : [this, other]
     // A save that was in flight throughout its holder's absence may have overwritten all of the successor's.
-    if (later.isContested && !earlier.isContested && earlier.hasUnsettledSave) return later === this
+    if (this.#origin !== other.#origin && later.wasSaved && earlier.hasUnsettledSave) return later === this
     const isDirty = this.isDirty()
     if (isDirty !== other.isDirty()) return isDirty
     // A copy that equals its base may have undone what a save with an unknown outcome wrote.
@@ -281,13 +276,13 @@ export class Copy {
 
   /**
    * Returns a function that undoes the changes since this snapshot. It keeps the object if it can. Of a state with an
-   * outline, it resets only the lists at the top level, and numbers and flags.
+   * outline, it resets only the arrays, sets and maps at the top level, and numbers and flags.
    */
   undoable(snapshot: Uint8Array): () => void {
     const state = this.restore()
     const entries = isOutline(snapshot) ? Object.entries(state) : []
     const lists = entries.flatMap(([name, value]) =>
-      value?.constructor === Array ? [[name, [...value]] as const] : [],
+      [Array, Set, Map].includes(value?.constructor) ? [[name, shallowCopy(value)] as const] : [],
     )
     return () => {
       if (isSameBytes(snapshot, this.snapshot())) return
@@ -314,6 +309,9 @@ export class Copy {
  */
 const assertPlain = (state: object): void =>
   void encodeData(state, 'state', (message) => new TypeError(`${message}. Provide snapshot and restore`))
+
+const shallowCopy = (items: Iterable<unknown>): Iterable<unknown> =>
+  items instanceof Map ? new Map(items) : items instanceof Set ? new Set(items) : [...items]
 
 const isExtensibleRecord = (value: object | undefined): value is object =>
   Object.isExtensible(value) && Object.getPrototypeOf(value) === Object.prototype

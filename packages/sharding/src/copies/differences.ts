@@ -1,6 +1,6 @@
 /**
- * Compares decoded snapshots as a database stores them: properties have no order, `null` equals a missing property, and
- * dates and numbers equal their strings.
+ * Compares decoded snapshots as a database stores them: properties have no order, `null` and NaN equal a missing
+ * property, and dates and numbers equal their strings.
  */
 import { define } from './snapshots.ts'
 
@@ -18,8 +18,6 @@ export function differences(
   parents: unknown[] = [],
 ): Difference[] {
   if (isEqual(before, after)) return []
-  if (path.length === 0 && isTuple(before) && isTuple(after) && before.length === after.length)
-    return differences({ ...before }, { ...after })
   if (!isRecord(before) || !isRecord(after) || parents.length >= DETAILED_DEPTH) return [{ path, before, after }]
   if (parents.includes(after)) return []
   return namesOf(before, after).flatMap((name) =>
@@ -29,8 +27,6 @@ export function differences(
 
 /** Depth below which objects are compared as a whole. */
 const DETAILED_DEPTH = 4
-/** Maximum length of a snapshot that is an array, and whose items are compared as fields. */
-const TUPLE_ITEMS = 8
 
 export function isEqual(first: unknown, second: unknown): boolean {
   const pending = [first, second]
@@ -62,47 +58,19 @@ export function includesAll(whole: unknown, part: unknown, matches = isEqual): b
   return count === wanted.length
 }
 
-/** Maximum length of a list that is compared without regard to order, which takes quadratic time. */
-const UNORDERED_ITEMS = 1000
-
-/** Whether `part` is what remains of `whole` if items, properties, decimal places or the order are not stored. */
+/** Whether `part` equals `whole`, apart from omitted list items, and from properties that only one of them has. */
 export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
-  if (isEqual(part, whole) || isRounded(part, whole) || isConverted(part, whole)) return true
+  if (isEqual(part, whole) || isCast(part, whole)) return true
   if (depth >= DETAILED_DEPTH) return false
   const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
-  if (isRecord(part) && isRecord(whole)) {
-    // The database may add ids and defaults to an item.
-    const names = Object.keys(part).filter((name) => (field(whole, name) ?? undefined) !== undefined)
-    return names.length > 0 && names.every((name) => matches(part[name], whole[name]))
-  }
-  const [items = [], all = []] = [listOf(part), listOf(whole)]
-  if (items.length === 0) return false
-  if (includesAll(all, items, matches)) return true
-  if (items.length !== all.length || all.length > UNORDERED_ITEMS) return false
-  const rest = [...all]
-  return items.every((item) => {
-    const index = rest.findIndex((each) => matches(item, each))
-    return index >= 0 && rest.splice(index, 1).length > 0
-  })
+  if (!isRecord(part) || !isRecord(whole)) return lengthOf(part) > 0 && includesAll(whole, part, matches)
+  const names = Object.keys(part).filter((name) => (field(whole, name) ?? undefined) !== undefined)
+  return names.length > 0 && names.every((name) => matches(part[name], whole[name]))
 }
 
-function isRounded(rounded: unknown, exact: unknown): boolean {
-  if (typeof exact !== 'number' || Number.isInteger(exact) || !isScalar(rounded)) return false
-  const places = String(rounded).split('.')[1]?.length ?? 0
-  return Math.abs(numberOf(rounded) - exact) <= 0.501 / 10 ** places
-}
-
-/** Shorter text that begins another is more likely a different value than a truncated one. */
-const SHORTEST_COLUMN = 32
-
-const folded = (text: string): string => text.normalize('NFKC').trim().toLowerCase()
-
-/** Whether a column has returned a value as another type, a time without milliseconds, or normalized or cut text. */
-function isConverted(stored: unknown, written: unknown): boolean {
-  if (typeof written === 'number' && !Number.isFinite(written)) return stored === null
+/** Whether an SQL column has returned a value as its own type: a decimal string, 0 or 1, or a time in whole seconds. */
+function isCast(stored: unknown, written: unknown): boolean {
   if (typeof written === 'boolean') return stored === Number(written)
-  if (typeof stored === 'string' && typeof written === 'string')
-    return folded(stored) === folded(written) || (stored.length >= SHORTEST_COLUMN && written.startsWith(stored))
   const distance = Math.abs(numberOf(stored) - numberOf(written))
   if (stored instanceof Date && stored.getUTCMilliseconds() === 0) return distance < 1000
   return typeof stored !== typeof written && distance === 0
@@ -111,7 +79,7 @@ function isConverted(stored: unknown, written: unknown): boolean {
 export function applyDifferences(value: unknown, found: readonly Difference[]): void {
   for (const { path, after } of found) {
     const parent = at(value, path.slice(0, -1))
-    if (path.length > 0 && (isRecord(parent) || isTuple(parent))) define(parent, path.at(-1)!, after)
+    if (path.length > 0 && isRecord(parent)) define(parent, path.at(-1)!, after)
   }
 }
 
@@ -135,11 +103,11 @@ export function numberOf(value: unknown): number {
 }
 
 const field = (value: unknown, name: string): unknown =>
-  (isRecord(value) || isTuple(value)) && Object.hasOwn(value, name) ? Reflect.get(value, name) : undefined
-const isTuple = (value: unknown): value is unknown[] => Array.isArray(value) && value.length <= TUPLE_ITEMS
+  isRecord(value) && Object.hasOwn(value, name) ? Reflect.get(value, name) : undefined
 const namesOf = (a: object, b: object): string[] => [...new Set([...Object.keys(a), ...Object.keys(b)])]
 export const isRecord = (value: unknown): value is Record<string, unknown> =>
   !isScalar(value) && !(Symbol.iterator in (value as object))
 const listOf = (value: unknown): readonly unknown[] | undefined =>
   Array.isArray(value) ? value : value instanceof Map || value instanceof Set ? [...value] : undefined
-const textOf = (value: unknown): string | undefined => (value instanceof Date ? value.toJSON() : value?.toString())
+const textOf = (value: unknown): string | undefined =>
+  value instanceof Date ? value.toJSON() : Number.isNaN(value) ? undefined : value?.toString()

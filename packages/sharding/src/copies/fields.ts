@@ -1,25 +1,25 @@
 /**
- * Splits a snapshot into fields that can be compared and replaced. Only the application can read a snapshot of bytes,
- * so its fields are the properties of a state that is restored from it.
+ * Decodes a snapshot into fields that can be compared and replaced. Only the application can read a snapshot of bytes,
+ * so its stamps are taken from a state that is restored from it.
  */
 import { isUint8Array } from 'node:util/types'
 import { detached } from '@hearsay/runtime/internal'
 import type { Settings } from '../options.ts'
-import { applyDifferences, type Difference, isEqual, isRecord } from './differences.ts'
-import { mayHideState } from './hidden-state.ts'
+import { applyDifferences, type Difference, isRecord } from './differences.ts'
 import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isPartial, isSameBytes } from './snapshots.ts'
 
-/** The field for what no property shows: the snapshot of the state with all other fields emptied. */
-const REST = '(rest)'
+/** The field for the content of an opaque snapshot: that snapshot, taken with the other fields blanked. */
+const CONTENT = '(content)'
 /** Number of properties that are examined, at the cost of one snapshot each. */
 const EXAMINED_PROPERTIES = 32
+const BLANKS: Readonly<Record<string, unknown>> = { number: 0, bigint: 0n, string: '' }
 
 /** The encoded fields of opaque snapshots, so that each is restored only once. */
 const splits = new WeakMap<Uint8Array, Uint8Array>()
 
 export function fieldsOf(bytes: Uint8Array, key: string, settings: Settings): unknown {
   const value = parse(bytes)
-  if (isOutline(bytes) || !isEncoded(value)) return value
+  if (isOutline(bytes) || isRecord(value) || settings.snapshot === undefined) return value
   try {
     if (!splits.has(bytes)) splits.set(bytes, split(restored(value, key, settings), settings))
     return decodeSnapshot(splits.get(bytes)!)
@@ -42,10 +42,8 @@ export function withFields(
   if (isEncoded(fields)) return bytes
   const value = decodeSnapshot(bytes)
   if (!splits.has(bytes)) return encodeSnapshot(typeof value === 'string' ? JSON.stringify(fields) : fields)
-  const { [REST]: rest, ...properties } = fields as Record<string, unknown>
-  const hasNewRest = isUint8Array(rest) && updates.some(({ path }) => path[0] === REST)
-  const state = restored(hasNewRest ? decodeSnapshot(rest) : value, key, settings)
-  return snapshotOf(Object.assign(state, properties), settings)
+  const { [CONTENT]: _, ...properties } = fields as Record<string, unknown>
+  return snapshotOf(Object.assign(restored(value, key, settings), properties), settings)
 }
 
 /** Returns a snapshot as this version of the application would take it, or unchanged if it cannot be restored. */
@@ -77,31 +75,16 @@ function parse(bytes: Uint8Array): unknown {
   }
 }
 
-/** Empties one property after another. One that does not affect the snapshot, such as a client id, is no field. */
+/** A number or string that does not affect the snapshot, such as the client id of a Yjs document, is no field. */
 function split(state: object, settings: Settings): Uint8Array {
-  const properties = Object.entries(state)
-  const fields: [string, unknown][] = []
-  let rest = snapshotOf(state, settings)
-  for (const [name, value] of properties.slice(0, EXAMINED_PROPERTIES))
-    try {
-      const empty = emptied(decodeSnapshot(encodeSnapshot(value)))
-      Reflect.set(state, name, empty)
-      const next = isEqual(value, empty) ? undefined : snapshotOf(state, settings)
-      if (!isSameBytes(rest, next)) fields.push([name, value])
-      rest = next ?? rest
-    } catch {
-      // It is not data, or `snapshot` needs it, so it stays in the rest.
-      Reflect.set(state, name, value)
-    }
-  for (const [name, value] of properties) Reflect.set(state, name, value)
-  if (fields.length < properties.length || mayHideState(state)) fields.push([REST, new Uint8Array(rest)])
-  return encodeSnapshot(Object.fromEntries(fields))
-}
-
-function emptied(value: unknown): unknown {
-  if (isRecord(value)) return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, emptied(each)]))
-  if (typeof value === 'string' || Array.isArray(value) || isUint8Array(value)) return value.slice(0, 0)
-  if (value instanceof Map || value instanceof Set) value.clear()
-  if (value instanceof Date) return new Date(0)
-  return typeof value === 'number' ? 0 : typeof value === 'bigint' ? 0n : value === true ? false : value
+  const scalars = Object.entries(state).filter(([, value]) => (typeof value) in BLANKS)
+  let content = snapshotOf(state, settings)
+  const fields = scalars.slice(0, EXAMINED_PROPERTIES).filter(([name, value]) => {
+    const before = content
+    Reflect.set(state, name, BLANKS[typeof value])
+    content = snapshotOf(state, settings)
+    return !value || !isSameBytes(before, content)
+  })
+  for (const [name, value] of scalars) Reflect.set(state, name, value)
+  return encodeSnapshot({ ...Object.fromEntries(fields), [CONTENT]: decodeSnapshot(content) })
 }

@@ -63,10 +63,15 @@ export function tableStorage<State extends object>(
   const update = `UPDATE ${name} SET version = ${$(1)}, etag = ${$(2)}, state = ${$(3)}
     WHERE key = ${$(4)} AND version = ${$(5)} AND etag = ${$(6)} RETURNING 1`
 
+  let creation: Promise<unknown> | undefined
+
   async function read(key: string): Promise<Row | undefined> {
     const rows = await table.read(select, [key]).catch(async (error: unknown) => {
       if (!table.isMissing(error)) throw error
-      await table.create()
+      creation ??= table.create().finally(() => {
+        creation = undefined
+      })
+      await creation
       return table.read(select, [key])
     })
     return rows[0] as Row | undefined

@@ -115,6 +115,7 @@ export class Shards implements EntryHost {
   refusedAtMs = Number.NEGATIVE_INFINITY
   unsettledUntilMs = Number.NEGATIVE_INFINITY
   readsBack: boolean | undefined
+  altersValues = false
   readonly slowMethods = new Map<unknown, number>()
   readonly writingMethods = new Set<unknown>()
   readonly #name: string

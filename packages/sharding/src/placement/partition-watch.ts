@@ -13,8 +13,6 @@ const ABSENCE_MS = 15_000
 const VERDICT_MS = 1000
 /** Time after meeting its first peer within which a member gives up the shards that it acquired alone. */
 const MERGE_MS = 2000
-/** Time after the end of a partition or a pause within which both holders of a key may still save it. */
-const REUNION_MS = 5000
 /** How long a failed host may still be serving, without and with a `minMembers` that stops a minority. */
 const FAILED_HOST_MS = 24 * 3_600_000
 const STOPPED_HOST_MS = 300_000
@@ -36,7 +34,7 @@ export class PartitionWatch {
   #suspendedAtMs = Number.NEGATIVE_INFINITY
   /** When a member was last suspected or declared dead, or a host was found absent. */
   #uncertainAtMs = Number.NEGATIVE_INFINITY
-  /** Until when a failed caller, or a host that failed before this one started, may mean a partition. */
+  /** Until when a host that failed before this one started may still be serving. */
   #lacksHostUntilMs = 0
   #hadAbsentHosts = false
   #aloneAtMs = Number.NEGATIVE_INFINITY
@@ -44,7 +42,6 @@ export class PartitionWatch {
   epoch = 0
   /** Until this time, saves wait to learn whether this member was declared dead. */
   verdictAtMs = 0
-  #reunitedAtMs = Number.NEGATIVE_INFINITY
   /** When a host was last declared dead. */
   failedAtMs = Number.NEGATIVE_INFINITY
 
@@ -66,19 +63,19 @@ export class PartitionWatch {
     return this.#placement.hasSuspects
   }
 
-  /** Like {@link isSplit}, for a save that started at this time, before the two copies of its key may have met. */
-  wasSplitAt(atMs: number): boolean {
-    return this.isSplit || atMs < this.#reunitedAtMs + REUNION_MS
+  /** Whether a host is missing, and a member was suspected or declared dead within the last `durationMs`. */
+  hasLostHostWithin(durationMs: number): boolean {
+    return this.isSplit && this.#system.now() - durationMs <= this.#uncertainAtMs
   }
 
-  /** Whether any moment of the last `durationMs` was within five minutes after a sign of a partition. */
-  wasUncertainWithin(durationMs: number): boolean {
-    return this.#system.now() - durationMs < this.#uncertainAtMs + STOPPED_HOST_MS
+  /** Whether there was a sign of a partition within the last five minutes. */
+  get isUncertain(): boolean {
+    return this.#system.now() < this.#uncertainAtMs + STOPPED_HOST_MS
   }
 
   /** Like {@link isSplit}, but the other side may also have hosts that are unknown here. */
   get mayLackHost(): boolean {
-    return this.isSplit || this.#system.now() < this.#lacksHostUntilMs
+    return this.isSplit || this.isUncertain || this.#system.now() < this.#lacksHostUntilMs
   }
 
   /** Whether at most half of the hosts are left since a failure. */
@@ -122,12 +119,10 @@ export class PartitionWatch {
     if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return
     if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch
     this.verdictAtMs = now + VERDICT_MS
-    this.#reunitedAtMs = now
     this.#returned(false)
   }
 
   declaredDead(): void {
-    this.#reunitedAtMs = this.#system.now()
     this.#absenceEpoch = ++this.epoch
     this.#returned(true)
   }
@@ -137,7 +132,6 @@ export class PartitionWatch {
     const { hosts } = this.#placement
     const failure = this.#failed.get(name)
     if (type === 'suspect' || type === 'fail') this.#uncertainAtMs = this.#system.now()
-    if (type === 'fail' && !this.#placement.isInRing(name)) this.#lacksHostUntilMs = this.#system.now() + FAILED_HOST_MS
     if (type === 'fail' && this.#placement.isInRing(name)) {
       const hostCount = new Set([...hosts, name]).size
       const untilMs =
@@ -154,7 +148,6 @@ export class PartitionWatch {
     } else if (failure?.hostCount && (type === 'join' || type === 'leave')) {
       this.#failed.delete(name)
       this.epoch++
-      this.#reunitedAtMs = this.#system.now()
       if (2 * hosts.filter((host) => host !== name).length <= failure.hostCount) this.#returned(false)
     } else if (type === 'leave')
       for (const each of this.#failed.values()) each.hostCount &&= Math.max(1, each.hostCount - 1)

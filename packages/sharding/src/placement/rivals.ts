@@ -21,8 +21,9 @@ interface Save {
 }
 
 interface Success extends Save {
-  /** Digest of the row on which the copy's first save on this host was based. */
+  /** Digest of the row on which the copy's first save on this host was based, and when that row was read. */
   readonly basis: string | undefined
+  readonly basisAtMs: number
   readonly firstAtMs: number
 }
 
@@ -47,15 +48,22 @@ export class Rivals {
     this.#completeSinceMs = settings.system.now()
   }
 
-  /** Called when a save starts, since it may commit without a reply, and with `isCertain` when it has succeeded. */
-  record(key: string, copy: Copy, isCertain: boolean, basis?: Uint8Array): void {
-    const save = { origin: copy.lineage[0], atMs: this.#settings.system.now() }
+  /** Records the start of a save, since it may commit without a reply. Call the result if it succeeds. */
+  saving(key: string, { lineage: [origin, ageMs], base }: Copy): () => void {
+    const { system } = this.#settings
+    const basisAtMs = system.now() - ageMs
     const last = this.#saves.get(key)?.success
-    const first = (): Success =>
-      last?.origin === save.origin ? last : { ...save, firstAtMs: save.atMs, basis: digestOf(basis) }
-    const success = isCertain ? { ...first(), ...save } : last
+    this.#record(key, origin, last)
+    return () => {
+      const atMs = system.now()
+      const first = last?.origin === origin ? last : { origin, basis: digestOf(base), basisAtMs, firstAtMs: atMs }
+      this.#record(key, origin, { ...first, atMs })
+    }
+  }
+
+  #record(key: string, origin: number, success: Success | undefined): void {
     this.#saves.delete(key)
-    this.#saves.set(key, { ...save, success })
+    this.#saves.set(key, { origin, atMs: this.#settings.system.now(), success })
     if (this.#saves.size <= this.#settings.maxKeys) return
     const [oldest, forgotten] = this.#saves.entries().next().value!
     this.#saves.delete(oldest)
@@ -73,7 +81,7 @@ export class Rivals {
 
   /**
    * Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. The
-   * answer is `continued` if it had loaded exactly what that copy has saved.
+   * answer is `continued` if it had loaded what that copy has saved, or a later row.
    */
   answer([key, origin, ageMs, saved]: RivalQuery): boolean | 'continued' | undefined {
     // The millisecond excludes the copy's own save, whatever the rounding.
@@ -82,8 +90,8 @@ export class Rivals {
     const success = saves?.success
     // The asking copy knows its own attempts.
     const triedAtMs = saves && saves.origin !== origin ? saves.atMs : Number.NEGATIVE_INFINITY
-    if (saved && success?.basis === saved && success.origin !== origin && success.firstAtMs > sinceMs)
-      return 'continued'
+    const isSuccessor = success !== undefined && success.origin !== origin && success.firstAtMs > sinceMs
+    if (saved && isSuccessor && (success.basis === saved || success.basisAtMs > sinceMs)) return 'continued'
     // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
     if (success && success.atMs > sinceMs) return success.origin === origin ? undefined : true
     return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined
@@ -96,14 +104,15 @@ export class Rivals {
     const answers = await Promise.all(hosts.map((host) => this.#ask(host, key, copy)))
     if (answers.includes(true)) return true
     // A lone host may have lost the others from its ring.
-    return hosts.length > 1 && answers.every((answer) => answer === false) ? false : undefined
+    const hasAll = hosts.length > 1 || this.#hosts.size <= 1
+    return hasAll && answers.every((answer) => answer === false) ? false : undefined
   }
 
-  /** Whether the hosts that have saved the key since the copy's last save had all loaded that save. */
-  async haveContinued(key: string, copy: Copy): Promise<boolean> {
+  /** Whether a host has saved the key after the copy's last save, without having loaded that save. */
+  async haveOverwritten(key: string, copy: Copy): Promise<boolean> {
     const saved = digestOf(copy.base)
     const answers = await Promise.all(this.#placement.hosts.map((host) => this.#ask(host, key, copy, saved)))
-    return answers.includes('continued') && !answers.includes(true)
+    return answers.includes(true)
   }
 
   async #ask(host: string, key: string, copy: Copy, saved: string = ''): Promise<unknown> {

@@ -23,7 +23,7 @@ export function dropIfDoubtful(store: KeyStore, host: StoreHost, isWrite: boolea
   const isDoubtful =
     store.doubt() > Doubt.none ||
     partitions.isAlone ||
-    partitions.wasUncertainWithin(0) ||
+    partitions.isUncertain ||
     settings.system.now() < unsettledUntilMs ||
     (!isWrite && partitions.mayLackHost)
   if (isDoubtful && !store.copy.isDirty()) store.copy = undefined

@@ -29,12 +29,20 @@ export class Stamps {
     remember(this.#data, found)
   }
 
-  readonly isVersion = ({ path }: Difference): boolean =>
-    this.#versions.has(path.join('.')) || (path.length === 1 && VERSION_NAME.test(path[0]!))
+  /** A conventional name makes a version, unless methods change that field and `save` keeps another. */
+  readonly isVersion = ({ path }: Difference): boolean => {
+    const name = path.join('.')
+    return this.#versions.has(name) || (VERSION_NAME.test(name) && !(this.isVersioned && this.#data.has(name)))
+  }
 
   /** Whether a difference is a stamp that has advanced. */
   readonly isStamp = (each: Difference): boolean =>
     hasAdvanced(each) && (this.isVersion(each) || !this.#data.has(each.path.join('.')))
+
+  /** The ready-made storage recognizes its own commits, so a save that it refuses is never in the row. */
+  isRefusalFinal(fields: unknown): boolean {
+    return '_version' in Object(fields) && '_etag' in Object(fields)
+  }
 
   hasVersion(fields: unknown): boolean {
     const names = ArrayBuffer.isView(fields) ? [] : Object.keys(Object(fields))
@@ -49,6 +57,9 @@ function remember(names: Set<string>, found: readonly Difference[]): void {
 /** Returns by how much a counter has risen, or NaN for any other stamp. */
 export const stepsOf = (each: Difference): number =>
   isTime(each) ? Number.NaN : numberOf(each.after) - numberOf(each.before ?? 0)
+
+/** Whether a version can be the result of a single save. */
+export const isNext = (each: Difference): boolean => hasAdvanced(each) && !(stepsOf(each) > 1)
 
 export const isTime = ({ before, after }: Difference): boolean =>
   [before ?? after, after].every((value) => numberOf(value) >= FIRST_TIMESTAMP)

@@ -1,17 +1,18 @@
-/** Decides between a copy and its row. A row that merely differs wins only with evidence of another writer. */
+/** Decides between a copy and its row. A row wins by its version or by another host's save, never by its data alone. */
 import type { Copy } from '../copies/copy.ts'
-import { isEmpty, isSameIn } from '../copies/differences.ts'
+import { isEmpty } from '../copies/differences.ts'
+import { isOpaque } from '../copies/fields.ts'
 import { isPartial, isSameBytes } from '../copies/snapshots.ts'
 import { Doubt } from '../protocol.ts'
 import type { StoreHost } from './key-store.ts'
-import { hasOtherData, type Reading } from './row-reading.ts'
+import type { Reading } from './row-reading.ts'
 import { hasAdvanced, stepsOf } from './stamps.ts'
 
 /** Number of refusals, each after a successful save of another key, that rule out a failing database. */
 const CONCLUSIVE_REFUSALS = 7
-/** Time for which saves must fail until an earlier or missing version wins, and until other data without one does. */
-const EARLIER_VERSION_MS = 60_000
-const OTHER_DATA_MS = 300_000
+/** How long saves must fail until a row wins whose version is missing, and one that never had a version. */
+const MISSING_VERSION_MS = 60_000
+const NO_VERSION_MS = 300_000
 
 /** A series of failed saves. */
 export interface Failures {
@@ -28,63 +29,72 @@ interface Check {
   readonly copy: Copy
   /** The epoch of the partition watch. */
   readonly epoch: number
-  /** Whether other hosts have probably served the key, and whether they may have. */
-  readonly wasAbsent: boolean
-  readonly isContended: boolean
   readonly failures: Failures | undefined
 }
 
-/** The copy's standing. With `disjoint`, the row and the copy have changed different fields. */
-type Verdict = 'stale' | 'current' | 'disjoint' | 'unknown'
+/**
+ * - `stale`: the row replaces the copy.
+ * - `own`: the copy adopts the row's stamps. With `ambiguous`, an unreachable host may have written the same.
+ * - `different`: the copy stays as it is, so that a conditional save lets the database decide.
+ */
+type Verdict = 'stale' | 'own' | 'ambiguous' | 'different'
 
 export async function judge(reading: Reading, check: Check, host: StoreHost): Promise<Verdict> {
-  if (host.settings.durable && !check.copy.isDirty()) return 'stale'
-  const verdict = byVersion(reading, check, host) ?? (await byHosts(reading, check, host))
-  return verdict ?? (isRejected(reading, check, host) ? 'stale' : 'unknown')
-}
-
-/** A later version wins, unless a save of the copy can have raised it. */
-function byVersion({ versions, foreign }: Reading, { copy, isContended }: Check, host: StoreHost): Verdict | undefined {
-  if (versions.length === 0 || !versions.every(hasAdvanced)) return undefined
-  const isNext = !versions.some((each) => stepsOf(each) > 1)
-  const mayHaveRaised = isNext && (copy.hasUnsettledSave || (copy.hasUnreadSave && !host.stamps.isVersioned))
-  if (foreign.length === 0 && (mayHaveRaised || !isPartial(copy.snapshot()))) return undefined
-  return copy.hasEvictedAttempt && isNext && !isContended ? 'current' : 'stale'
-}
-
-/** After a pause or a partition, the row wins if another host has saved the key, or may have during an absence. */
-async function byHosts(reading: Reading, check: Check, host: StoreHost): Promise<Verdict | undefined> {
-  const { row, attempt, versions, inexact, foreign } = reading
-  const { key, copy, epoch, wasAbsent } = check
-  const { rivals, partitions, refusedAtMs, savedAtMs } = host
-  const isHidden = isPartial(copy.snapshot())
+  const { row, isOwn, attempt, versions, data } = reading
+  const { key, copy, epoch, failures } = check
+  const { settings, rivals, partitions, refusedAtMs, savedAtMs } = host
+  const [isDirty, isHidden] = [copy.isDirty(), isPartial(copy.snapshot())]
+  if (settings.durable && !isDirty) return 'stale'
   const isUnchanged = isSameBytes(row.base!, copy.base) || (!copy.hasUnreadSave && isSameBytes(row.base!, copy.loaded))
-  if ((!wasAbsent && copy.doubt === Doubt.none) || (isUnchanged && !isHidden)) return undefined
-  const differs = isHidden || foreign.length > 0 || (wasAbsent && inexact.length > 0)
+  if (isUnchanged && !isHidden) return 'own'
+  const mayBeOwn = isOwn || isUnrecognizable(reading, check, host)
+  const hasNewVersion = versions.length > 0 && versions.every(hasAdvanced)
+  if (hasNewVersion && !mayBeOwn) return 'stale'
+
   // A client that returns `false` while its server is down may also report every row as missing.
-  if (!copy.isDirty() && !attempt && differs && (wasAbsent || refusedAtMs <= savedAtMs)) return 'stale'
+  const mayBeDown = refusedAtMs > savedAtMs
+  const wasAbsent = copy.doubt === Doubt.absence
+  const differs = isHidden || !isOwn || (wasAbsent && data.length > 0)
+  // A saved copy loses nothing to its row, so there is no need to ask.
+  if (copy.doubt > Doubt.none && !isDirty && !attempt && differs && (wasAbsent || !mayBeDown)) return 'stale'
   const haveSaved = copy.doubt > Doubt.none ? await rivals.haveSaved(key, copy, epoch) : undefined
   if (haveSaved) return 'stale'
+
+  const ageMs = copy.lineage[1]
   // The ring of a minority may have forgotten the other hosts, and the age of a copy omits a suspension.
-  const isDenied = haveSaved === false && !partitions.isMinority && !partitions.wasSuspendedWithin(copy.lineage[1])
-  if (isDenied && versions.every(hasAdvanced)) return 'current'
-  if (!wasAbsent || copy.base === undefined || foreign.length === 0) return undefined
-  const current = copy.fields()
-  const isDisjoint = foreign.every((each) => each.path.length > 0 && isSameIn(current, each))
-  return isDisjoint && !isHidden && versions.length === 0 ? 'disjoint' : 'stale'
+  const isDenied = haveSaved === false && !partitions.isMinority && !partitions.wasSuspendedWithin(ageMs)
+  // A host that has lost both its peers and its database has yet to learn that it was declared dead.
+  const wasCutOff = failures?.isRefused === false && partitions.hasLostHostWithin(ageMs)
+  const mayHaveRival = !isDenied && (wasAbsent || wasCutOff) && copy.base !== undefined
+  if (mayHaveRival && !isOwn) return 'stale'
+  if (failures && isRejected(reading, failures, isHidden, mayBeOwn, host)) return 'stale'
+  if (!mayBeOwn) return 'different'
+  return mayHaveRival ? 'ambiguous' : 'own'
 }
 
-/** Whether the database rejects the copy. `false` may also mean an outage, and `load` may read a replica that lags. */
-function isRejected(reading: Reading, { copy, failures }: Check, host: StoreHost): boolean {
-  const { versions, stamps, foreign } = reading
-  const { firstAtMs = 0, lastAtMs = 0, count = 0, isRefused = false } = failures ?? {}
-  if (count >= CONCLUSIVE_REFUSALS) return foreign.length > 0 || isPartial(copy.snapshot())
-  if (foreign.length === 0) return false
+/** Whether the copy could not recognize its own write, and its own saves and loads account for the row's stamps. */
+function isUnrecognizable({ row, versions, stamps }: Reading, { copy, failures }: Check, host: StoreHost): boolean {
+  const isBytes = isOpaque(row.base!)
+  if (!isBytes && !host.altersValues && !copy.hasEvictedAttempt) return false
+  const mayHaveWritten = copy.isUnconfirmed || (copy.hasUnreadSave && !host.stamps.isVersioned)
+  if (versions.length > 0) return mayHaveWritten && versions.every((each) => stepsOf(each) === 1)
+  const hasOtherToken = stamps.some((each) => stepsOf(each) > 1)
+  return !failures?.isRefused && !hasOtherToken && (isBytes || copy.hasUnsettledSave)
+}
+
+/** Whether the database rejects the copy. `false` may also mean an outage, in which `load` returns a blank state. */
+function isRejected(reading: Reading, failures: Failures, isHidden: boolean, isOwn: boolean, host: StoreHost): boolean {
+  const { versions, stamps, data } = reading
+  const { firstAtMs, lastAtMs, count, isRefused } = failures
   const failedMs = lastAtMs - firstAtMs
-  if (versions.length > 0)
-    return (isRefused && !foreign.every(({ after }) => isEmpty(after))) || failedMs >= EARLIER_VERSION_MS
+  if (count >= CONCLUSIVE_REFUSALS && (isHidden || !isOwn)) return true
+  if (!versions.every(hasAdvanced)) {
+    // One refusal is not enough, since `load` may read a replica that lags.
+    const isRestored = isRefused && failedMs > 0 && ![...versions, ...data].every(({ after }) => isEmpty(after))
+    return isRestored || (failedMs >= MISSING_VERSION_MS && (isRefused || !isOwn))
+  }
+  if (isOwn) return false
   const tokens = host.stamps.isVersioned ? [] : stamps
-  if (isRefused) return hasOtherData(reading) && (tokens.length > 0 || failedMs >= OTHER_DATA_MS)
-  // The load of this check accounts for one step of a token.
-  return tokens.some((each) => stepsOf(each) > (failures ? 0 : 1))
+  if (!isRefused) return tokens.some((each) => stepsOf(each) > 0)
+  return !data.some(({ after }) => isEmpty(after)) && (tokens.length > 0 || failedMs >= NO_VERSION_MS)
 }
