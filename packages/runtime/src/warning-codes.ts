@@ -501,7 +501,7 @@ export type WarningCode =
    */
   | 'HEARSAY_SHARDING_CONFLICT'
   /**
-   * Two holders may have added the same amount to a key, which then counts once. Fix: check the key, or set `durable`.
+   * Two holders may have made the same change to a key, which then counts once. Fix: check the key, or set `durable`.
    */
   | 'HEARSAY_SHARDING_SAME_CHANGE'
   /**

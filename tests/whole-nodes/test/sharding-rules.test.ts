@@ -115,6 +115,7 @@ it.each([
   await cluster.wait(10_000)
   loadCount = 0
   for (const _ of upTo(2)) await appendAll().then(() => cluster.wait(5000))
+  if (!host) await finish(Promise.all(KEYS.map((key) => rooms.for(key).read())))
   expect([loadCount, database.get('0')!.ops]).toEqual([0, [1, 1, 1]])
 })
 
@@ -142,4 +143,45 @@ it.each([2, 3])('one of %i hosts saves its keys and leaves promptly just after a
   await cluster.wait(5000)
   expect(holders).toContain('a')
   expect(KEYS.filter((key, at) => holders[at] === 'a' && !database.has(key))).toEqual([])
+})
+
+it('a failed save that has cleared a set of a class instance is repeated with its items', async () => {
+  const { cluster, start, job, finish } = scene()
+  const written: unknown[][] = []
+  const save = (_: string, { pending }: { pending: Set<unknown> }) => {
+    written.push([...pending])
+    pending.clear()
+    if (written.length === 1) fail()
+  }
+  const { rooms } = await start('a', { load: () => Object.assign(new Model(), { pending: new Set() }), save })
+  await finish(rooms.for('x').run(job((room) => void (room.pending as Set<number>).add(1))))
+  await cluster.wait(10_000)
+  expect(written).toEqual([[1], [1]])
+})
+
+it('one refusal does not let the row of a lagging replica win', async () => {
+  const { cluster, database, start, saveIfCurrent, sleep, finish } = scene()
+  let replica: Room = { ops: [] }
+  let saveCount = 0
+  const save = (key: string, room: Room) => {
+    if (++saveCount === 4 || saveIfCurrent(key, room) === false) return false
+    const row = database.get(key)!
+    return void sleep(9000).then(() => (replica = row))
+  }
+  const { rooms } = await start('a', { load: () => structuredClone(replica), save })
+  for (const op of upTo(5)) await finish(rooms.for('x').append(op)).then(() => cluster.wait(5000))
+  expect(database.get('x')!.ops).toEqual(upTo(5))
+})
+
+it('a field that is not stored causes no extra save after a failure', async () => {
+  const { cluster, database, start, job, finish } = scene()
+  let saveCount = 0
+  const { rooms } = await start('a', {
+    load: (key: string) => ({ ops: [...(database.get(key)?.ops ?? [])], status: 'idle' }),
+    save: (key: string, { ops }: Room) => (++saveCount === 1 ? fail() : database.set(key, { ops: [...ops] })),
+  })
+  await finish(rooms.for('x').append(1)).then(() => cluster.wait(6000))
+  await finish(rooms.for('x').run(job((room) => Object.assign(room, { status: 'busy' }).ops.push(2))))
+  await cluster.wait(60_000)
+  expect(saveCount).toBe(3)
 })

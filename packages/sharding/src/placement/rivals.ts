@@ -14,6 +14,8 @@ import type { Placement } from './placement.ts'
 const REUNION_MS = 5000
 const RETRY_MS = 250
 const ANSWER_TIMEOUT_MS = 1000
+/** Two saves that end this close together may have committed in either order. */
+const CONCURRENT_MS = 100
 
 interface Save {
   readonly origin: number
@@ -93,7 +95,8 @@ export class Rivals {
     const isSuccessor = success !== undefined && success.origin !== origin && success.firstAtMs > sinceMs
     if (saved && isSuccessor && (success.basis === saved || success.basisAtMs > sinceMs)) return 'continued'
     // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
-    if (success && success.atMs > sinceMs) return success.origin === origin ? undefined : true
+    if (success && success.atMs > sinceMs - (saved ? CONCURRENT_MS : 0))
+      return success.origin === origin ? undefined : true
     return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined
   }
 

@@ -61,6 +61,8 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
     const adopted = [...stamps.filter((each) => isSameIn(written, each) || known.isVersion(each)), ...derived]
     const isAdopted = (each: Difference): boolean => adopted.some(({ path }) => isEqual(path, each.path))
     const isComplete = differences(written, found).every(isAdopted)
+    // The default of a field that is not stored may happen to equal what this save had.
+    if (!isComplete && ![...updates, ...stamps].some(showsIt)) return []
     return [{ row, isOwn: true, attempt, isComplete, versions, stamps: adopted, data }]
   }
 

@@ -64,13 +64,16 @@ export async function judge(reading: Reading, check: Check, host: StoreHost): Pr
   // The ring of a minority may have forgotten the other hosts, and the age of a copy omits a suspension.
   const isDenied = haveSaved === false && !partitions.isMinority && !partitions.wasSuspendedWithin(ageMs)
   // A host that has lost both its peers and its database has yet to learn that it was declared dead.
-  const wasCutOff = failures?.isRefused === false && partitions.hasLostHostWithin(ageMs)
+  const wasCutOff =
+    failures !== undefined && !(failures.isRefused && mayBeBlank(reading)) && partitions.hasLostHostWithin(ageMs)
   const mayHaveRival = !isDenied && (wasAbsent || wasCutOff) && copy.base !== undefined
   if (mayHaveRival && !isOwn) return 'stale'
   if (failures && isRejected(reading, failures, isHidden, mayBeOwn, host)) return 'stale'
   if (!mayBeOwn) return 'different'
   return mayHaveRival ? 'ambiguous' : 'own'
 }
+
+const mayBeBlank = ({ data }: Reading): boolean => data.some(({ after }) => isEmpty(after))
 
 /** Whether the copy could not recognize its own write, and its own saves and loads account for the row's stamps. */
 function isUnrecognizable({ row, versions, stamps }: Reading, { copy, failures }: Check, host: StoreHost): boolean {
@@ -96,5 +99,5 @@ function isRejected(reading: Reading, failures: Failures, isHidden: boolean, isO
   if (isOwn) return false
   const tokens = host.stamps.isVersioned ? [] : stamps
   if (!isRefused) return tokens.some((each) => stepsOf(each) > 0)
-  return !data.some(({ after }) => isEmpty(after)) && (tokens.length > 0 || failedMs >= NO_VERSION_MS)
+  return !mayBeBlank(reading) && (tokens.length > 0 || failedMs >= NO_VERSION_MS)
 }

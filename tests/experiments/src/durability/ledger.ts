@@ -295,11 +295,7 @@ export class Ledger extends Journal {
     const { level, merges } = this.#setup
     if (level === 'durable') return undefined
     if (crashOf(op) < op.committedAtMs) return 'crash'
-    if (op.committedAtMs < NEVER && op.overwrittenBy && this.#mayOverwrite(op.overwrittenBy, op)) {
-      if (!op.overwrittenBy.stored?.includes(op.id)) return 'blind write'
-      // A writer that has loaded the row must merge or report it.
-      if (!merges) return 'conflict'
-    }
+    if (op.committedAtMs < NEVER && op.overwrittenBy && this.#mayOverwrite(op.overwrittenBy, op)) return 'blind write'
     if (this.#isMemoryErased || this.#couldNotBeSavedAtStop(op)) return 'full stop'
     if (op.committedAtMs < NEVER || merges) return undefined
     // No database decides here, so the copies of a member that restarted empty must not win.
