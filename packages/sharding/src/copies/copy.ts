@@ -107,7 +107,7 @@ export class Copy {
     if (settings.save) copy.base = isUnsaved ? history?.base : bytes
     copy.loaded = history?.loaded ?? copy.base
     if (settings.save && isUnsaved) copy.#inherited = bytes
-    copy.isUnconfirmed = isUnsaved && isSameBytes(bytes, copy.base)
+    copy.isUnconfirmed = isUnsaved && (copy.hasUnsettledSave || isSameBytes(bytes, copy.base))
     if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0)
     return copy
   }

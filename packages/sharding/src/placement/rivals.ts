@@ -100,11 +100,16 @@ export class Rivals {
     return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined
   }
 
-  /** Resolves with true if any host says so, and with false only if every host in the ring denies it. */
-  async haveSaved(key: string, copy: Copy, epoch: number): Promise<boolean | undefined> {
+  /**
+   * Resolves with true if any host says so, and with false only if every host in the ring denies it. Hosts that count
+   * as dead are asked only if `asksAll` is set, since that can take seconds.
+   */
+  async haveSaved(key: string, copy: Copy, epoch: number, asksAll: boolean): Promise<boolean | undefined> {
     if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
     const hosts = this.#placement.ringMembers()
-    const answers = await Promise.all(hosts.map((host) => this.#ask(host, key, copy)))
+    const answers = await Promise.all(
+      hosts.map((host) => (asksAll || this.#placement.isLive(host) ? this.#ask(host, key, copy) : undefined)),
+    )
     if (answers.includes(true)) return true
     // A lone host may have lost the others from its ring.
     const hasAll = hosts.length > 1 || this.#hosts.size <= 1

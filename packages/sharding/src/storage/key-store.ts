@@ -151,10 +151,11 @@ export class KeyStore {
   /** Resolves the conflict with a second copy, which a handover has delivered. */
   async merge(arrived: Copy, epoch: number): Promise<void> {
     const own = this.copy!
+    const isDuplicate = arrived.isDuplicateOf(own)
     const isReplaced = arrived.supersedes(own)
     if (isReplaced) this.install(arrived, epoch)
-    this.doubt(arrived.isDuplicateOf(own) ? Doubt.partition : Doubt.absence)
-    if (arrived.isDuplicateOf(own)) return
+    this.doubt(isDuplicate ? Doubt.partition : Doubt.absence)
+    if (isDuplicate) return
     const loser = isReplaced ? own : arrived
     // Its changes are merged or reported now, so their late commit must not cost the winner's changes too.
     const { stamps, readsBack } = this.#host
@@ -261,13 +262,17 @@ export class KeyStore {
   }
 
   #rememberFailure(copy: Copy, snapshot: Uint8Array, isRefused: boolean, startMs: number): void {
-    const { settings, savedAtMs } = this.#host
+    const { settings, savedAtMs, stamps } = this.#host
     const now = settings.system.now()
+    const written = copy.fields(snapshot)
+    // A conditional save from an earlier version can no longer commit.
+    if (stamps.isVersioned && !this.#failures)
+      copy.attempts = copy.attempts.filter(
+        ([bytes]) => !differences(copy.fields(bytes), written).some(stamps.isVersion),
+      )
     copy.addAttempt(snapshot, isRefused, now - startMs)
     // The save may have written its own changes to the state too.
-    const changes = differences(copy.fields(snapshot), copy.fields()).filter(
-      ({ after }) => !isScalar(after) && !isEmpty(after),
-    )
+    const changes = differences(written, copy.fields()).filter(({ after }) => !isScalar(after) && !isEmpty(after))
     if (changes.length > 0) copy.addAttempt(withFields(snapshot, changes, this.#entry.key, settings), isRefused, 0)
     copy.isUnconfirmed ||= !isRefused
     const { firstAtMs = now, lastAtMs = now, count = 0 } = this.#failures ?? {}
@@ -320,6 +325,8 @@ export class KeyStore {
     // A client that is down may return the defaults of a missing row, which look like fields that are not stored.
     const mayBeMissing = failures?.isRefused && !attempt && reading.data.length > 0 && reading.stamps.every(isTime)
     if (!mayBeMissing) this.#accept(copy, reading)
+    // Repeating the save could overwrite what another holder is adding to the row.
+    if (doubt === Doubt.absence && reading.isComplete) copy.isUnconfirmed = false
     if (failures) copy.moveInto(row)
     if (copy.isDirty()) copy.changedAtMs ??= settings.system.now()
   }
@@ -334,6 +341,7 @@ export class KeyStore {
     }
     copy.adopt(stamps)
     if (hasNewVersion) this.#failures = undefined
+    if (hasNewVersion && this.#host.stamps.isVersioned) copy.attempts = []
     copy.loaded = row.base
     copy.hasUnreadSave = false
   }

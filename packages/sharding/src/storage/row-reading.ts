@@ -50,11 +50,12 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
     // A conditional save can only have produced the version after its own.
     const isPossible = (each: Difference): boolean =>
       hasAdvanced(each) ? !known.isVersioned || (isNext(each) && isSameIn(written, each)) : !isRefused
-    // Another writer's removal also leaves a part of what this save was writing.
-    const mayBeRemoval = (each: Difference): boolean => versions.length > 0 && isPartOf(each.after, each.before)
+    // A part of what this save was writing may also be the last successful save, or what a removal has left of it.
+    const mayBeEarlier = ({ path, before, after }: Difference): boolean =>
+      isPartOf(after, before) && (versions.length > 0 || lengthOf(after) !== lengthOf(at(written, path)))
     const showsIt = (each: Difference): boolean =>
       !isSameIn(written, each) &&
-      (isIn(written, each) || (updates.includes(each) && isFrom(written, each) && !mayBeRemoval(each)))
+      (isIn(written, each) || (updates.includes(each) && isFrom(written, each) && !mayBeEarlier(each)))
     const derived = updates.filter((each) => !isFrom(written, each))
     const isUntouched = (each: Difference): boolean => !isRefused && isSameIn(written, each) && isSameIn(current, each)
     if (!changes.some(showsIt) || !versions.every(isPossible) || !derived.every(isUntouched)) return []

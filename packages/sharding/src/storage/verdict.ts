@@ -57,7 +57,8 @@ export async function judge(reading: Reading, check: Check, host: StoreHost): Pr
   const differs = isHidden || !isOwn || (wasAbsent && data.length > 0)
   // A saved copy loses nothing to its row, so there is no need to ask.
   if (copy.doubt > Doubt.none && !isDirty && !attempt && differs && (wasAbsent || !mayBeDown)) return 'stale'
-  const haveSaved = copy.doubt > Doubt.none ? await rivals.haveSaved(key, copy, epoch) : undefined
+  const needsDenial = wasAbsent && !isOwn
+  const haveSaved = copy.doubt > Doubt.none ? await rivals.haveSaved(key, copy, epoch, needsDenial) : undefined
   if (haveSaved) return 'stale'
 
   const ageMs = copy.lineage[1]

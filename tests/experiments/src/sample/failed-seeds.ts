@@ -148,8 +148,13 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'durability --level saved --seed SEED',
-    seeds: [262],
-    reason: 'one side of a partition saved over a changed row that it had just loaded',
+    seeds: [535],
+    reason: 'a save waited for the answer of a crashed host',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [574, 828],
+    reason: "a late commit with added fields was taken for another writer's row",
   },
   {
     command: 'durability --level saved --seed SEED',
