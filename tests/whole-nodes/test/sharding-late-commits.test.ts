@@ -136,3 +136,23 @@ it('a commit that is 40 s late is repaired, although the database has given it a
   await cluster.wait(40_000)
   expect(database.get('x')!.ops).toEqual([1, 2, 3])
 })
+
+it('a late commit is repaired although the database replaces a time that methods set', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const write = (ops: unknown[]) => save('x', { ops, updatedAt: 1.8e12 + cluster.world.now } as Room)
+  let count = 0
+  const { rooms } = await start('a', {
+    save: (_: string, { ops: [...ops] }: Room) => {
+      if (++count !== 2) return write(ops)
+      cluster.world.schedule(20_000, () => write(ops))
+      return fail()
+    },
+  })
+  for (const op of upTo(3)) {
+    const append = job((room) => Object.assign(room, { updatedAt: 1.8e12 + cluster.world.now }).ops.push(op))
+    await finish(rooms.for('x').run(append))
+    await cluster.wait(7000)
+  }
+  await cluster.wait(30_000)
+  expect(database.get('x')!.ops).toEqual(upTo(3))
+})

@@ -3,7 +3,7 @@ import type { Copy } from '../copies/copy.ts'
 import { at, type Difference, differences, isEqual, isPartOf, isSameIn, lengthOf } from '../copies/differences.ts'
 import { isPartial, isSameBytes } from '../copies/snapshots.ts'
 import type { Attempt } from '../protocol.ts'
-import { hasAdvanced, isNext, type Stamps } from './stamps.ts'
+import { hasAdvanced, isNext, isTime, type Stamps } from './stamps.ts'
 
 /** How a row, as `load` returns it, differs from what the copy last loaded or saved. */
 export interface Reading {
@@ -56,7 +56,9 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
     const showsIt = (each: Difference): boolean =>
       !isSameIn(written, each) &&
       (isIn(written, each) || (updates.includes(each) && isFrom(written, each) && !mayBeEarlier(each)))
-    const derived = updates.filter((each) => !isFrom(written, each))
+    // The database may replace a modification time that a method has set.
+    const isRestamped = (each: Difference): boolean => !isRefused && isTime(each) && !isSameIn(written, each)
+    const derived = updates.filter((each) => !isFrom(written, each) && !isRestamped(each))
     const isUntouched = (each: Difference): boolean => !isRefused && isSameIn(written, each) && isSameIn(current, each)
     if (!changes.some(showsIt) || !versions.every(isPossible) || !derived.every(isUntouched)) return []
     const adopted = [...stamps.filter((each) => isSameIn(written, each) || known.isVersion(each)), ...derived]
