@@ -232,7 +232,8 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     hasDefaultId: values['ring.instance-id'] === '',
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
     zone: values['ring.instance-availability-zone'],
-    // The ring has the same default. Left unset, it lets the live page assume what `doctor` assumes.
+    // Leave the factor unset by default, so that the live page infers it as `doctor` does. The ring's own default
+    // equals the flag's.
     replicationFactor: given.has('ring.replication-factor') ? values['ring.replication-factor'] : undefined,
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],
