@@ -2,7 +2,7 @@
 import { now } from '../messages.ts'
 import { areAllAlive, growth, TOKENS, type TourCluster } from './tour-cluster.ts'
 
-/** Requests for indirect pings that the tour waits for: at three per probe, the first probes have ended by then. */
+/** Number of indirect ping requests to wait for. A probe sends three, so the first probes have ended by then. */
 const INDIRECT_PINGS = 9
 
 export async function failures(cluster: TourCluster): Promise<void> {
