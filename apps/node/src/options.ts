@@ -296,7 +296,8 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
   > &
   Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'> & {
     /**
-     * The limit for store transfers during `leave`: `flushTimeoutMs` unless it is the default, and then 0 for none.
+     * Timeout for store transfers during `leave`. It is `flushTimeoutMs` if that differs from its default, otherwise 0
+     * (no limit).
      */
     readonly transferTimeoutMs: number
   }
@@ -399,7 +400,7 @@ export function resolveOptions(options: NodeOptions): Settings {
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
     profile,
-    // Flags and saved configuration files spell out the default, which must not turn it into a limit.
+    // An explicit default counts as unset, because flags and saved configuration files always pass a value.
     transferTimeoutMs: given.flushTimeoutMs === defaults.flushTimeoutMs ? 0 : (given.flushTimeoutMs ?? 0),
     logger: loggerOf(given.logger),
     tuning: tune(usual.tuning, given.tuning),
