@@ -44,7 +44,10 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
   readonly at: string
   /** The instances, sorted by ID. */
   readonly instances: readonly InstanceJson[]
-  /** The instances that no server has confirmed since the last break in contact. Absent if there are none. */
+  /**
+   * The instances that may be outdated because this member lost contact with all dskit members. Absent if there are
+   * none.
+   */
   readonly remembered?: readonly string[]
 }
 

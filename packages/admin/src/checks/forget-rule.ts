@@ -18,7 +18,8 @@ export function whyNotForgettable(
   const { id, isHeartbeatHealthy, isDead, heartbeatAtMs } = instance
   // Exclude hearsay members: they give no evidence about servers that register in etcd or Consul and do not gossip.
   const servers = liveMembers.filter(({ incarnation }) => !isClockIncarnation(incarnation))
-  // A removal needs more evidence than a report: the member may be unrecognized, or a flag may override the period.
+  // Allow for slow heartbeats even without a matching member, because a removal needs more evidence than a report. The
+  // member may be unrecognized, or a flag may override the heartbeat period.
   const extendedMs = isDead ? undefined : extendedTimeoutMs(ring, servers, { requiresMember: false })
   const isSlow = extendedMs !== undefined && ring.view.wallNow - heartbeatAtMs <= extendedMs
   // A heartbeat far in the future counts as unhealthy, but still shows that the instance is running.

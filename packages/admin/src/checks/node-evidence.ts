@@ -39,7 +39,10 @@ export function evaluateNodeRings(
   })
 }
 
-/** Returns the instances in a view that the node only remembers. A view from etcd or Consul has newer heartbeats. */
+/**
+ * Returns the instances that may be outdated because the node has lost contact with all dskit members. Excludes those
+ * whose heartbeat differs from the gossiped one, as in a view from etcd or Consul.
+ */
 export function rememberedIn({ kv }: AdminNode, key: string, view: AdminRingView): readonly string[] {
   const names = new Set(kv.remembered?.(key))
   const gossiped = (id: string): number => Number((kv.get(key) as RingDesc).get(id)?.timestamp) * 1000

@@ -66,7 +66,8 @@ function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: 
   const isUncertain = !isTooSmall && isBroken(found) && dependsOnZoneAwareness(ring)
   const quorum = isTooSmall || isUncertain ? undefined : found
   const isLost = isBroken(quorum)
-  // With one replica, writes fail as soon as an instance stops, before its heartbeat is stale. Zones suggest more.
+  // With one replica, writes fail as soon as an instance stops, before its heartbeat is stale. A ring with several
+  // zones is assumed to have more replicas.
   const mayHaveOneReplica = ring.configured.replicationFactor === undefined && ring.view.zones.length <= 1
   const memberOf = quorum && mayHaveOneReplica && memberFinder(ring, liveMembers)
   const stopped = memberOf ? failing.filter((each) => isStale(ring, each) || memberOf(each) === undefined) : stale

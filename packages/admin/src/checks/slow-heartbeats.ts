@@ -32,7 +32,7 @@ export function extendedTimeoutMs(
   const isSlow = ({ heartbeatAtMs }: InstanceView): boolean => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS
   const names = new Set(liveMembers.map(({ name }) => stableName(name)))
   const named = instances.filter(({ id }) => names.has(id))
-  // If every instance with a member of its name is punctual, a stranger on a silent one's host is no evidence.
+  // Do not match members by host if all instances that are matched by name have timely heartbeats.
   const possible = named.length === 0 || named.some(isSlow) ? possiblyRunning(ring, liveMembers) : new Set()
   const withMember = instances.filter((instance) => memberOf(instance) !== undefined || possible.has(instance.id))
   const running =

@@ -26,15 +26,18 @@ export const checkSurvey = (survey: Survey): readonly Finding[] =>
     ),
   )
 
-/** Whether a Go program may have sent this view. Behind a forwarded port, any running member may have. */
+/**
+ * Whether a Go program may have sent this view. An unidentified sender, as behind a forwarded port, could be any
+ * running member.
+ */
 const mayBeOfGo = ({ name, isIdentified, members }: MemberView): boolean =>
   members.some(
     (each) => !isClockIncarnation(each.incarnation) && (isIdentified ? each.name === name : isListedAsRunning(each)),
   )
 
 /**
- * Replaces the findings about missing and empty gossiped rings if only hearsay members responded, because they withhold
- * the entries of Go members that they cannot reach.
+ * Replaces the findings about missing and empty gossiped rings if only hearsay members responded. Those stop sending
+ * the entries of Go members once they have lost contact with all of them.
  */
 function withoutWithheldRings(
   { hasDskit, views, rings, otherStores }: Survey,

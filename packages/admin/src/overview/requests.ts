@@ -26,7 +26,8 @@ const MEASURED_NAMES = 100
 export function recentRequests(before: MessagingCounters, now: MessagingCounters, elapsedMs: number): RequestJson[] {
   const rows = sides.flatMap(([side, field]) => {
     const all = Array.from(now[field] ?? [])
-    // Below the limit, `_OTHER` counts names without a handler, which sharded states send to every member.
+    // Hide `_OTHER` below the name limit. It then counts only requests without a handler, which sharded states
+    // routinely send.
     const shown = all.filter(([name]) => (name === '_OTHER' ? all.length > MEASURED_NAMES : !INTERNAL.test(name)))
     return shown.map(([name, counts]) => ({ name, side, ...figures(before[field]?.get(name), counts, elapsedMs) }))
   })
