@@ -23,7 +23,7 @@ import { wallNow } from './system.ts'
 interface Observed {
   /** The member's state, or `undefined` if only a store was read. */
   readonly seen: Observation | undefined
-  /** Why no seed responded, if the seeds need not. */
+  /** The reason why no seed responded. Set only if seeds are optional, because no ring uses memberlist. */
   readonly seedError: string | undefined
   readonly stored: Stored
   readonly rings: readonly (RingJson & { readonly store?: string })[]

@@ -89,7 +89,7 @@ const multiStores = (blocks: readonly Block[]): readonly string[] => [
   ...new Set(blocks.filter(({ isMulti }) => isMulti).map(({ store }) => store)),
 ]
 
-/** `reason` is why the runtime configuration cannot be read, if so. */
+/** Reads the rings in the stores of `blocks`. `reason` is the error from reading the runtime configuration, if any. */
 async function readBlocks(blocks: readonly Block[], reason: string | undefined): Promise<Stored> {
   const remedy =
     'Run this command on a server, or save the configuration to a file whose runtime_config.file names a valid local copy, and pass that as --config'
