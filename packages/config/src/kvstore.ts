@@ -56,7 +56,8 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
   const blocks: KvstoreSettings[] = []
   const used: string[] = []
   const ignored: string[] = []
-  // A page lists unconfigured blocks with dskit's default store. That store exists only if the ingesters use it.
+  // A `/config` page shows dskit's default store for unconfigured blocks. Assume that this store exists only if the
+  // ingesters use it.
   const hasUnusedDefaults =
     sources.isPage && !['ingester.ring', LOKI_INGESTER].some((path) => isDefaultStore(fileTexts(root, path)))
   const textsAt = (path: string): BlockTexts => {

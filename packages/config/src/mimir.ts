@@ -113,7 +113,10 @@ const commonParts = words(`
   common.ring common.scratch_path common.storage
 `)
 
-/** Whom a file describes: hearsayd, a server, or a server with all its defaults, as its `/config` page does. */
+/**
+ * The kind of a configuration file: hearsayd's `own`, that of a Mimir, Loki or Tempo `server`, or a server's `/config`
+ * `page`, which includes all defaults.
+ */
 export type Origin = 'own' | 'server' | 'page'
 
 export const hasHearsayKey = (root: Value): boolean => hearsaySettings.some((path) => has(root, path))

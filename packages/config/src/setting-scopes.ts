@@ -137,6 +137,7 @@ export function advertisesListener(path: string, text: string, values: Values): 
 /** Whether a setting in a server's file applies to that server alone. `texts` are its values. */
 export function isServerOnly(path: string, texts: readonly string[], isPage: boolean): boolean {
   if (scopes.get(path) !== 'identity-if-local') return scopes.get(path) === 'identity'
-  // A page lists the server's default, all interfaces, as an empty address. Nobody chose that for this member's API.
+  // A `/config` page shows the server's default, all interfaces, as an empty address. Ignore it, so that this member's
+  // API is not exposed by accident.
   return texts.flatMap((text) => text.split(',')).some((text) => (text === '' ? isPage : !isLocalAddress(text.trim())))
 }
