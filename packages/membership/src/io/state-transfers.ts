@@ -33,7 +33,7 @@ export class StateTransfer {
   isSending = false
   /** The time of the latest visible progress. */
   progressAtMs: number
-  /** The time that sending may take at the lowest throughput, as long as the peer has not reported its progress. */
+  /** Time allowed for sending at the minimum throughput. It applies until the peer reports progress. */
   allowanceMs = 0
   /** Called when the peer reports progress. */
   onProgress: (() => void) | undefined

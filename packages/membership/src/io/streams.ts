@@ -418,7 +418,9 @@ export class Streams {
   }
 }
 
-/** The reply to a member's own request. Only the process ID that is added to it matters. */
+/**
+ * The reply to a request that has looped back to its sender. The process ID, which is added later, reveals the loop.
+ */
 const emptyState: StreamMessage = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) }
 
 const ledBack = (address: string): string =>

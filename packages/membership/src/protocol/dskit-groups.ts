@@ -1,7 +1,7 @@
 /**
- * Guards the joins that this member starts by itself, which a dskit member by default does not. Two groups of servers
- * are connected only if they were one cluster within the lifetime of tombstones. Otherwise each could bring stopped
- * instances into the other's rings.
+ * Guards automatic rejoins, which dskit does not make by default. Two groups of dskit members (servers) are connected
+ * only if they were one cluster within the lifetime of tombstones. Otherwise each could bring stopped instances into
+ * the other's rings.
  */
 import { OrderedMap } from '@hearsay/runtime'
 import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
@@ -65,7 +65,7 @@ export function isServerJoin(context: Context, request: PushPull, from: string):
   return candidates.length > 0 && !candidates.some(({ incarnation }) => isClockIncarnation(incarnation))
 }
 
-/** Returns the servers that equal one of `others` in the given respect. */
+/** Returns the servers for which `by` gives the same key as for one of `others`. */
 function matching<T extends Server>(servers: readonly T[], others: readonly Server[], by: (of: Server) => string): T[] {
   const wanted = new Set(others.map(by))
   return servers.filter((server) => wanted.has(by(server)))
@@ -78,7 +78,7 @@ const byInstanceAndAddress = ({ name, endpoint }: Server): string => `${endpoint
 export class DskitGroups {
   readonly #context: Context
   readonly #lost = new OrderedMap<string, LostServer>()
-  /** By address. */
+  /** The groups that this member has declined to join, by the address that leads to each. */
   readonly #declines = new OrderedMap<string, Decline>()
   /** The group that this member is joining while it has no server. Concurrent attempts must not join another. */
   #chosen: { readonly servers: readonly Server[]; readonly untilMs: number } | undefined
@@ -87,7 +87,10 @@ export class DskitGroups {
     this.#context = context
   }
 
-  /** Whether this member has known a server. Until then, its joins are those of a dskit member that is starting. */
+  /**
+   * Whether automatic joins are checked. Until it has known a server, this member joins freely, like a starting dskit
+   * member.
+   */
   get isGuarding(): boolean {
     return this.#lost.size > 0 || this.servers().length > 0
   }
@@ -121,7 +124,7 @@ export class DskitGroups {
     const ours = live.length === 0 && this.#chosen && now < this.#chosen.untilMs ? this.#chosen.servers : live
     if (ours.length === 0) this.#chosen = { servers: theirs, untilMs: now + this.#context.tuning.streamTimeoutMs }
     if (ours.length === 0 || matching(ours, theirs, byProcess).length > 0) return true
-    // The verdicts will tell whether this side still has servers.
+    // No server on this side is known to be alive. Postpone the decision until the suspicions or the pending join end.
     if (!live.some(({ isAlive }) => isAlive)) return false
     const lastContactMs = this.#lastContactMs(ours, theirs)
     if (now - lastContactMs < this.#context.tombstoneLifetimeMs) return true
@@ -156,7 +159,7 @@ export class DskitGroups {
     const lost = Array.from(this.#lost, ([, server]) => server)
     const timesOf = (by: (of: Server) => string): number[] =>
       matching(lost, theirs, by).map((each) => each.lastContactMs)
-    // The servers beyond a partition are suspected one after another, so the first dates it.
+    // The servers beyond a partition are suspected one after another, so the earliest time is closest to its start.
     const separated = timesOf(byProcess)
     if (separated.length > 0) return Math.min(...separated)
     // A restart may change a server's address. But two deployments may both have a `compactor-0`, so names alone count

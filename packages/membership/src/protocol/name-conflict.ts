@@ -259,7 +259,9 @@ export class PreviousAddress {
     if (!this.#outdated.has(endpoint)) this.notify(endpoint, this.#incarnation)
   }
 
-  /** Sends the takeover to a member that lists the previous address, once that address is known to be unused. */
+  /**
+   * Announces the address change to a member that lists the previous address, once that address is known to be unused.
+   */
   notify(endpoint: string, listedIncarnation: number): void {
     if ((this.#state !== 'asked' && this.#state !== 'gone') || this.#localMember.hasLeft) return
     if (listedIncarnation > this.#incarnation) return

@@ -79,7 +79,10 @@ export class ProbeSweeps {
     this.#begin((peer) => wanted.has(table.name(peer)), true, now)
   }
 
-  /** Records a packet. If its sender was taken for crashed, the other refusals prove nothing either. */
+  /**
+   * Records a packet. If its sender was presumed crashed, refused connections are unreliable evidence, so all shortened
+   * suspicions get their normal timeouts back.
+   */
   heardFrom(endpoint: string, now: number): void {
     const target = this.#sweep?.targets.find((each) => each.endpoint === endpoint)
     if (target) target.isHeard = true

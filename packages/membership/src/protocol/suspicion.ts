@@ -104,7 +104,10 @@ interface SuspectProbe extends Timed {
  * refutation after.
  */
 const PROBE_SHARE = 0.5
-/** The same for a shortened suspicion. An answer is the earliest sign that the local network has recovered. */
+/**
+ * Replaces {@link PROBE_SHARE} for a shortened suspicion. An ack is the earliest sign that the local network has
+ * recovered.
+ */
 const SHORTENED_PROBE_SHARE = 0.125
 
 /** Probe intervals without any ack or nack, after which the local network may be at fault. */
@@ -128,7 +131,7 @@ export class Suspicions {
   readonly #probesSuspects: boolean
   /** Suspicions that will end early because the suspect refused a connection. */
   readonly #shortened = new Set<Suspicion>()
-  /** The highest number of concurrent suspicions since there was none. */
+  /** Peak number of concurrent suspicions since the last time that no member was suspect. */
   peakSize = 0
   #answeredAtMs = Number.POSITIVE_INFINITY
   #silenceEndedAtMs = Number.NEGATIVE_INFINITY
