@@ -105,7 +105,7 @@ export class Drain {
       const isAnswered = remote === 0 && local <= this.#blocked.handler
       // Messages that were waiting for schema validation may reach the local listeners only at this stage.
       if (hasListenersBeyond(topics(), this.#blocked.listener)) return true
-      // The store's handover decides which members are worth waiting for.
+      // Ignores store traffic, because the store's handover waits for that separately.
       return (
         !isAnswered || topics()?.isFlushed === false || connections.unacknowledged({ ignoresStore: true }).length > 0
       )
@@ -135,6 +135,6 @@ export class Drain {
   }
 }
 
-/** A port written for an earlier release has only `hasUnread`. */
+/** Whether topics have work beyond `count` running listeners. Ports of earlier releases have only `hasUnread`. */
 const hasListenersBeyond = (topics: TopicsPort | undefined, count: number): boolean =>
   topics?.hasListenersBeyond?.(count) ?? topics?.hasUnread ?? false

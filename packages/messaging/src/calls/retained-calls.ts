@@ -31,7 +31,7 @@ export interface RetainedCallsHost {
   readonly system: MessagingSystem
   /** How long the member's connection has awaited an acknowledgement; `undefined` without a connection. */
   overdueMs(member: string): number | undefined
-  /** The delay of the member's acknowledgements that its link explains. */
+  /** Extra time allowed for the member's acknowledgements because of latency and congestion. */
   toleranceMs(member: string): number
   /** Whether the member's connection uses a link that drops large packets. */
   usesBlackHole(member: string): boolean

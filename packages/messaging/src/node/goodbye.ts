@@ -1,6 +1,6 @@
 /**
- * The last messages of a leaving member. It says goodbye to the members that have received everything, and tells a few
- * witnesses which members have not.
+ * The last messages of a leaving member. It sends a goodbye to the members that have received everything. It reports
+ * the others to a few peers (witnesses), which notify them of the loss later.
  */
 import type { Memberlist } from '@hearsay/membership'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
@@ -13,7 +13,9 @@ import type { Witness } from './witness.ts'
 /** How long a leaving member waits for acknowledgements that are in flight, and for a broken connection to reopen. */
 const GRACE_MS = 300
 const POLL_MS = 10
-/** Lead of a report of undelivered messages over the leave message, on which a witness closes its connection. */
+/**
+ * Delay between the report of undelivered messages and the leave message, which makes a witness close its connection.
+ */
 const HEAD_START_MS = 5
 /** Maximum time for one attempt by `leave()` to report which members have not received its messages. */
 export const HANDOVER_TIMEOUT_MS = 1500
@@ -45,7 +47,7 @@ export class Goodbye {
     return this.#state === 'sent'
   }
 
-  /** Whether a witness has taken note that a member lacks messages. */
+  /** Whether a witness has acknowledged the report that `member` lacks messages. */
   isNoted(member: string): boolean {
     return this.#noted.has(member)
   }
@@ -75,7 +77,7 @@ export class Goodbye {
     await this.#notifyWitnesses(lacking, signal)
   }
 
-  /** Sends the same without awaiting a response, if there was no time for {@link say}. */
+  /** Sends the goodbyes and reports without awaiting responses, if there was no time for {@link say}. */
   async sayInHaste(): Promise<void> {
     if (this.#state !== 'due') return
     const { system, owed } = this.#host

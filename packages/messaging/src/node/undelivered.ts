@@ -99,7 +99,9 @@ export class Undelivered {
     if (this.#hasWarned) reports.unacknowledged(counts)
   }
 
-  /** The live peers and these dead ones, unless they were replaced. */
+  /**
+   * Returns the live peers and those in `dead`, except members that lack messaging or were replaced by a new process.
+   */
   #peers(dead: readonly string[]): string[] {
     const { memberlist, messaging, replacements } = this.#host
     const peers = new Set([

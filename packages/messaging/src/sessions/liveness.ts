@@ -19,7 +19,7 @@ const KEEPALIVE_MS = 2000
 const SLOWEST_BYTES_PER_MS = 100
 /** A link is tested with large packets when an acknowledgement is overdue by this long, beyond {@link toleranceMs}. */
 const TEST_PATH_AFTER_MS = 1000
-/** The longest delay of an acknowledgement that a slow link excuses. */
+/** Maximum extra time allowed for an acknowledgement on a slow link. */
 const MAX_TOLERANCE_MS = 10_000
 /** How long a link counts as congested after the last sign of it. */
 const CONGESTED_MS = 2000
@@ -55,8 +55,8 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
 }
 
 /**
- * The delay of an acknowledgement that the link's latency and congestion explain. While other data keeps it congested,
- * TCP's retransmissions queue behind that data and are lost again.
+ * Returns the extra time allowed for an acknowledgement. A congested link gets the maximum, because TCP's
+ * retransmissions queue behind other data and are lost again.
  */
 export function toleranceMs<Call>({ roundTripMs = 0, session }: Connection<Call>, now: number): number {
   const isCongested = now - session.congestedAtMs < CONGESTED_MS

@@ -136,7 +136,7 @@ export class Outbox<Call> {
 
   add(frame: Frame, call: Call | undefined, placement: Placement): Segment<Call> {
     const room = frameRoom(frame)
-    // A small frame is copied only behind others, where a segment for each would cost more memory than the copy.
+    // Copies a small shared frame if others are queued, because its own segment would cost more memory than the copy.
     const isShared = placement.isShared && frame.kind === 'messages' && (room > SEGMENT_BYTES || this.isEmpty)
     const needsHeaders = headersOf(frame)?.isRequired === true
     if (this.#open?.needsHeaders !== needsHeaders) this.#open = undefined

@@ -99,7 +99,7 @@ export class Retention<Call> {
   /** Called when membership lists a member as alive again. */
   joined(peer: Peer<Call>): void {
     if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
-    // That close belongs to the process that has left, and says nothing about the link to its successor.
+    // Clears the close time of the process that left, which says nothing about the link to its successor.
     if (peer.hasLeft) peer.closedAtMs = undefined
     peer.hasLeft = false
     if (peer.current === undefined) peer.joinedAfter ??= this.#broadcasts

@@ -18,7 +18,7 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
-  /** The delay of a member's responses that its link's latency and congestion explain. */
+  /** Extra time allowed for a member's responses because of latency and congestion. */
   toleranceMs(member: string): number
   /**
    * Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called

@@ -389,7 +389,7 @@ export class Routes {
     if (this.#routes.get(route.member) !== route) return
     if (error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
-    // The gap arrives only if this process survives until then.
+    // Tracks the message as undelivered, because this process may stop before it can send the gap.
     this.#host.released(route.member)
     // When the send queue is full, the session itself replaces the frame with a gap.
     if (error.code === 'MEMBER_SLOW') return

@@ -167,7 +167,7 @@ export function encodeReply(flags: number, silenceMs: number): Uint8Array {
   return reply
 }
 
-/** Returns the silence in a reply, or 0 if it has none. */
+/** Returns the time since the publisher's last message, or 0 if the reply omits it. */
 export const silenceMsOf = (reply: Uint8Array | undefined): number =>
   reply && reply.length >= 5 ? new DataView(reply.buffer, reply.byteOffset).getUint32(1) : 0
 

@@ -15,7 +15,7 @@ const HOP_HELLO_BYTES = 1 + 16
 const HAS_PATH_TESTS = 1
 /** The first byte of the notice by which a stopping process reports undelivered messages without a connection. */
 const LOSS_NOTICE = 0x82
-/** The same for a running process, which will deliver the messages if a connection recovers. */
+/** The first byte of the notice by which a running process reports messages that it will deliver once it reconnects. */
 const BACKLOG_NOTICE = 0x84
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
