@@ -9,7 +9,7 @@ export class RingCache {
 
   /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
   get(key: string, options: object, create: () => Ring): Ring {
-    // The same id selects the same ring, whether it was computed or chosen.
+    // `hasDefaultId` is not part of the cache key, so that a default id and an equal explicit one select the same ring.
     const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'hasDefaultId')
     const usual = given.length === 0 ? this.#usual(key) : undefined
     if (usual) return usual

@@ -23,7 +23,10 @@ export interface DriverOptions<Ring, Input, Effect extends { readonly kind: stri
   readonly key: string
   readonly type: ValueType<Ring>
   readonly store: RingStore
-  /** The entry that each edit writes. A mirror cannot tell it from the other programs' entries that it copies. */
+  /**
+   * Name of the entry that this lifecycler writes. A mirrored store needs it to tell that entry from those of other
+   * programs.
+   */
   readonly ownName?: string
   readonly system: RingSystem
   readonly machine: {

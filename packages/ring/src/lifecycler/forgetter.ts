@@ -36,7 +36,7 @@ export class Forgetter {
     const watch = new SilenceWatch(system, deaths?.marks)
     const silentFor = (durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> => {
       const silent = new Set(watch.silentFor(durationMs, ring, wallNow))
-      // Heartbeats cannot arrive during a break in contact.
+      // Spare other programs' instances while no dskit member is reachable, because their heartbeats cannot arrive.
       if (silent.size > 0) for (const id of store.remembered?.(key) ?? []) silent.delete(id)
       return autoForgetOnlyHearsay
         ? new Set([...silent].filter((id) => isOfHearsay(id, ring.get(id)!, deaths?.marks)))

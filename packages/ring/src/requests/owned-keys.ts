@@ -94,8 +94,8 @@ export class OwnedKeys {
   }
 
   /**
-   * The caller has judged heartbeats by its own clock. So if the two timeouts disagree about an instance, that is no
-   * proof of a stale view, and the one that favours this member applies.
+   * Returns a token's owner under the caller's rules. Of the caller's and the local heartbeat timeout, it applies the
+   * one that favours this member, because a disagreement may be due to clock skew rather than a stale view.
    */
   #ownerForCaller(
     ring: Ring,
