@@ -7,7 +7,7 @@
 export interface HostActivity {
   readonly keys: number
   readonly unsavedKeys: number
-  /** Methods started. */
+  /** Number of method calls that have started on this host. */
   readonly calls: number
   /** Calls that this member made and that were rejected, wherever their keys are. */
   readonly failedCalls: number
