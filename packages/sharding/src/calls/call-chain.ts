@@ -18,7 +18,7 @@ export interface CallSource {
 /** One invocation of a method or of another callback. */
 export class Frame {
   readonly source: CallSource
-  /** The call of a method. */
+  /** The method call during which this callback runs, if any. */
   readonly invocation: { readonly chain: readonly string[] | undefined } | undefined
   readonly #id = ++lastFrameId
   isFinished = false

@@ -325,7 +325,7 @@ export class Caller {
     if (target === undefined)
       lane.reason = this.#placement.hasOwners ? 'its owner is suspected of having failed' : 'no member hosts this state'
     const { hasOwners, hosts } = this.#placement
-    // Such a call would hold up the remaining saves of its host.
+    // Fails a draining host's nested calls early if no owner is left, because they would delay its remaining saves.
     const isFutile = lane.source?.isDraining && !hasOwners && lane.attempts > 2 * hosts.length
     const calls: Call[] = []
     for (const call of lane.waiting!.sort((a, b) => a.order - b.order))

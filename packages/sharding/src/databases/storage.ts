@@ -77,7 +77,10 @@ export function tableStorage<State extends object>(
     return rows[0] as Row | undefined
   }
 
-  /** A write whose reply is lost has committed, although it fails, or is refused when the client sends it again. */
+  /**
+   * Runs a conditional write, and returns whether it committed. After an error or a mismatch it checks the row's etag,
+   * because the write may have committed although its reply was lost.
+   */
   async function write(key: string, etag: string, sql: string, values: unknown[]): Promise<boolean> {
     try {
       if ((await table.write(sql, values)).length > 0) return true

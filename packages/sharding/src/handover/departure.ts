@@ -80,7 +80,7 @@ export class Departure {
     const count = entries.filter((entry) => entry.isBusy || isUnsaved(entry)).length
     if (count < this.#lowest.count) this.#lowest = { count, atMs: now }
     if (count + shards.nestedCallCount > 0) this.#activeAtMs = now
-    // Keys that keep calling each other would never come to rest.
+    // Stops admitting nested calls if the drain makes no progress, since keys could keep calling each other forever.
     const restlessMs = now - Math.max(this.#lowest.atMs, checkpoints.lastFailure?.atMs ?? 0)
     shards.admits = restlessMs < HANDOVER_TIMEOUT_MS / 6 ? 'nested' : 'none'
     if (shards.admits === 'none') for (const shard of stranded) shard.refuseWaiting({ refused: 'moved' })

@@ -29,7 +29,7 @@ interface Transfer {
   readonly from: string
   readonly accepted: readonly number[]
   readonly awaited: Map<string, Entry>
-  /** The epoch of the partition watch at the time of the offer. */
+  /** `PartitionWatch.epoch` at the time of the offer. If it has changed on delivery, the copies may be stale. */
   readonly epoch: number
   /** The pieces of the delivery in progress. */
   readonly pieces: Uint8Array[]
@@ -70,7 +70,8 @@ export class Incoming {
       if (shard.isFrozen || !placement.isOwner(index) || !placement.isLive(from)) continue
       accepted.push(index)
       this.#shards.counters.shardsIn++
-      // Either holder may have saved keys that it no longer has.
+      // Both members held the shard, and either may have saved and unloaded keys. A new epoch marks the copies as
+      // possibly stale.
       if (shard.isHeld && isHeld) partitions.epoch++
       for (const key of keys) {
         if (awaited.has(key)) continue

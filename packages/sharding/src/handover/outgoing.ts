@@ -158,7 +158,7 @@ export class Outgoing {
     return batch
   }
 
-  /** Whether a key would be lost in a handover that the holder can do without. */
+  /** Whether the shard stays here because one of its keys cannot be transferred. Always false on a leaving host. */
   #mustStay(shard: Shard, entries: readonly Entry[], packing: Packing): boolean {
     shard.obstacle = undefined
     for (const entry of entries)

@@ -42,7 +42,8 @@ export class Packing {
     const finish = (): void => {
       const { copy } = store
       const { settings, partitions } = this.#shards
-      // The receiver may never have known the missing host, which can have saved the key.
+      // During a split, flags an unchanged copy as possibly stale. An unreachable host may have saved the key, and the
+      // receiver may not know of that host.
       if (copy) store.doubt(settings.save && partitions.isSplit && !copy.isDirty() ? Doubt.partition : Doubt.none)
       store.copy = undefined
       send(copy)
@@ -107,7 +108,8 @@ export class Packing {
     if (failure && snapshot && entry.store.copy?.snapshotError) shards.reports.callback('snapshot', entry.key, failure)
     const { copy } = entry.store
     if (failure && !save && !snapshot && copy?.state) {
-      // The key can no longer stay, and the rest of its state is worth more than the types of these values.
+      // The key must move but is not plain data. Dropping its functions and class types is better than losing all of
+      // it.
       shards.reports.degraded(entry.key, failure)
       copy.detach(encodeDegraded(copy.state))
       failure = this.#detach(entry, Number.POSITIVE_INFINITY)

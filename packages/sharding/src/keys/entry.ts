@@ -59,7 +59,7 @@ interface Waiting {
 /** Durable calls that have run, and whose replies wait for one save. */
 interface Batch {
   readonly replies: { readonly method: unknown; send(): void; reject(error: Error): void }[]
-  /** Whether the row has to confirm the copy if the calls change nothing. */
+  /** Whether the copy must be checked against the database before replying, if the calls leave nothing to save. */
   needsCheck: boolean
   closesAtMs: number
 }
@@ -252,7 +252,8 @@ export class Entry implements CallSource {
   #joinsBatch({ closesAtMs }: Batch): boolean {
     const { invocation, number } = this.#waiting!.first!
     const { partitions, writingMethods } = this.#host
-    // A read waits for the next load, since a check afterwards could only reject it.
+    // A read that may see a stale copy waits for the next load. Checking the copy after the read could only reject the
+    // call.
     const needsLoad = number > this.#loadedFor && !writingMethods.has(invocation.method) && partitions.mayLackHost
     return this.usedAtMs < closesAtMs && invocation.method !== undefined && !needsLoad
   }
@@ -331,11 +332,14 @@ export class Entry implements CallSource {
     this.#batch ??= { replies: [], needsCheck: false, closesAtMs: this.usedAtMs + BATCH_MS }
     this.#batch.needsCheck ||= number > loadedFor && (isWrite || this.#host.partitions.mayLackHost)
     this.#batch.replies.push({ method, send, reject })
-    // The next method could await the key that is waiting for this reply.
+    // Closes the batch after a nested call. The next method could deadlock by calling the key that awaits this reply.
     if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
   }
 
-  /** No save runs during a method, so a slow one lets the earlier changes be saved first. */
+  /**
+   * Whether a method is slow enough to delay the save of earlier changes past its deadline. No save runs during a
+   * method.
+   */
   #wouldDelaySave({ method }: Invocation): boolean {
     const { slowMethods, settings, checkpoints } = this.#host
     const durationMs = slowMethods.get(method)
@@ -353,7 +357,8 @@ export class Entry implements CallSource {
       throw this.#loadFailed('load', error)
     }
     if (store.isHeldBySave) throw stuckError()
-    // Changes from a host that is not durable have been acknowledged, and must not share the fate of a batch.
+    // Saves changes inherited from a non-durable host first. They were acknowledged, so a failed batch must not discard
+    // them.
     if (this.#host.settings.durable && !this.#batch && store.copy?.changedAtMs !== undefined) await this.#saveFirst()
     try {
       return store.copy!.restore()
@@ -419,7 +424,10 @@ export class Entry implements CallSource {
     return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
   }
 
-  /** Undoes the rest of a method that has made the state unmovable when its shard could no longer stay. */
+  /**
+   * Reverts to the snapshot taken at the handover's offer, and throws, if the method has since made the state
+   * unserializable.
+   */
   #keepMovable(): void {
     const { offered, store } = this
     if (offered === undefined || store.copy === undefined || !isOutline(store.copy.snapshot())) return

@@ -139,7 +139,8 @@ export class Shards implements EntryHost {
     this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this))
     this.partitions = new PartitionWatch(settings, placement, (wasDead) => {
       if (this.isDraining) return
-      // The copies stay, but serve again only after any other holder has delivered its own.
+      // Releases the shards but keeps their copies, which serve calls again once any other holder has handed over its
+      // own.
       for (const shard of this.all) if (shard.isHeld && (wasDead || !shard.isKept)) shard.setHeld(false)
       released()
     })

@@ -50,7 +50,7 @@ type Sent<M> = {
     : never
 }
 
-/** The state, unless it has another way to move or the member holds none. `Given` are the names of the options. */
+/** `State` if it must be plain data, or `null` if the option names in `Given` include `snapshot`, `save` or `host`. */
 type Moved<State, Given> = [Given & ('snapshot' | 'save' | 'host')] extends [never] ? State : null
 
 /**
