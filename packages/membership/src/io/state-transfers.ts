@@ -14,10 +14,7 @@ const SILENT_MS = 3000
 
 /** A snapshot of a large push/pull. */
 export interface StateTransferStatus {
-  readonly peer: string
   readonly startedAtMs: number
-  /** Whether the peer may not have received the local state yet. */
-  readonly isSending: boolean
   /** The time of the latest visible progress. */
   readonly progressAtMs: number
   /** Whether the transfer has made no progress for a stream timeout. */
@@ -30,7 +27,6 @@ export class StateTransfer {
   readonly startedAtMs: number
   sentBytes = 0
   receivedBytes = 0
-  isSending = false
   /** The time of the latest visible progress. */
   progressAtMs: number
   /** Time allowed for sending at the minimum throughput. It applies until the peer reports progress. */
@@ -57,7 +53,6 @@ export class StateTransfer {
 
   sent(sizeBytes: number, now: number): void {
     this.sentBytes += sizeBytes
-    this.isSending = true
     this.progressAtMs = now
     this.allowanceMs = sizeBytes / SLOWEST_BYTES_PER_MS
   }
@@ -67,7 +62,6 @@ export class StateTransfer {
     this.receivedBytes += sizeBytes
     this.#receivedAtMs = now
     // A reply shows that the peer has read the request.
-    this.isSending = false
     this.allowanceMs = 0
     const isDue = now - this.#reportedAtMs >= PROGRESS_INTERVAL_MS
     if (!isDue || this.receivedBytes - this.#reportedBytes < LARGE_TRANSFER_BYTES) return false
@@ -100,9 +94,9 @@ export class StateTransfers {
     return Array.from(this.open)
       .filter(({ isLarge }) => isLarge)
       .map((transfer) => {
-        const { peer, startedAtMs, isSending, progressAtMs, allowanceMs } = transfer
+        const { startedAtMs, progressAtMs, allowanceMs } = transfer
         const isStalled = now - progressAtMs >= timeoutMs + (mayBeLive(transfer) ? allowanceMs : 0)
-        return { peer, startedAtMs, isSending, progressAtMs, isStalled }
+        return { startedAtMs, progressAtMs, isStalled }
       })
   }
 }

@@ -66,14 +66,12 @@ export class Topics implements TopicsPort {
   readonly #validating = new Map<string, Promise<unknown>>()
   readonly #pendingValidations: PendingValidations
   readonly #reports: TopicReports
-  readonly #counters: TopicsHost['counters']
   #closed: MessagingError | undefined
 
   constructor(memberlist: Memberlist, messaging: Messaging, system: MessagingSystem, reports: TopicReports) {
     const host = hostOf(memberlist, messaging, system, messaging.attachTopics(this))
     this.#messaging = messaging
     this.#reports = reports
-    this.#counters = host.counters
     this.#pendingValidations = new PendingValidations(system)
     this.#subscriptions = new Subscriptions(
       host,
