@@ -210,7 +210,6 @@ export class Cluster {
   now = 0
   #deliveries: Delivery[] = []
   #nextId = 0
-  readonly #crashed = new Set<number>()
   readonly #delayMs: number
 
   constructor(size: number, options: BenchOptions = {}, delayMs = 2) {
@@ -224,12 +223,7 @@ export class Cluster {
   }
 
   give(node: number, input: Input): void {
-    if (this.#crashed.has(node)) return
     for (const effect of this.machines[node]!.handle(input, this.now)) this.#perform(node, effect)
-  }
-
-  crash(node: number): void {
-    this.#crashed.add(node)
   }
 
   join(request = 1): void {
@@ -261,7 +255,7 @@ export class Cluster {
   #firstDue(): { readonly node: number; readonly at: number } | undefined {
     let first: { readonly node: number; readonly at: number } | undefined
     for (const [node, machine] of this.machines.entries()) {
-      const at = this.#crashed.has(node) ? undefined : machine.nextDeadline()?.at
+      const at = machine.nextDeadline()?.at
       if (at !== undefined && (first === undefined || at < first.at)) first = { node, at }
     }
     return first
@@ -294,7 +288,7 @@ export class Cluster {
   #stream(node: number, effect: EffectOf<'open-stream'>): void {
     const to = this.#at(effect.to)
     const { exchange } = effect
-    if (to === undefined || this.#crashed.has(to) || this.cut(node, to, 'stream'))
+    if (to === undefined || this.cut(node, to, 'stream'))
       return this.#send(node, { kind: 'stream-failed', exchange, contacted: false, reason: 'refused' })
     const replies: StreamMessage[] = []
     for (const answer of this.machines[to]!.handle(

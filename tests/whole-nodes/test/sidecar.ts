@@ -9,7 +9,6 @@ export class Sidecar {
   bytesPerMs = Number.POSITIVE_INFINITY
   #streams: 'pass' | 'refused' | 'dropped' = 'pass'
   #passesPackets = true
-  #refused: readonly string[] = []
   #freeAtMs = 0
   readonly #open = new Set<TransportStream>()
 
@@ -20,14 +19,7 @@ export class Sidecar {
     if (streams === 'refused') for (const stream of this.#open) stream.destroy()
   }
 
-  /** Resets the streams that it has dialed to these addresses, refuses new ones, and drops packets to them. */
-  refuse(addresses: readonly string[]): void {
-    this.#refused = addresses
-    for (const stream of this.#open) if (addresses.includes(stream.remote)) stream.destroy()
-  }
-
   start(): void {
-    this.#refused = []
     this.#streams = 'pass'
     this.#passesPackets = true
   }
@@ -85,13 +77,11 @@ export class Sidecar {
           onStream: (stream) => (this.#streams === 'refused' ? stream.destroy() : handler.onStream(proxied(stream))),
         }),
       dial: async (to, options) => {
-        if (this.#streams !== 'refused' && !this.#refused.includes(to))
-          return proxied(await transport.dial(to, options))
+        if (this.#streams !== 'refused') return proxied(await transport.dial(to, options))
         await new Promise<void>((resolve) => system.arm(0.1, resolve))
         throw new TransportError('DIAL_REFUSED', `The proxy refused the connection to ${to}.`, to)
       },
-      send: (to, packet, lane) =>
-        this.#passesPackets && !this.#refused.includes(to) && transport.send(to, packet, lane),
+      send: (to, packet, lane) => this.#passesPackets && transport.send(to, packet, lane),
       stats: () => transport.stats(),
       close: () => transport.close(),
     }

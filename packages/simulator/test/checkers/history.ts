@@ -1,6 +1,6 @@
 /** Scripted input histories for testing checkers, with fake members whose state and effects the test controls. */
 import { lan, type Member, type MemberEvent, type QueueDepth } from '@hearsay/membership'
-import type { Deadline, Effect, Input, Machine } from '@hearsay/membership/internal'
+import type { Deadline, Effect, Input } from '@hearsay/membership/internal'
 import { type NodeState, type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'
 import { Forecast } from '../../src/faults/forecast.ts'
 import { Laws } from '../../src/laws/all.ts'
@@ -227,6 +227,3 @@ export const event = (
 })
 
 export const deadline: Input = { kind: 'deadline' }
-
-/** Casts a fake to {@link Machine}, for code that requires that type. */
-export const asMachine = (machine: FakeMachine): Machine => machine as unknown as Machine

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { machineryCommit } from './commit.ts'
 import type { Cell, Column } from './table.ts'
-import { figure, table } from './table.ts'
+import { table } from './table.ts'
 import { allHold, type Check, range, standing } from './verdict.ts'
 
 /** One experiment's result. Nothing in it may depend on the machine or the day. */
@@ -190,7 +190,3 @@ const sections = (parts: readonly (string | undefined)[]): string =>
     .filter((part) => part !== undefined && part !== '')
     .map((part) => part!.trimEnd())
     .join('\n\n')}\n`
-
-/** `x (low – high)`: a figure and its interval in one cell. */
-export const withInterval = (value: number, interval: { readonly low: number; readonly high: number }): string =>
-  `${figure(value)} (${range(interval)})`

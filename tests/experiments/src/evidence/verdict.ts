@@ -28,10 +28,6 @@ export function standing({ found, interval, low, high }: Check): Standing {
 /** Whether all checks pass. */
 export const allHold = (checks: readonly Check[]): boolean => checks.every((check) => standing(check) !== 'OUTSIDE')
 
-/** Compares a figure of hearsay with its target. A missed target is reported, but does not fail the experiment. */
-export const reaches = (found: number, limit: number, comparison: 'atMost' | 'atLeast' = 'atMost'): string =>
-  (comparison === 'atMost' ? found <= limit : found >= limit) ? 'reached' : 'missed'
-
 /** Formats an interval as `low – high`, with three significant digits. */
 export const range = ({ low, high }: { readonly low: number; readonly high: number }): string =>
   `${figure(low)} – ${figure(high)}`

@@ -6,7 +6,6 @@ import type { MessagingError } from '@hearsay/messaging'
 import { ringDesc } from '@hearsay/ring'
 import { type Cluster, isUp, type SimNode, type SimProcess } from '@hearsay/simulator'
 import { StoreConnections } from '../store-connections/connections.ts'
-import { subjects } from './keys.ts'
 import type { Depths, KvObserver, StoreView } from './observer.ts'
 import { EntryReading, type Reading, readState } from './reading.ts'
 
@@ -220,6 +219,3 @@ export class Stores {
     for (const { node, store } of this.up) this.#snapshots.set(node.index, store.snapshot())
   }
 }
-
-/** Number of keys in a run. */
-export const keyCount = subjects.length

@@ -15,7 +15,6 @@ export const memberPort = 7946
 
 /** A bridge with ports numbered from 0, each linked to a member's namespace. Dispose of it with `await using`. */
 export class Network {
-  readonly size: number
   /** The bridge's packet filters, initially empty. */
   readonly faults: Faults
   readonly #prefix: string
@@ -23,7 +22,6 @@ export class Network {
 
   private constructor(prefix: string, size: number) {
     this.#prefix = prefix
-    this.size = size
     this.#hosts = Array.from({ length: size }, (_, port) => address(port, 'first'))
     this.faults = new Faults(this.#bridge)
   }

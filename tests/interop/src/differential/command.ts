@@ -11,8 +11,6 @@ import { scriptOf } from './timed/scripts.ts'
 
 /** Default number of random sequences, which take about 20 s. */
 export const DEFAULT_SEEDS = 300
-/** Default number of timed scripts: ten of each kind. */
-export const DEFAULT_SCRIPTS = 100
 
 /** Returns the exit status. */
 export async function main(args: readonly string[]): Promise<number> {
