@@ -504,80 +504,75 @@ it('warns of a write that will be purged with its deleted key', async () => {
 describe('a deleted key of a type without writtenAfter', () => {
   const types = [growOnlySet]
 
-  /** `late` receives the deletion after four minutes, and so purges it later than `early`. */
+  /** `early` deletes the key. Returns four minutes later, when `late` has just received the deletion. */
   async function deleted() {
     const stores = new Stores()
-    const [early, late] = [stores.start('early', { types }), stores.start('late', { types })]
-    await early.mergeIn('k', growOnlySet, ['old'])
-    await stores.exchange(early, late)
-    // The purges of each member follow its first deletion at intervals of five minutes.
-    await early.mergeIn('other', growOnlySet, ['old'])
-    await early.delete('other')
-    await stores.system.advance(3 * MINUTE_MS)
+    const { codes, logger } = warnings()
+    const start = (name: string) => stores.start(name, { types, logger })
+    const [early, late, cutOff] = [start('early'), start('late'), start('cut off')]
+    await late.mergeIn('k', growOnlySet, ['old'])
+    await stores.exchange(early, late, cutOff)
     await early.delete('k')
     await stores.system.advance(4 * MINUTE_MS)
     await stores.exchange(early, late)
-    return { stores, early, late }
+    return { stores, codes, start, early, late, cutOff }
   }
 
-  it.each(['has purged it', 'has joined since'])(
-    'can be written by a member that %s, before a peer purges it',
-    async (how) => {
-      const { stores, early, late } = await deleted()
-      await stores.system.advance(4.5 * MINUTE_MS)
-      const writer = how === 'has purged it' ? early : stores.start('joiner', { types })
-      if (writer !== early) await stores.send(late, writer)
-      expect([writer.entry('k'), late.entry('k')?.deleted]).toEqual([undefined, true])
-      await writer.mergeIn('k', growOnlySet, ['new'])
-      await stores.exchange(late, writer)
-      await stores.system.advance(10 * MINUTE_MS)
-      await stores.exchange(writer, late)
-      expect([writer.get('k'), late.get('k')]).toEqual([['new'], ['new']])
-      await late.delete('k')
-      await stores.exchange(writer, late)
-      expect(writer.entry('k')!.deleted).toBe(true)
-    },
-  )
-
-  it('keeps a write after the purge if its writer restarts before a peer purges it', async () => {
-    const { stores, early, late } = await deleted()
-    await stores.system.advance(4.5 * MINUTE_MS)
-    await early.mergeIn('k', growOnlySet, ['old'])
-    const restarted = stores.start('restarted', { types })
-    restarted.restore(early.snapshot())
-    await stores.exchange(late, restarted)
+  it.each(['deleter', 'peer', 'joiner'] as const)('can be recreated after five minutes by a %s', async (who) => {
+    const { stores, codes, start, early, late } = await deleted()
+    const writer = { deleter: early, peer: late, joiner: start('joiner') }[who]
+    await stores.exchange(late, writer)
+    await stores.system.advance(MINUTE_MS - 1)
+    expect([early.keys(), late.keys()]).toEqual([['k'], ['k']])
+    await stores.system.advance(1)
+    expect([early.keys(), late.keys()]).toEqual([[], []])
+    await writer.mergeIn('k', growOnlySet, ['new'])
+    await stores.exchange(early, late, writer)
     await stores.system.advance(10 * MINUTE_MS)
-    await stores.exchange(restarted, late)
-    expect([restarted.get('k'), late.get('k')]).toEqual([['old'], ['old']])
+    expect([early.get('k'), late.get('k')]).toEqual([['new'], ['new']])
+    await late.delete('k')
+    await stores.exchange(writer, late)
+    expect([writer.entry('k')!.deleted, codes]).toEqual([true, []])
   })
 
-  it('stays deleted if a restarted member receives a stale copy, and then the deletion', async () => {
-    const { stores, early, late } = await deleted()
-    const stale = stores.start('stale', { types })
-    await stale.mergeIn('k', growOnlySet, ['old'])
-    await stores.system.advance(4.5 * MINUTE_MS)
-    const restarted = stores.start('restarted', { types })
-    restarted.restore(early.snapshot())
-    for (const peer of [stale, late]) await stores.send(peer, restarted)
-    expect(restarted.entry('k')!.deleted).toBe(true)
+  it('stays recreated when a member that was down during the purge restores the deletion', async () => {
+    const { stores, start, early, late } = await deleted()
+    const snapshot = late.snapshot()
+    await stores.system.advance(2 * MINUTE_MS)
+    await early.mergeIn('k', growOnlySet, ['new'])
+    const restarted = start('restarted')
+    restarted.restore(snapshot)
+    await stores.exchange(restarted, early)
+    expect([early, restarted].map((store) => store.entry('k'))).toMatchObject(
+      Array(2).fill({ deleted: false, state: ['new'] }),
+    )
   })
 
   it.each([
-    ['replaced by a new value', 'new', false],
-    ['kept for a stale copy', 'old', true],
-  ])('is %s once its purge is due', async (_, element, isDeleted) => {
-    const { stores, late } = await deleted()
-    await stores.system.advance(4.5 * MINUTE_MS)
-    const sender = stores.start('sender', { types })
-    await sender.mergeIn('k', growOnlySet, [element])
-    await stores.send(sender, late)
-    expect(late.entry('k')).toMatchObject({ deleted: isDeleted, state: [element] })
+    [29, false],
+    [31, true],
+  ])('is recreated, and its deletion arrives %i s after the purge: removed is %s', async (seconds, isRemoved) => {
+    const { stores, codes, early, late } = await deleted()
+    const delayed = late.delegate().localState(false)
+    await stores.system.advance(MINUTE_MS + seconds * 1000)
+    await early.mergeIn('k', growOnlySet, ['new'])
+    early.delegate().mergeRemoteState(delayed, false, { from: 'late', channel: 'stream' })
+    await stores.system.advance(MINUTE_MS)
+    expect([early.entry('k')!.deleted, codes]).toEqual([isRemoved, isRemoved ? ['HEARSAY_WRITE_TO_DELETED_KEY'] : []])
+  })
+
+  it('removes a later write of a member that was cut off, and warns only that member', async () => {
+    const { stores, codes, early, late, cutOff } = await deleted()
+    await cutOff.mergeIn('k', growOnlySet, ['new'])
+    for (const peer of [early, late]) await stores.send(cutOff, peer)
+    expect(codes).toEqual([])
+    await stores.send(early, cutOff)
+    expect([cutOff.entry('k')!.deleted, codes]).toEqual([true, ['HEARSAY_WRITE_TO_DELETED_KEY']])
   })
 
   it('warns a member that has joined since, and writes it before the purge', async () => {
-    const { stores, late } = await deleted()
-    const { codes, logger } = warnings()
-    const joiner = stores.start('joiner', { types, logger })
+    const { stores, codes, start, late } = await deleted()
+    const joiner = start('joiner')
     await stores.send(late, joiner)
     await joiner.mergeIn('k', growOnlySet, ['new'])
     expect(codes).toEqual(['HEARSAY_WRITE_TO_DELETED_KEY'])

@@ -102,8 +102,8 @@ export type WarningCode =
    */
   | 'HEARSAY_SAVED_VALUE_WITHHELD'
   /**
-   * A deleted key of a type without `writtenAfter` was written, and the write will be purged with the key. Fix: write
-   * it again after the purge. To empty such a value, remove its entries instead of deleting the key.
+   * A key of a type without `writtenAfter` was written after a member had deleted it, so the write will be purged with
+   * the key. Fix: write it again after the purge. Implement `writtenAfter`, or remove entries instead of the key.
    */
   | 'HEARSAY_WRITE_TO_DELETED_KEY'
   /**

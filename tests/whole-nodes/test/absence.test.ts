@@ -1,6 +1,6 @@
 // Goal: data deleted during a member's absence stays deleted, and no write is lost.
 // Method: whole nodes in the simulator, with the default retention of five minutes.
-import { counter, createNode, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
+import { counter, createNode, defineKey, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
@@ -415,5 +415,48 @@ describe('custom types', () => {
     await cluster.stop('leave', 1)
     expect(cluster.node(2).kv.keys()).toHaveLength(count)
     expect(cluster.warnings.includes('HEARSAY_STORE_NOT_TRANSFERRED')).toBe(count > 255)
+  })
+})
+
+describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without writtenAfter (seed %i)', (seed) => {
+  const keyOf = (node: HearsayNode) => node.kv.key(defineKey('tags', { type: growOnlySet }))
+  const lostWrites = ({ warnings }: Cluster) => warnings.filter((code) => code === 'HEARSAY_WRITE_TO_DELETED_KEY')
+
+  async function written(): Promise<Cluster> {
+    const cluster = new Cluster(seed)
+    await cluster.start([1, 2, 3], [1], false)
+    await cluster.finish(cluster.nodes.map(keyOf)[0]!.update(() => ['old']))
+    await cluster.wait(2000)
+    return cluster
+  }
+
+  it.each([true, ...nightlyOnly(false)])(
+    'stays deleted after a partition of six minutes and a join (written on the other side: %s)',
+    async (isWritten) => {
+      const cluster = await written()
+      cluster.cut([1, 2], [3])
+      await cluster.finish(keyOf(cluster.node(1)).delete())
+      await cluster.wait(MINUTE_MS)
+      if (isWritten) await cluster.finish(keyOf(cluster.node(3)).update(() => ['unaware']))
+      await cluster.wait(5 * MINUTE_MS)
+      cluster.network.heal()
+      await cluster.start([4], [1, 3], false)
+      const keys = cluster.nodes.map(keyOf)
+      await cluster.wait(4.5 * MINUTE_MS)
+      expect(keys.map((key) => key.get())).toEqual([[], [], [], []])
+      await cluster.finish(keyOf(cluster.node(4)).update(() => ['new']))
+      await cluster.wait(1000)
+      expect(keys.map((key) => key.get())).toEqual(Array(4).fill(['new']))
+      expect(lostWrites(cluster)).toHaveLength(isWritten ? 1 : 0)
+    },
+  )
+
+  it('can be recreated after five minutes in a connected cluster', async () => {
+    const cluster = await written()
+    await cluster.finish(keyOf(cluster.node(1)).delete())
+    await cluster.wait(5 * MINUTE_MS)
+    await cluster.finish(keyOf(cluster.node(2)).update(() => ['new']))
+    await cluster.wait(1000)
+    expect([cluster.nodes.map((node) => keyOf(node).get()), lostWrites(cluster)]).toEqual([Array(3).fill(['new']), []])
   })
 })

@@ -8,6 +8,8 @@ export const MAX_MISSING_MEMBERS = 256
 const MISSING_MS = 600_000
 
 export class Departures {
+  /** Called when a member is declared dead. */
+  onFailure: (() => void) | undefined
   /** When each member failed. A member that joins afterwards counts as its replacement. */
   readonly #failedAtMs = new Map<string, number>()
   /** The incarnations of the live members that are leaving. */
@@ -27,6 +29,7 @@ export class Departures {
     if (type === 'fail') failed.set(member, this.#system.now())
     if (failed.size > MAX_MISSING_MEMBERS) failed.delete(failed.keys().next().value!)
     if (type !== 'join') this.#leaving.delete(member)
+    if (type === 'fail') this.onFailure?.()
   }
 
   /** Returns the members that have failed recently, and have neither returned nor been replaced. */

@@ -10,6 +10,7 @@ import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'
 import { afterExpiry, Entry } from './entry.ts'
 import { PrefixIndex } from './prefix-index.ts'
+import { PurgeSchedule } from './purge-schedule.ts'
 import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
 import type { StoreClock } from './store-clock.ts'
 
@@ -35,7 +36,7 @@ export type Swept =
    * `change` holds the expired parts, if any. `isSetBack` is true if the clock is earlier than the entry's last change.
    */
   | { readonly kind: 'changed'; readonly entry: Entry; readonly change: unknown; readonly isSetBack: boolean }
-  /** The value was empty, so the key was removed. */
+  /** The value was empty or deleted, so the key was removed. */
   | { readonly kind: 'purged'; readonly entry: Entry }
   /** The value type threw. The key is not swept again until it changes. */
   | { readonly kind: 'failed'; readonly entry: Entry; readonly cause: unknown }
@@ -85,6 +86,8 @@ export class EntryTable {
   readonly keyListeners = new Set<(key: string) => void>()
   /** Monotonic time of the next {@link purge}. */
   purgeAt: number | undefined
+  /** The purge times of the deleted keys that {@link sweep} removes instead of {@link purge}. */
+  readonly purges: PurgeSchedule
   /** Keys by the wall-clock time of their next sweep. A key is in at most one of `#due` and `#evictable`. */
   readonly #due = new DueKeys()
   readonly #evictable = new DueKeys()
@@ -100,6 +103,7 @@ export class EntryTable {
    * type. 0 means never.
    */
   constructor(purgeAfterMs: number, retentionOf: (type: AnyValueType) => number, clock: StoreClock) {
+    this.purges = new PurgeSchedule(purgeAfterMs)
     this.#clock = clock
     this.#purgeAfterMs = purgeAfterMs
     this.#retentionOf = retentionOf
@@ -169,13 +173,6 @@ export class EntryTable {
     return purged
   }
 
-  /** Removes a deleted entry if the next {@link purge} would in any case, and returns whether it did. */
-  purgeIfDue(entry: Entry): boolean {
-    const isDue = this.#purgeAfterMs > 0 && isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)
-    if (isDue) this.remove(entry.key)
-    return isDue
-  }
-
   /** Returns the monotonic time of the next {@link sweep}, given the current readings of both clocks. */
   sweepAt(now: number, wallNow: UnixMs): number | undefined {
     const waitMs = Math.min(this.#due.firstAt, this.#evictable.firstAt) - wallNow
@@ -207,10 +204,11 @@ export class EntryTable {
     }
   }
 
-  /** Whether part of a key has expired, or may have expired before the clock was set back. */
+  /** Whether a key is due for its purge, has expired parts, or may have expired before the clock was set back. */
   needsSweep(key: string, wallNow: UnixMs): boolean {
     const entry = this.byKey.get(key)
     if (entry === undefined) return false
+    if (this.purges.timeOf(entry) <= wallNow) return true
     return (entry.updatedAt > wallNow && entry.rules.isSwept) || entry.at(wallNow) !== entry
   }
 
@@ -223,6 +221,11 @@ export class EntryTable {
 
   #sweep(before: Entry, now: number, wallNow: UnixMs, swept: Swept[]): void {
     const { key, type } = before
+    if (this.purges.timeOf(before) <= wallNow) {
+      this.remove(key)
+      swept.push({ kind: 'purged', entry: before })
+      return
+    }
     try {
       const isSetBack = before.updatedAt > wallNow
       const isDue = isSetBack || (before.expiresAt ?? NONE) <= wallNow
@@ -250,6 +253,7 @@ export class EntryTable {
       this.#schedule(entry, left?.remainingCount ?? 0, wallNow)
     } catch (cause) {
       this.#unschedule(key)
+      if (this.purges.timeOf(before) < NONE) this.#due.set(key, this.purges.timeOf(before))
       swept.push({ kind: 'failed', entry: before, cause })
     }
   }
@@ -263,15 +267,15 @@ export class EntryTable {
   }
 
   /**
-   * Schedules the next sweep of a key: at its next expiry, or when the tombstones of its last change are old enough to
-   * be dropped.
+   * Schedules the next sweep of a key: at its next expiry or its purge, or when the tombstones of its last change are
+   * old enough to be dropped.
    */
   #schedule(entry: Entry, tombstoneCount: number, wallNow: UnixMs): void {
     const { key, expiresAt = NONE } = entry
     const retentionMs = tombstoneCount > 0 || entry.isEmpty ? this.#retentionOfSwept(entry) : 0
     const oldAt = retentionMs > 0 ? entry.updatedAt + retentionMs + 1 : NONE
     const dropAt = oldAt > wallNow ? oldAt : wallNow + Math.min(Math.max(wallNow - oldAt, FIRST_RETRY_MS), retentionMs)
-    const at = Math.min(Math.max(expiresAt, wallNow + LEAST_WAIT_MS), dropAt)
+    const at = Math.min(Math.max(expiresAt, wallNow + LEAST_WAIT_MS), dropAt, this.purges.timeOf(entry))
     if (at === NONE) return this.#unschedule(key)
     const isEvictable = entry.isExpired && !this.tombstones.has(key)
     const [queue, other] = isEvictable ? [this.#evictable, this.#due] : [this.#due, this.#evictable]
@@ -297,7 +301,7 @@ export class EntryTable {
     this.#countBytes(entry, before?.sentBytes ?? 0, addedBytes)
     const reserve = reserveOf(key, type.codecId)
     if (reserve) this.reserved[reserve].add(key)
-    if (entry.deleted && this.#purgeAfterMs > 0) {
+    if (entry.deleted && this.#purgeAfterMs > 0 && !entry.rules.guardsRecreatedKeys) {
       this.#deletedKeys.add(key)
       this.purgeAt ??= now + this.#purgeAfterMs
     }

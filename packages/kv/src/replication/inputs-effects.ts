@@ -71,6 +71,8 @@ export type KvInput =
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
   /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
+  /** A member was declared dead. */
+  | { readonly kind: 'member-failed' }
   /** A peer has joined, whose process started at this time by its own clock. */
   | { readonly kind: 'peer-started'; readonly atMs: number }
   /**
@@ -143,6 +145,8 @@ export type KvEffect =
   | { readonly kind: 'remembered-discarded'; readonly key: string }
   /** A deletion or an edit of remembered entries was undone, because it may not apply to those of the servers. */
   | { readonly kind: 'edit-discarded'; readonly key: string }
+  /** A peer's deletion has removed a later write of this member, to a custom type without `writtenAfter`. */
+  | { readonly kind: 'write-removed'; readonly key: string }
   | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
   /** The result of a pair; the last effect of a `remote-pair`. */

@@ -104,6 +104,9 @@ export class KvMachine {
       case 'dskit-state-merged':
         replica.foreign.stateMerged()
         break
+      case 'member-failed':
+        replica.entries.purges.lastFailureAt = wallNow
+        break
       case 'peer-started':
         this.#restorer.peerStarted(input.atMs)
         break

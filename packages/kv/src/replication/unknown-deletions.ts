@@ -1,4 +1,4 @@
-/** Deletions of keys that the store does not have yet, or has purged. */
+/** Deletions of keys that the store does not have yet. */
 
 import type { UnixMs } from '../contract/system.ts'
 import { isPlausible } from '../contract/system.ts'
@@ -7,15 +7,13 @@ import { NEVER } from '../rules/type-rules.ts'
 import { Entry } from './entry.ts'
 import type { Merge } from './merge.ts'
 
-export const asDeleted = (merged: Merge, deletedAt: UnixMs): Merge => ({
+export const asDeleted = (merged: Merge, deletedAt: UnixMs, updatedAt: UnixMs = merged.entry.updatedAt): Merge => ({
   ...merged,
-  entry: new Entry({ ...merged.entry, deleted: true, deletedAt }),
+  entry: new Entry({ ...merged.entry, deleted: true, deletedAt, updatedAt }),
 })
 
 /** Maximum number of deletions remembered for unknown keys. The oldest are discarded first. */
 const MAX_DELETIONS = 65_536
-/** Timeouts for which peers may send a deletion: two until its purge, and one more if a peer restarts just before. */
-const CIRCULATING_TIMEOUTS = 3
 /** Maximum length, in characters, of an unknown key whose deletion is remembered. */
 const MAX_DELETED_KEY_LENGTH = 1024
 
@@ -42,14 +40,8 @@ export class Deletions {
     this.#deletedAt.set(key, deletedAt)
     if (this.#deletedAt.size < this.#trimAtSize) return
     for (const [oldest, at] of this.#deletedAt)
-      if (!this.#isRecent(at, wallNow, CIRCULATING_TIMEOUTS) || this.#deletedAt.size > 0.75 * MAX_DELETIONS)
-        this.#deletedAt.delete(oldest)
+      if (!this.#isRecent(at, wallNow) || this.#deletedAt.size > 0.75 * MAX_DELETIONS) this.#deletedAt.delete(oldest)
     this.#trimAtSize = Math.min(MAX_DELETIONS, 2 * this.#deletedAt.size + 1024)
-  }
-
-  /** Whether a deletion, or a later one, is remembered, and is too old to apply. */
-  isExpired(key: string, deletedAt: UnixMs, wallNow: UnixMs): boolean {
-    return deletedAt <= (this.#deletedAt.get(key) ?? Number.NEGATIVE_INFINITY) && !this.#isRecent(deletedAt, wallNow)
   }
 
   /** Adds a remembered deletion to an incoming state before its merge. Sticky deletions need {@link applyAfter}. */
@@ -71,7 +63,7 @@ export class Deletions {
     return deletedAt > known ? asDeleted(merged, deletedAt) : merged
   }
 
-  #isRecent(deletedAt: UnixMs, wallNow: UnixMs, timeouts = 1): boolean {
-    return this.#timeoutMs === 0 || wallNow - deletedAt <= timeouts * this.#timeoutMs
+  #isRecent(deletedAt: UnixMs, wallNow: UnixMs): boolean {
+    return this.#timeoutMs === 0 || wallNow - deletedAt < this.#timeoutMs
   }
 }

@@ -56,7 +56,7 @@ export interface TypeRules extends OrderingRules {
   readonly isPackable: boolean
   /** Whether running members keep rewriting their entries, so that an old copy can only add those of former ones. */
   readonly isSoftState: boolean
-  /** Whether a key that is written after its purge must be protected from the deletion, which peers may still send. */
+  /** Whether all members purge a deleted key at the same time, so that it can be recreated; see `PurgeSchedule`. */
   readonly guardsRecreatedKeys: boolean
   /** The class of the states, if it is a built-in one. */
   readonly stateClass: (abstract new () => object) | undefined

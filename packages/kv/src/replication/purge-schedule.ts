@@ -1,0 +1,40 @@
+/**
+ * When the deleted keys of custom types without `writtenAfter` are purged. Such a deletion removes every value of its
+ * key, so the key can be recreated only once no member has the deletion. All members therefore purge it at the same
+ * time: a whole number of timeouts after the deletion.
+ */
+
+import { isPlausible, type UnixMs } from '../contract/system.ts'
+import type { Entry } from './entry.ts'
+
+/** The fraction of the timeout that is allowed for clock skew and for messages in flight after a purge. */
+const GRACE_FRACTION = 0.1
+
+export class PurgeSchedule {
+  /** The wall clock when a member was last declared dead. It may be cut off, and return with a deleted key. */
+  lastFailureAt: number = Number.NEGATIVE_INFINITY
+  readonly #timeoutMs: number
+
+  /** With a `timeoutMs` of 0, nothing is purged. */
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
+  }
+
+  /**
+   * Returns the wall-clock time of an entry's purge, or infinity if this schedule does not apply to it. A recent
+   * failure adds a timeout, and a deletion that arrived late is kept until the next multiple of the timeout.
+   */
+  timeOf({ rules, deleted, deletedAt, updatedAt }: Entry): number {
+    const timeoutMs = this.#timeoutMs
+    if (!deleted || !rules.guardsRecreatedKeys || timeoutMs === 0) return Number.POSITIVE_INFINITY
+    if (!isPlausible(deletedAt, updatedAt)) return updatedAt + timeoutMs
+    const minTimeouts = this.lastFailureAt > deletedAt - timeoutMs ? 2 : 1
+    return deletedAt + timeoutMs * Math.max(minTimeouts, Math.floor((updatedAt - deletedAt) / timeoutMs) + 1)
+  }
+
+  /** Whether a purge time of a deletion has just passed, so that it must not remove a key that was recreated since. */
+  isInGracePeriod(deletedAt: UnixMs, wallNow: UnixMs): boolean {
+    const timeouts = (wallNow - deletedAt) / this.#timeoutMs
+    return this.#timeoutMs > 0 && timeouts >= 1 && timeouts % 1 < GRACE_FRACTION
+  }
+}
