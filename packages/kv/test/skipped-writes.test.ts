@@ -5,6 +5,8 @@ import { defineKey, type KvChange, type KvStore, lastWriterMap, register } from 
 import { growOnlySet } from './grow-only-set.ts'
 import { Stores } from './stores.ts'
 
+type Flags = ReturnType<typeof lastWriterMap.empty>
+
 const MINUTE_MS = 60_000
 const anySchema = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const
 
@@ -169,6 +171,49 @@ describe('setting the value that is already stored', () => {
     await keep(a)
     await stores.exchange(a, b)
     expect(read(a)).toBe('on')
+  })
+
+  describe.each<[string, (map: Flags, gate: Promise<void>, edit: (map: Flags) => Flags) => Promise<Flags>]>([
+    ['before it waits', (map, gate, edit) => Promise.all([edit(map), gate]).then(([edited]) => edited)],
+    ['in a then callback', (map, gate, edit) => gate.then(() => edit(map))],
+    ['after an await', async (map, gate, edit) => edit(await gate.then(() => map))],
+  ])('by an update function %s', (_, run) => {
+    it.each<[string, (store: KvStore, gate: Promise<void>) => unknown]>([
+      ['reads it', read],
+      ['sets it without storing the result', (store) => store.get('k', lastWriterMap)!.set('flag', 'off')],
+      ['edits another entry without storing the result', (store) => store.get('k', lastWriterMap)!.set('n', 1).size],
+      [
+        'reads it in an overlapping update',
+        (store, gate) => store.update('k', lastWriterMap, (map) => (map.get('flag') ? gate.then(() => map) : map)),
+      ],
+    ])('depends only on that function while another request %s', async (_, interfere) => {
+      for (const [edit, winner] of [
+        [(map: Flags) => map.set('flag', 'off'), 'off'],
+        [(map: Flags) => map.set('flag', map.get('flag')!), 'on'],
+        [(map: Flags) => map, 'on'],
+      ] as const) {
+        const { stores, a, b } = await pair(writes.map)
+        await writes.map(b, 'on')
+        await stores.system.advance(1000)
+        const gate = Promise.resolve()
+        await Promise.all([a.update('k', lastWriterMap, (map) => run(map, gate, edit)), interfere(a, gate)])
+        await stores.exchange(a, b)
+        expect(read(b)).toBe(winner)
+      }
+    })
+  })
+
+  it('is written although the function triggers a listener that reads it', async () => {
+    const { stores, a, b } = await pair(writes.register)
+    await writes.register(b, 'on')
+    await stores.system.advance(1000)
+    a.on('change', () => read(a))
+    await a.update('k', register, async (state) => {
+      for (const step of [1, 2]) await a.update('audit', register, (audit) => audit.set(step))
+      return state.set('off')
+    })
+    await stores.exchange(a, b)
+    expect(read(b)).toBe('off')
   })
 
   it('is written by an async update while another one is in flight', async () => {

@@ -139,7 +139,7 @@ export class Edits {
   ): Awaitable<UpdatedValue<State>> {
     const decide: Decide<State> = (current) => {
       assertFunction(key, fn)
-      const next = this.#call(key, type, fn, current ?? type.empty(), true)
+      const next = this.#call(key, type, fn, current ?? type.empty(), current !== undefined)
       return next instanceof Promise ? next.then((state) => required(key, state)) : required(key, next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
@@ -181,18 +181,18 @@ export class Edits {
 
   /**
    * Calls an update function. Custom types get no unused-edit warning, because their states may hold edit results
-   * without reading them. Only `update` applies rewrites, because `cas` fails if it changes nothing.
+   * without reading them. `mayRewrite` is false for a new key, and for `cas`, which fails if it changes nothing.
    */
   #call<Input, Output>(
     key: string,
     type: AnyValueType,
     fn: (input: Input) => Output | Promise<Output>,
     input: Input,
-    isUpdate: boolean,
+    mayRewrite: boolean,
   ): Output | Promise<Output> {
     const { stateClass, traits } = rulesOf(type)
     const onUnused = stateClass && (() => this.#store.warn('unused-edit', key))
-    return observeUpdate(fn, input, onUnused, isUpdate && traits.withoutRewrites !== undefined)
+    return observeUpdate(fn, input, onUnused, mayRewrite && traits.withoutRewrites !== undefined)
   }
 
   #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {

@@ -6,7 +6,7 @@ import { isPlausible } from '../contract/system.ts'
 import type { ValueType } from '../contract/value-type.ts'
 import type { ChunkedMap } from './chunked-map.ts'
 import { callable, jsonObject, type WriteOptions } from './common.ts'
-import { isRewriteOf, Written, type WrittenJson } from './lww-value.ts'
+import { isRewriteOf, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
@@ -58,7 +58,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /**
    * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
-   * that value and does not expire; `update` then only renews the timestamp, unless the value was read while it ran.
+   * that value and does not expire; `update` then only renews the timestamp, unless its function has read the value.
    * Throws VALUE_INVALID.
    */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
@@ -72,7 +72,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
     const written = this.parts.get(part)
     if (!written?.isSameAs(next)) return withEntry(this, name, next)
     return noteRewrite<LastWriterMap<T>>(this, written, (map) =>
-      map.parts.get(part) === written ? withParts(map, [[part, written.rewrite()]]) : map,
+      map.parts.get(part) === written ? withParts(map, [[part, rewriteOf(written)]]) : map,
     )
   }
 

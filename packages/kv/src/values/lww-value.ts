@@ -22,7 +22,7 @@ import { encodeExactJson, isExactInJson } from './exact-json.ts'
 import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, freeze, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import type { Part } from './part-map.ts'
-import { latestCallNumber } from './update-calls.ts'
+import { noteRead } from './update-calls.ts'
 
 /** The placeholder timestamp of an edit until the store stamps it. */
 const UNSTAMPED = asUnixMs(0)
@@ -47,7 +47,6 @@ export class Written<T> implements Part<Written<T>> {
    */
   readonly expiresAtMs: UnixMs | undefined
   #value: { readonly value: T } | undefined
-  #readAtCall = 0
   readonly #isRewrite: boolean
 
   constructor(timestampMs: UnixMs, writer: string, bytes: Uint8Array | undefined, expiresAtMs?: UnixMs) {
@@ -66,29 +65,19 @@ export class Written<T> implements Part<Written<T>> {
   /** The frozen value, or `undefined` for a tombstone. Always the same object. */
   get value(): T | undefined {
     if (this.bytes === undefined) return undefined
-    this.noteRead()
+    noteRead(this)
     this.#value ??= { value: freeze(decodeValue(this.bytes)) as T }
     return this.#value.value
   }
 
-  /** @internal */
+  /** @internal Counts as a read of {@link value}, without decoding it. */
   noteRead(): void {
-    this.#readAtCall = latestCallNumber()
-  }
-
-  /** @internal The number of the latest update call at the last read of {@link value}. */
-  get readAtCall(): number {
-    return this.#readAtCall
+    noteRead(this)
   }
 
   /** @internal Whether the writer already had this value; see `update-calls.ts`. */
   get isRewrite(): boolean {
     return this.#isRewrite
-  }
-
-  /** @internal Returns an edit that writes this value again. */
-  rewrite(): Written<T> {
-    return this.isStamped ? new Written<T>(UNSTAMPED, REWRITE_SUFFIX, this.bytes) : this
   }
 
   get isTombstone(): boolean {
@@ -299,6 +288,15 @@ const plausibleStamp = (current: Written<unknown> | undefined, wallNow: UnixMs):
 
 const encodedWriter = (written: Written<unknown>, writer: string = written.writer): string =>
   written.isRewrite ? writer + REWRITE_SUFFIX : writer
+
+/**
+ * Returns an edit that writes a stored value again. A value from another copy of this package is returned unchanged,
+ * because its reads are not observed.
+ */
+export const rewriteOf = <T>(written: Written<T>): Written<T> =>
+  written.isStamped && written.constructor === Written
+    ? new Written<T>(UNSTAMPED, REWRITE_SUFFIX, written.bytes)
+    : written
 
 /** Whether a write only renews the timestamp of `current`. */
 export const isRewriteOf = <T>(next: Written<T> | undefined, current: Written<T> | undefined): boolean =>

@@ -3,7 +3,7 @@ import { KvError } from '../contract/errors.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import { callable, type WriteOptions } from './common.ts'
-import { isRewriteOf, Written, type WrittenJson } from './lww-value.ts'
+import { isRewriteOf, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
@@ -36,7 +36,7 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire; `update` then only renews the timestamp, unless the value was read while it ran. Throws
+   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Throws
    * VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
@@ -44,7 +44,7 @@ export class Register<T> {
     const { written } = this
     if (!written?.isSameAs(next)) return editResult(this, new Register(next))
     return noteRewrite<Register<T>>(this, written, (state) =>
-      state.written === written ? new Register(written.rewrite()) : state,
+      state.written === written ? new Register(rewriteOf(written)) : state,
     )
   }
 

@@ -3,19 +3,21 @@
  *
  * - An unused edit, as in `map.set('a', 1); return map`: values are immutable, so that edit is lost. An edit counts as
  *   unused if its result is neither returned nor read.
- * - A rewrite: `set` returns the same state for the value that is already stored, but the write needs a new timestamp,
- *   to win against an earlier concurrent one.
+ * - A rewrite: `set` with the stored value returns the same state, but needs a new timestamp to win against an earlier
+ *   concurrent write. It gets one unless the function itself has read that value, as in `set(Math.max(stored, 1))`.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { types } from 'node:util'
 
 /** Adds a pending edit that writes a stored value again. */
 type Rewrite = (state: never) => object
 
 /** One call of an update function. */
 interface Call {
-  readonly number: number
+  /** The call that started this one, if it was still in progress. */
+  parent: Call | undefined
+  /** The stored values that the function has read. */
+  reads: Set<object> | undefined
   /** Number of edit results that have not been read yet. */
   unusedCount: number
   /** The rewrites so far, each under the latest state of its chain of edits. */
@@ -23,17 +25,37 @@ interface Call {
   isFinished: boolean
 }
 
-let callCount = 0
-
-/** The number of the latest call. A value that was read at this number or later may have been read by that call. */
-export const latestCallNumber = (): number => callCount
-
 /** The call that is executing synchronously. */
 let running: Call | undefined
 
-/** The call of an `async` function, also after an `await`. */
+/** The call that the executing code belongs to, also after an `await`. Set only for calls that can rewrite. */
 const context = new AsyncLocalStorage<Call>()
-let followedCount = 0
+/** Number of calls in progress that use {@link context}. */
+let contextCount = 0
+
+function currentCall(): Call | undefined {
+  const call = running ?? (contextCount > 0 ? context.getStore() : undefined)
+  return call?.isFinished ? undefined : call
+}
+
+/** Records that the executing update function, if any, has read a stored value. */
+export function noteRead(value: object): void {
+  for (let call = currentCall(); call && !call.isFinished; call = call.parent) {
+    call.reads ??= new Set()
+    call.reads.add(value)
+  }
+}
+
+/** Runs code that an update function may trigger but that is not part of it, such as the listeners of another key. */
+export function outsideUpdates(run: () => void): void {
+  const outer = running
+  running = undefined
+  try {
+    run()
+  } finally {
+    running = outer
+  }
+}
 
 /** The asynchronous calls in progress, by their input value. Used to attribute edits that follow an `await`. */
 const suspended = new WeakMap<object, Set<Call>>()
@@ -41,15 +63,16 @@ const suspended = new WeakMap<object, Set<Call>>()
 /** The property under which an edit result returns its originating call. */
 const ORIGIN = Symbol('origin')
 
+/** Returns the call to warn if an edit of `value` stays unused. */
 function callEditing(value: object): Call | undefined {
   if (running) return running
   const origin = (value as { readonly [ORIGIN]?: Call })[ORIGIN]
   if (origin && !origin.isFinished) return origin
   // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false
-  // warning, or a write that another update has declined.
+  // warning.
   const calls = suspended.get(value)
-  const followed = calls && context.getStore()
-  if (followed && calls.has(followed)) return followed
+  const current = currentCall()
+  if (current && calls?.has(current)) return current
   return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
@@ -81,29 +104,24 @@ export function editResult<Value extends object>(from: object, result: Value): V
   const call = callEditing(from)
   if (call === undefined) return result
   const watched = new Proxy(result, new FirstRead<Value>(call))
-  // The rewrites move, so that a function that inspects the result and returns `from` writes nothing.
-  const rewrites = call.rewrites?.get(from)
+  // Move the rewrites to the result, so that a function that inspects the result and returns `from` writes nothing.
+  const rewrites = call.rewrites && call === currentCall() ? call.rewrites.get(from) : undefined
   if (rewrites) call.rewrites!.set(watched, rewrites).delete(from)
   return watched
 }
 
-/**
- * Notes a rewrite in the update that is editing `state`, and returns `state`. A value that is read while
- * the update runs is not rewritten: `set(Math.max(stored, 1))` only keeps what it found, and must not undo a
- * concurrent write.
- */
+/** Records that the executing update function, if any, has set the stored `value` again. Returns `state`. */
 export function noteRewrite<State extends object>(
   state: State,
-  value: { readonly readAtCall: number },
+  value: object,
   rewrite: (state: State) => State,
 ): State {
-  const call = callEditing(state)
+  const call = currentCall()
   if (call === undefined) return state
   call.rewrites ??= new Map()
   const rewrites = call.rewrites.get(state) ?? []
   call.rewrites.set(state, rewrites)
-  // A value from another copy of this package has no `readAtCall`.
-  rewrites.push((result: State) => (value.readAtCall < call.number ? rewrite(result) : result))
+  rewrites.push((result: State) => (call.reads?.has(value) ? result : rewrite(result)))
   return state
 }
 
@@ -114,14 +132,13 @@ export function noteRewrite<State extends object>(
 const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 
-async function follow<Output>(call: Call, run: () => Output | PromiseLike<Output>): Promise<Output> {
-  followedCount++
-  try {
-    return await context.run(call, run)
-  } finally {
-    // Before Node.js 24, an enabled `AsyncLocalStorage` slows down every promise in the process.
-    if (--followedCount === 0) context.disable()
-  }
+/** Returns `fn(input)`, as a native promise if it is asynchronous. */
+function invoke<Input, Output>(
+  fn: (input: Input) => Output | PromiseLike<Output>,
+  input: Input,
+): Output | Promise<Output> {
+  const output = fn(input)
+  return isThenable(output) ? Promise.resolve(output) : output
 }
 
 /**
@@ -136,11 +153,10 @@ export function observeUpdate<Input, Output>(
   onUnused: (() => void) | undefined,
   appliesRewrites: boolean,
 ): Output | Promise<Output> {
-  const call: Call = { number: ++callCount, unusedCount: 0, rewrites: undefined, isFinished: false }
+  const call: Call = { parent: currentCall(), reads: undefined, unusedCount: 0, rewrites: undefined, isFinished: false }
   const finish = (output: Output): Output => {
     call.isFinished = true
-    // The output already counts as read, because its `then` property was accessed, either below or by promise
-    // resolution.
+    // The output already counts as read, because `invoke` or promise resolution has accessed its `then` property.
     if (call.unusedCount > 0) onUnused?.()
     let result: unknown = output
     // mutant: apply-rewrites
@@ -148,18 +164,28 @@ export function observeUpdate<Input, Output>(
     return result as Output
   }
   const outer = running
-  let output: Output | PromiseLike<Output>
+  let output: Output | Promise<Output> | undefined
   running = onUnused && call
+  if (appliesRewrites) contextCount++
   try {
-    output = appliesRewrites && types.isAsyncFunction(fn) ? follow(call, () => fn(input)) : fn(input)
+    output = appliesRewrites ? context.run(call, invoke<Input, Output>, fn, input) : invoke(fn, input)
+    if (!(output instanceof Promise)) return finish(output)
   } finally {
     running = outer
+    if (!(output instanceof Promise)) release(call, appliesRewrites)
   }
-  if (!isThenable(output)) return finish(output)
-  if (!onUnused || typeof input !== 'object' || input === null) return Promise.resolve(output).then(finish)
-  const calls = suspended.get(input) ?? new Set<Call>()
-  suspended.set(input, calls.add(call))
-  return Promise.resolve(output)
-    .finally(() => calls.delete(call))
-    .then(finish)
+  const isTracked = onUnused && typeof input === 'object' && input !== null
+  if (isTracked) suspended.set(input, (suspended.get(input) ?? new Set<Call>()).add(call))
+  return output.then(finish).finally(() => {
+    if (isTracked) suspended.get(input)!.delete(call)
+    release(call, appliesRewrites)
+  })
+}
+
+/** Ends a call, and drops its references, because timers and sockets that its function created keep it alive. */
+function release(call: Call, usesContext: boolean): void {
+  call.isFinished = true
+  call.parent = call.reads = call.rewrites = undefined
+  // Before Node.js 24, an enabled `AsyncLocalStorage` slows down every promise in the process.
+  if (usesContext && --contextCount === 0) context.disable()
 }
