@@ -87,6 +87,36 @@ describe('whenPropagated', () => {
     expect(waits.map(({ error }) => error?.code)).toEqual(waits.map(() => 'NOT_PROPAGATED'))
   })
 
+  it('keeps waiting for minMembers on a member that is cut off, until that many have confirmed', async () => {
+    const { system, me, others, state, gone } = cluster(4)
+    await set(me.store, 'a')
+    const wait = watched(me.store.whenPropagated('k', { minMembers: 2 }))
+    for (const { name } of others) gone.add(name)
+    expect(await me.store.whenPropagated('k')).toEqual({ proven: [], unproven: [] })
+    for (const other of others.slice(0, 2)) {
+      await system.advance(2 * PROOF_ROUND_MS)
+      expect(wait).toEqual({})
+      gone.delete(other.name)
+      await state(me, other)
+      await state(other, me)
+    }
+    expect(wait.value).toEqual({ proven: ['m1', 'm2'], unproven: [] })
+  })
+
+  it('names minMembers when a lone member aborts, and rejects an invalid one', async () => {
+    const { store } = cluster(1).me
+    await set(store, 'a')
+    const abort = new AbortController()
+    const wait = store.whenPropagated('k', { minMembers: 1, signal: abort.signal })
+    abort.abort()
+    await expect(wait).rejects.toMatchObject({
+      code: 'NOT_PROPAGATED',
+      message: expect.stringMatching(/minMembers is 1/),
+    })
+    for (const minMembers of [-1, 0.5, Number.NaN, '1' as never])
+      await expect(store.whenPropagated('k', { minMembers })).rejects.toMatchObject({ code: 'OPTION_INVALID' })
+  })
+
   it('resolves when every other member has sent the value, in its state or as a forwarded change', async () => {
     const { system, me, others, state, gossip } = cluster(4)
     await set(me.store, 'a')

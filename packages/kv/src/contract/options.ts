@@ -115,7 +115,7 @@ export const callChecks = {
   update: each(['attempts', 'signal'], checkedLater),
   cas: each(['attempts', 'expectVersion', 'noChangeRetryMs', 'signal'], checkedLater),
   watch: each(['signal', 'prefix'], checkedLater),
-  whenPropagated: each(['fraction', 'change', 'exchange', 'signal'], checkedLater),
+  whenPropagated: each(['fraction', 'minMembers', 'change', 'exchange', 'signal'], checkedLater),
   defineKey: each(['value', 'type'], checkedLater),
   keyUpdate: each(['ttlMs', 'attempts', 'signal'], checkedLater),
   keyWatch: each(['signal'], checkedLater),
