@@ -10,6 +10,14 @@ const peerOf = (options: KvMachineOptions = {}): Peer => new Peer(options, [stic
 
 const TIMEOUT = 30_000
 
+/** Returns a peer that holds the key under one of dskit's codecs, whose deleted keys are purged periodically. */
+function dskitPeer(): Peer {
+  const codecId = 'replicaDesc'
+  const peer = new Peer({ obsoleteEntriesTimeoutMs: TIMEOUT }, [{ ...stickyType, codecId }])
+  peer.handle({ kind: 'write', mode: 'merge', key: 'k', codecId, state: stateOf({ a: 0 }), expectedVersion: 0 })
+  return peer
+}
+
 const deletedPair = (updateTimeMs: number, state = stateOf({ a: 1 })): Uint8Array =>
   encodePair({
     key: 'k',
@@ -66,9 +74,8 @@ describe('deleting a key', () => {
     }
   })
 
-  it('purges the key only when the deletion is strictly older than the timeout', () => {
-    const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
-    peer.write('k', stateOf({ a: 0 }))
+  it('purges a key of dskit only when the deletion is strictly older than the timeout', () => {
+    const peer = dskitPeer()
     peer.delete('k')
     expect(peer.machine.nextDeadline()).toEqual({ at: TIMEOUT, reason: 'purge' })
     peer.advance(TIMEOUT)
@@ -84,10 +91,9 @@ describe('deleting a key', () => {
     keeper.delete('k')
     expect(keeper.machine.nextDeadline()).toBeUndefined()
 
-    const late = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
-    late.write('k', stateOf({ a: 0 }))
+    const late = dskitPeer()
     // The deleting member's clock is ahead.
-    late.receive(deletedPair(START + 100 * TIMEOUT))
+    late.receive(encodePair({ ...decodePair(deletedPair(START + 100 * TIMEOUT))!, codecId: 'replicaDesc' }))
     late.now = 10 * TIMEOUT + 7
     late.handle({ kind: 'deadline' })
     expect(late.machine.nextDeadline()).toEqual({ at: 11 * TIMEOUT + 7, reason: 'purge' })
