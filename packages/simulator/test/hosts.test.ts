@@ -150,6 +150,23 @@ describe('a process on a host', () => {
     expect(await world.finish(disk.readdir('/data'))).toEqual([])
   })
 
+  it('has hard links, which share their content and are counted', async () => {
+    const { world, server } = await pair()
+    const run = async ({ disk } = server.options.system): Promise<void> => {
+      const file = await disk.open('/a', 'wx')
+      for (const name of ['/b', '/c']) await disk.link!('/a', name)
+      await expect(disk.link!('/a', '/b')).rejects.toMatchObject({ code: 'EEXIST' })
+      expect(await file.writev!([Uint8Array.of(1), Uint8Array.of(2)], 1)).toEqual({ bytesWritten: 2 })
+      await disk.rename('/a', '/b')
+      expect((await disk.stat('/a')).nlink).toBe(3)
+      await disk.rm('/a', { force: true })
+      await disk.open('/other', 'wx')
+      await disk.rename('/other', '/b')
+      expect([await disk.readFile('/c'), (await disk.stat('/c')).nlink]).toEqual([Uint8Array.of(0, 1, 2), 1])
+    }
+    await world.finish(run())
+  })
+
   it('needs an address with a port', () => {
     const world = new World()
     expect(() => new Host(world, world.network(), 'web')).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))

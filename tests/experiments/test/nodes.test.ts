@@ -46,6 +46,43 @@ describe('complete nodes on simulated hosts', () => {
     await world.finish(after.close())
     expect(next.resources()).toEqual({ timers: 0, connections: 0, files: 0 })
   })
+
+  it('restore a whole save after a crash at each step of patching a large snapshot', async () => {
+    const world = new World()
+    const host = new Host(world, world.network(), '10.0.0.1:7946')
+    const keys = Array.from({ length: 20 }, (_, at) => `key-${at}`)
+    const restored: string[] = []
+    // A patched save begins by opening the spare copy for writing. Each disk operation takes 0.125 ms.
+    for (let steps = 0; restored.at(-1) !== 'third,third' && steps < 50; steps++) {
+      const options = { name: 'one', dataDir: `/data-${steps}`, snapshotIntervalMs: 100 }
+      const process = host.spawn()
+      const { disk } = process.options.system
+      const { open } = disk
+      let patchCount = 0
+      disk.open = (path, flags) => {
+        if (path.includes('.spare') && flags === 'r+' && ++patchCount === 2)
+          process.options.system.arm(steps * 0.125, () => process.crash())
+        return open(path, flags)
+      }
+      const { kv } = await world.finish(createNode({ ...process.options, ...options }))
+      for (const [value, count] of [
+        ['first', 20],
+        ['second', 3],
+        ['third', 2],
+      ] as const) {
+        for (const key of keys.slice(0, count)) void kv.update(key, register, (state) => state.set(value.padEnd(4096)))
+        await world.advance(250)
+      }
+      expect(process.state).toBe('crashed')
+      const next = host.spawn()
+      const node = await world.finish(createNode({ ...next.options, ...options }))
+      const values = keys.map((key) => node.kv.get(key, register<string>())?.value?.trim())
+      expect(values.slice(2)).toEqual(['second', ...Array(17).fill('first')])
+      restored.push(values.slice(0, 2).join())
+      next.crash()
+    }
+    expect([...new Set(restored)]).toEqual(['second,second', 'third,third'])
+  })
 })
 
 describe('the delivery invariant', () => {

@@ -9,6 +9,7 @@ export interface SimDisk {
   mkdir(path: string): Promise<void>
   readdir(path: string): Promise<string[]>
   rename(from: string, to: string): Promise<void>
+  link?(existingPath: string, newPath: string): Promise<void>
   rm(path: string, options: { readonly force: true }): Promise<void>
   stat(path: string): Promise<SimStats>
   readFile(path: string): Promise<Uint8Array>
@@ -20,6 +21,7 @@ export type OpenFlags = 'r' | 'r+' | 'w' | 'wx'
 export interface SimStats {
   readonly size: number
   readonly mtimeMs: number
+  readonly nlink?: number
   isDirectory(): boolean
 }
 
@@ -28,6 +30,7 @@ export interface SimFile {
   readFile(): Promise<Uint8Array>
   writeFile(content: string | Uint8Array): Promise<void>
   write(text: string, position: number): Promise<void>
+  writev?(buffers: Uint8Array[], position: number): Promise<{ readonly bytesWritten: number }>
   stat(): Promise<SimStats>
   sync(): Promise<void>
   close(): Promise<void>
@@ -38,19 +41,27 @@ interface Inode {
   readonly entries?: Map<string, Inode>
   bytes: Uint8Array
   mtimeMs: number
+  /** Number of names that refer to this inode. */
+  nlink: number
 }
 
 const failure = (code: string, path: string): Error => Object.assign(new Error(`${code}: '${path}'`), { code, path })
 const namesOf = (path: string): string[] => path.split(/[\\/]/).filter((name) => name !== '' && name !== '.')
-const statsOf = ({ entries, bytes, mtimeMs }: Inode): SimStats => ({
+const statsOf = ({ entries, bytes, mtimeMs, nlink }: Inode): SimStats => ({
   size: bytes.length,
   mtimeMs,
+  nlink,
   isDirectory: () => entries !== undefined,
 })
 
+function contentOf({ entries, bytes }: Inode, path: string): Uint8Array {
+  if (entries) throw failure('EISDIR', path)
+  return bytes
+}
+
 /** The files of a host. They outlive its processes. Relative paths begin at the root. */
 export class FileSystem {
-  readonly #root: Inode = { entries: new Map(), bytes: new Uint8Array(), mtimeMs: 0 }
+  readonly #root: Inode = { entries: new Map(), bytes: new Uint8Array(), mtimeMs: 0, nlink: 1 }
   readonly #wallNow: () => number
 
   constructor(wallNow: () => number) {
@@ -75,7 +86,7 @@ export class FileSystem {
       const file: SimFile = {
         readFile: () =>
           use(flags.startsWith('r'), () => {
-            const bytes = inode.bytes.slice(offset)
+            const bytes = contentOf(inode, path).slice(offset)
             offset += bytes.length
             return bytes
           }),
@@ -84,6 +95,8 @@ export class FileSystem {
             offset += this.#write(inode, content, offset)
           }),
         write: (text, position) => use(flags !== 'r', () => void this.#write(inode, text, position)),
+        writev: (buffers, position) =>
+          use(flags !== 'r', () => ({ bytesWritten: this.#write(inode, Buffer.concat(buffers), position) })),
         stat: () => use(true, () => statsOf(inode)),
         sync: () => use(true, () => {}),
         close: () => io(() => void openFiles.delete(file)),
@@ -95,9 +108,10 @@ export class FileSystem {
       mkdir: (path) => io(() => void this.#create(path, { entries: new Map() })),
       readdir: (path) => io(() => [...this.#directory(namesOf(path), path).keys()].sort()),
       rename: (from, to) => io(() => this.#rename(from, to)),
+      link: (from, to) => io(() => this.#link(from, to)),
       rm: (path) => io(() => this.#remove(path)),
       stat: (path) => io(() => statsOf(this.#find(namesOf(path), path))),
-      readFile: (path) => io(() => this.#open(path, 'r').bytes.slice()),
+      readFile: (path) => io(() => contentOf(this.#open(path, 'r'), path).slice()),
       open: (path, flags) => io(() => open(path, flags)),
     }
   }
@@ -130,7 +144,7 @@ export class FileSystem {
   #create(path: string, kind: Pick<Inode, 'entries'>): Inode {
     const [parent, name] = this.#locate(path)
     if (parent.has(name)) throw failure('EEXIST', path)
-    const inode: Inode = { ...kind, bytes: new Uint8Array(), mtimeMs: this.#wallNow() }
+    const inode: Inode = { ...kind, bytes: new Uint8Array(), mtimeMs: this.#wallNow(), nlink: 1 }
     parent.set(name, inode)
     return inode
   }
@@ -139,7 +153,7 @@ export class FileSystem {
     const [parent, name] = this.#locate(path)
     if (flags === 'wx' || (flags === 'w' && !parent.has(name))) return this.#create(path, {})
     const inode = this.#find(namesOf(path), path)
-    if (inode.entries) throw failure('EISDIR', path)
+    if (inode.entries && flags !== 'r') throw failure('EISDIR', path)
     if (flags === 'w') Object.assign(inode, { bytes: new Uint8Array(), mtimeMs: this.#wallNow() })
     return inode
   }
@@ -159,9 +173,22 @@ export class FileSystem {
     const inode = this.#find(namesOf(from), from)
     const [source, oldName] = this.#locate(from)
     const [target, newName] = this.#locate(to)
-    if (target.get(newName)?.entries) throw failure('EISDIR', to)
+    const replaced = target.get(newName)
+    // As in POSIX, both names remain if they refer to the same file.
+    if (replaced === inode) return
+    if (replaced?.entries) throw failure('EISDIR', to)
+    if (replaced) replaced.nlink--
     source.delete(oldName)
     target.set(newName, inode)
+  }
+
+  #link(from: string, to: string): void {
+    const inode = this.#find(namesOf(from), from)
+    const [parent, name] = this.#locate(to)
+    if (parent.has(name)) throw failure('EEXIST', to)
+    if (inode.entries) throw failure('EPERM', from)
+    parent.set(name, inode)
+    inode.nlink++
   }
 
   #remove(path: string): void {
@@ -172,6 +199,7 @@ export class FileSystem {
       throw error
     }
     const [parent, name] = this.#locate(path)
+    parent.get(name)!.nlink--
     parent.delete(name)
   }
 }
