@@ -34,3 +34,13 @@ it('ringKeys() keeps hash rings, partition rings and other values apart', async 
   ])
   store.close()
 })
+
+it('keys(prefix) lists the keys from before and after its first call, in the order of their creation', async () => {
+  const store = new KvStore()
+  const write = (key: string) => store.update(key, register, (state) => state.set(1))
+  for (const key of ['a/3', 'b/1', 'a/2']) await write(key)
+  expect(store.keys('a/')).toEqual(['a/3', 'a/2'])
+  await write('a/1')
+  expect(store.keys('a/')).toEqual(['a/3', 'a/2', 'a/1'])
+  store.close()
+})

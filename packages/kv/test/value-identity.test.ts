@@ -15,14 +15,17 @@ it('results, changes and reads share one object beyond the cache, which frees th
   const changes = store.watch('state')
   const { value: state } = await write('state')
   const inner = (await write('inner')).value.value
+  const unread = [(await write('read late')).value]
   const unheld = new WeakRef((await write('unheld')).value)
   for (let at = 0; at < MAX_DECODED_KEYS; at++) await write(`${at}`).then(() => store.get(`${at}`))
+  const readLate = unread.pop()!.value
   await nextTurn()
   collectGarbage()
   expect(unheld.deref()).toBeUndefined()
   expect((await changes.next()).value.value).toBe(state)
   expect(store.get('state')).toBe(state)
   expect(store.get('inner', register)!.value).toBe(inner)
+  expect(store.get('read late', register)!.value).toBe(readLate)
   expect(store.get('unheld', register)!.value).toEqual({ key: 'unheld' })
   store.close()
 })

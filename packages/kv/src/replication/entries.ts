@@ -69,7 +69,6 @@ const FIRST_RETRY_MS = 1000
  */
 export class EntryTable {
   readonly byKey = new Map<string, Entry>()
-  readonly byPrefix: PrefixIndex = new PrefixIndex()
   /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
   /** For each class of reserved capacity, the stored keys that belong to it. */
@@ -93,6 +92,7 @@ export class EntryTable {
   readonly #evictable = new DueKeys()
   /** Monotonic time at which sweeping resumes after a sweep has reached its key limit. */
   #resumeAt = Number.NEGATIVE_INFINITY
+  #byPrefix: PrefixIndex | undefined
   readonly #deletedKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
@@ -107,6 +107,17 @@ export class EntryTable {
     this.#clock = clock
     this.#purgeAfterMs = purgeAfterMs
     this.#retentionOf = retentionOf
+  }
+
+  /**
+   * Returns the keys with a prefix. The first call builds the index, so that other stores do not pay to maintain it.
+   */
+  keysWith(prefix: string): string[] {
+    if (this.#byPrefix === undefined) {
+      this.#byPrefix = new PrefixIndex()
+      for (const key of this.byKey.keys()) this.#byPrefix.add(key)
+    }
+    return this.#byPrefix.find(prefix)
   }
 
   /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
@@ -293,7 +304,7 @@ export class EntryTable {
     const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
-    if (before === undefined) this.byPrefix.add(key)
+    if (before === undefined) this.#byPrefix?.add(key)
     else entry.succeed(before)
     entry.trackDecoding(this.decoded.onDecoded)
     for (const listener of this.keyListeners) listener(key)
@@ -321,7 +332,7 @@ export class EntryTable {
     const entry = this.byKey.get(key)!
     this.revision++
     this.byKey.delete(key)
-    this.byPrefix.delete(key)
+    this.#byPrefix?.delete(key)
     for (const listener of this.keyListeners) listener(key)
     this.digests.removed(entry)
     this.totalBytes -= entry.sentBytes

@@ -157,9 +157,9 @@ export class KvMachine {
 
   /** The entries whose keys start with `prefix`, in the order in which the keys were created. */
   entries(prefix = ''): IterableIterator<Entry> {
-    const { byKey, byPrefix } = this.#replica.entries
+    const { byKey } = this.#replica.entries
     if (prefix === '') return byKey.values()
-    const keys = byPrefix.find(prefix)
+    const keys = this.#replica.entries.keysWith(prefix)
     return keys.map((key) => byKey.get(key)!).values()
   }
 

@@ -76,9 +76,22 @@ export interface UpdatedValue<Value> extends UpdateResult {
 export const withValue = <Value>(result: UpdateResult, value: Value): UpdatedValue<Value> =>
   Object.defineProperty(result, 'value', { value }) as UpdatedValue<Value>
 
+const READ_VALUE = Symbol('readValue')
+
+/** One getter for all results, because V8 gives an object with a getter of its own a slow representation. */
+const valueOnRead: PropertyDescriptor = {
+  get(this: { [READ_VALUE](): unknown }): unknown {
+    return this[READ_VALUE]()
+  },
+}
+
 /** Like {@link withValue}, but reads the value on demand, because a read keeps it decoded. */
 export const withValueOf = <Value>(result: UpdateResult, get: () => Value): UpdatedValue<Value> =>
-  Object.defineProperty(result, 'value', { get }) as UpdatedValue<Value>
+  Object.defineProperty(
+    Object.defineProperty(result, READ_VALUE, { value: get }),
+    'value',
+    valueOnRead,
+  ) as UpdatedValue<Value>
 
 /**
  * Computes the new value from the current one, or returns `undefined` or `null` to skip the write. May be called more

@@ -30,6 +30,9 @@ const UNSTAMPED = asUnixMs(0)
 /** Marks a rewrite in the encoded writer name, which members of every release store and forward unchanged. */
 const REWRITE_SUFFIX = '~again'
 
+/** Keeps each register alive for as long as its decoded value is referenced. */
+const ownersByValue = new WeakMap<object, object>()
+
 /** An immutable value with its timestamp and writer. It is forwarded as received and decoded only when read. */
 export class Written<T> implements Part<Written<T>> {
   static {
@@ -47,6 +50,8 @@ export class Written<T> implements Part<Written<T>> {
    */
   readonly expiresAtMs: UnixMs | undefined
   #value: { readonly value: T } | undefined
+  /** The argument of a {@link keepAlive} that preceded the decoding. */
+  #owner: object | undefined
   readonly #isRewrite: boolean
 
   constructor(timestampMs: UnixMs, writer: string, bytes: Uint8Array | undefined, expiresAtMs?: UnixMs) {
@@ -66,8 +71,18 @@ export class Written<T> implements Part<Written<T>> {
   get value(): T | undefined {
     if (this.bytes === undefined) return undefined
     noteRead(this)
-    this.#value ??= { value: freeze(decodeValue(this.bytes)) as T }
+    if (this.#value === undefined) {
+      this.#value = { value: freeze(decodeValue(this.bytes)) as T }
+      if (this.#owner) this.keepAlive(this.#owner)
+    }
     return this.#value.value
+  }
+
+  /** @internal Keeps `owner` from being garbage collected while {@link value} is referenced, without decoding it. */
+  keepAlive(owner: object): void {
+    const value = this.#value?.value
+    if (value === undefined) this.#owner = owner
+    else if (typeof value === 'object' && value !== null) ownersByValue.set(value, owner)
   }
 
   /** @internal Counts as a read of {@link value}, without decoding it. */

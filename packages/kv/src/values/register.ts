@@ -144,14 +144,10 @@ const type: RegisterType<PlainValue> = {
  */
 export const register = callable<RegisterType<PlainValue>, <T>() => RegisterType<T>>(type)
 
-const registersByValue = new WeakMap<object, Any>()
-
 export const registerTraits: BuiltIn<Any> = {
   type,
   stateClass: Register,
   withoutRewrites: (change, before) => (isRewriteOf(change.written, before.written) ? undefined : change),
-  anchor(state) {
-    const { value } = state
-    if (typeof value === 'object' && value !== null) registersByValue.set(value, state)
-  },
+  // A value from another copy of this package may lack the method.
+  anchor: (state) => state.written?.keepAlive?.(state),
 }

@@ -32,6 +32,7 @@ let running: Call | undefined
 const context = new AsyncLocalStorage<Call>()
 /** Number of calls in progress that use {@link context}. */
 let contextCount = 0
+let isDisableScheduled = false
 
 function currentCall(): Call | undefined {
   const call = running ?? (contextCount > 0 ? context.getStore() : undefined)
@@ -186,6 +187,12 @@ export function observeUpdate<Input, Output>(
 function release(call: Call, usesContext: boolean): void {
   call.isFinished = true
   call.parent = call.reads = call.rewrites = undefined
-  // Before Node.js 24, an enabled `AsyncLocalStorage` slows down every promise in the process.
-  if (usesContext && --contextCount === 0) context.disable()
+  if (!usesContext || --contextCount > 0 || isDisableScheduled) return
+  // Before Node.js 24, an enabled `AsyncLocalStorage` slows down every promise in the process. Switching it is slow
+  // too, so it is disabled once after each run of updates.
+  isDisableScheduled = true
+  process.nextTick(() => {
+    isDisableScheduled = false
+    if (contextCount === 0) context.disable()
+  })
 }
