@@ -81,7 +81,7 @@ export class StoreFile {
   async open(): Promise<void> {
     const isUnused = this.#store.revision === 0
     const restore = await this.#load()
-    // What the store held before the restore is not in the file.
+    // Keys that were written before the restore still need to be saved.
     const isSaved = isUnused && this.#store.keys().length === 0
     restore()
     this.#written = isSaved ? this.#store.revision : -1

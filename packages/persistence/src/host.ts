@@ -13,7 +13,7 @@ export interface Disk {
   stat(
     path: string,
   ): Promise<{ readonly size: number; readonly mtimeMs: number; readonly nlink?: number; isDirectory(): boolean }>
-  /** Without it, or without `nlink` or `writev`, each save writes the whole store. */
+  /** Creates a hard link. Without this method, `nlink` or `writev`, each save writes the whole store. */
   link?: ((existingPath: string, newPath: string) => Promise<void>) | undefined
   readFile(path: string): Promise<Uint8Array>
   open(path: string, flags: 'r' | 'r+' | 'w' | 'wx'): Promise<OpenFile>

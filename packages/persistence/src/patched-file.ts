@@ -15,7 +15,7 @@ export class PatchedFile {
   readonly #disk: Disk
   readonly #path: string
   readonly #spare: string
-  /** A second name of the file, which keeps it while the spare takes its place. */
+  /** A temporary hard link, which preserves the old file while the spare is renamed over it. */
   readonly #link: string
   /** The patches that the file has and the spare lacks. */
   #pending: readonly Patch[] = []
@@ -39,7 +39,7 @@ export class PatchedFile {
   async replace(content: Uint8Array, isPatchedNext: boolean): Promise<void> {
     const disk = this.#disk
     this.#pending = []
-    // Comes first, because the draft may need the space.
+    // Remove the spare first, because the new file may need its disk space.
     await this.removeSpare()
     await replaceFile(disk, this.#path, content)
     if (!isPatchedNext || !disk.link) return
@@ -73,7 +73,7 @@ export class PatchedFile {
     }
   }
 
-  /** Requires {@link isPatchable}. Rejects with the file system's error, in which case the file is unchanged. */
+  /** Applies patches to a file that {@link isPatchable}. After a file system error, the file is unchanged. */
   async patch(patches: readonly Patch[]): Promise<void> {
     this.#expected = undefined
     await this.#use(this.#spare, 'r+', async (file) => {

@@ -1,9 +1,8 @@
 /**
- * Turns a snapshot into the next one without encoding it again. A changed key's pair is appended, and its earlier pair
- * loses its key, which makes every release skip it.
- *
- * A program that copies the file slowly can see later patches in the part that it has yet to read. So each patch ends
- * with a seal, the checksum of the pairs as they were appended, by which such a copy is still read.
+ * Updates a snapshot file in place. A changed key's pair is appended, and the key field of its earlier pair gets an
+ * unknown tag, so that every release skips that pair. A backup that is taken during a patch can see only some of the
+ * changed tags, and then fails the file's checksum. Each patch therefore ends with a "seal": a second checksum, over
+ * the pairs with their original tags, which validates such a copy.
  */
 import { crc32 } from 'node:zlib'
 import type { UnixMs } from '@hearsay/kv'

@@ -39,7 +39,7 @@ export class ValueFile {
   readonly #store: SavedStore
   readonly #disk: Disk
   readonly #file: PatchedFile
-  /** It is `undefined` during a save, and stays so if that fails. */
+  /** The snapshot on disk, or `undefined` during a save and after a failed one. */
   #saved: Saved | undefined
   /** The time of the last save. */
   #takenAt: UnixMs | undefined
@@ -65,7 +65,7 @@ export class ValueFile {
     this.#store.values?.keyListeners.delete(this.#onKey)
   }
 
-  /** Returns a save of the store's current values. The last one writes them all. */
+  /** Prepares a save of the current values. With `isLast`, it writes a whole snapshot instead of a patch. */
   async nextSave(isLast: boolean): Promise<PrepareSave> {
     const { values } = this.#store
     const saved = this.#saved

@@ -50,7 +50,7 @@ const MAX_NEW_MEMBERS = 2
 const MAX_QUESTIONS = 4096
 /** Maximum number of keys compared in one round. The next round continues with the rest. */
 export const MAX_COMPARED_KEYS = 16_384
-/** Except in a leave, a round that reached the key limit counts as complete with fewer differences than this. */
+/** A round that reached the key limit still counts as complete below this many differences, except during a leave. */
 const FEW_DIFFERENCES = MAX_COMPARED_KEYS / 100
 /** Time after which a leaving member repeats an unfinished comparison, since the member may have restarted. */
 const URGENT_ROUND_MS = 2000
@@ -123,7 +123,7 @@ export type ComparisonEffect =
   | { readonly kind: 'compared'; readonly member: string; readonly differences: number }
   /** A comparison has started locally. It covers at least the changes so far. */
   | { readonly kind: 'started'; readonly member: string }
-  /** The comparisons of a leave have covered the whole store, but a value was rejected or could not be sent. */
+  /** The final sync of a leave has ended, but the member still lacks a value that it rejected or never received. */
   | { readonly kind: 'incomplete'; readonly member: string }
   /**
    * A locally started comparison has covered the whole store, and the member has acknowledged its repairs. During a
@@ -141,7 +141,7 @@ interface Round {
   readonly endsAt: number
   /** Whether some differing buckets were deferred to the next comparison. */
   isCut: boolean
-  /** The buckets whose keys were sent during the leave, with the request to report even recent differences. */
+  /** The buckets whose key digests were sent during the leave. The reply then includes recently changed keys. */
   asked?: readonly string[] | undefined
 }
 
@@ -152,7 +152,7 @@ interface Repair {
   payload: Uint8Array | undefined
   /** Whether the member has the whole store once it has acknowledged these values. */
   isLast?: boolean
-  /** The id of the receipt that ends the message in flight, or 0 if the acknowledgement does. */
+  /** The receipt id that the message in flight awaits, or 0 if an acknowledgement is enough. */
   receipt?: number
   /** When the receipt of an acknowledged message counts as lost. */
   receiptDueAt?: number | undefined
@@ -182,8 +182,8 @@ export class AntiEntropy {
   /** The buckets that consecutive rounds with each member have compared. Set once this member is leaving. */
   #covered: Map<string, Set<string>> | undefined
   /**
-   * The types whose totals are made to differ. A reply omits both equal and undeclared types, so only a difference
-   * shows that a member, of any release, has the type.
+   * The types for which a leaving member deliberately sends mismatching totals. A reply omits both equal and undeclared
+   * types, so only a reported difference proves that the member has declared a type.
    */
   #probedCodecs: readonly number[] = []
   /** The members that lack a value despite the repairs of the current pass over the store. */
@@ -247,7 +247,7 @@ export class AntiEntropy {
         this.#startOver()
         break
       case 'urgent':
-        // An earlier round may have skipped differences, so it proves too little for a leave.
+        // A round from before the leave may have skipped differences, so its repairs cannot confirm the handover.
         if (this.#covered === undefined) for (const repair of this.#repairs.values()) repair.isLast = false
         this.#covered ??= new Map()
         this.#probedCodecs = input.codecs
@@ -423,7 +423,7 @@ export class AntiEntropy {
       else this.#endPass(member)
     }
     if (this.#round?.member !== member) return
-    // Any member may answer for a sender that is no longer connected.
+    // If the sender of a rejected value has gone, a comparison with any member counts as the request for it.
     if (!isCut) this.#store.unapplied.requested((sender) => sender === member || !this.#names.includes(sender))
     if (differences === 0 && !isCut) this.#gapMs = FIRST_GAP_MS
     else {
@@ -460,7 +460,7 @@ export class AntiEntropy {
   }
 
   #endPass(member: string): void {
-    // One pass proves nothing about the types that did not fit.
+    // Types beyond the limit of one comparison have not been checked.
     const isIncomplete = this.#incomplete.delete(member) || this.#probedCodecs.length >= MAX_COMPARED_TYPES
     this.#effects.push({ kind: isIncomplete ? 'incomplete' : 'in-sync', member })
   }
@@ -547,7 +547,7 @@ export class AntiEntropy {
       const { digests } = bucketFor(entry.type.codecId, place)!
       if (digest > 0) digests.set(place, addDigests(digests.get(place) ?? 0, digest))
     }
-    // A member of any release resends a value that it has given up on if the digests differ in a new way.
+    // Alter the digests of the values to fetch again: a sender that has given up retries when the digest changes.
     for (const [place, { codecId }] of this.#store.unapplied.wanted) {
       const digests = bucketFor(codecId, place)?.digests
       digests?.set(place, addDigests(digests.get(place) ?? 0, this.#reviewCount))

@@ -78,13 +78,13 @@ export interface DirectReplicatorOptions {
 interface Handover {
   /** The members that the latest message could not be sent to. */
   readonly refusing: Set<string>
-  /** The members that have confirmed the whole store since, with the number of local edits that it had by then. */
+  /** The members that have confirmed the whole store during the leave, each with the local edit count at that time. */
   readonly confirmed: Map<string, number>
   /** The number of consecutive repairs after which each member still lacked a value. */
   readonly incomplete: Map<string, number>
   /** The members that have rejected the deletion of data that they still have. */
   readonly stale: Set<string>
-  /** The earlier holders that have yet to be asked to confirm again. */
+  /** The members that received the whole store before the leave, and have not been asked to confirm it yet. */
   readonly unasked: Set<string>
   /** The number of comparisons that each member has answered. */
   readonly replies: Map<string, number>
@@ -106,7 +106,7 @@ export interface StoreCopies {
   readonly gossipOnly: readonly string[]
   /** The peers that could be given the store, and have not confirmed during the leave that they have it. */
   readonly lacking: readonly string[]
-  /** The other peers that have yet to confirm the latest local changes. */
+  /** The peers that have confirmed the store, but not its latest local changes. */
   readonly trailing: readonly string[]
   /** The peers that have rejected a part of the store. */
   readonly rejecting: readonly string[]
@@ -245,7 +245,7 @@ export class DirectReplicator {
     }
     this.requireTypes(codecIds)
     for (const member of this.#links.connected()) this.#post(member, LEAVE_NOTICE)
-    // Makes the comparisons strict from now on, even if no holder can be asked yet.
+    // Put anti-entropy into its leaving mode, which skips no differences, even if there is nobody to compare with yet.
     this.compareNow([])
     this.#askHolders()
   }
@@ -260,7 +260,7 @@ export class DirectReplicator {
     this.#askHolders()
   }
 
-  /** Compares with each earlier holder once its backlog has drained, which a comparison would send a second time. */
+  /** Compares stores with each member in `unasked` once its backlog has drained, to avoid sending the backlog twice. */
   #askHolders(): void {
     const unasked = this.#handover?.unasked
     if (unasked === undefined || this.#isClosed) return

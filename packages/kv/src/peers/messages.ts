@@ -34,8 +34,8 @@ export const MAX_COMPARED_TYPES = 256
 export const FIRST_REPAIR_RECEIPT = 0x8000_0000
 
 /**
- * Returns where the receipt ids of a process start in their range. A receipt is addressed to a name, so a late one can
- * reach the next process of a member, where it must match nothing.
+ * Returns the offset of a process's first receipt id. It differs between processes, so that a late receipt matches no
+ * request of a restarted member with the same name.
  */
 export const receiptOffsetAt = (startedAt: number): number => digestOf(String(startedAt)) % (FIRST_REPAIR_RECEIPT / 2)
 

@@ -1,6 +1,6 @@
 /**
- * Remembers why received values had no effect. Anti-entropy stops resending a value that makes no difference, and only
- * its receiver can tell whether that is a fault, and when it has ended.
+ * Remembers the received values that were rejected or had expired. A sender stops repairing a key that keeps differing,
+ * so the receiver must request the value again once it can accept it.
  */
 import { placeOf } from '../replication/digests.ts'
 
@@ -11,7 +11,7 @@ export const MAX_UNAPPLIED_KEYS = 65_536
 export interface Rejection {
   readonly member: string
   readonly codecId: string
-  /** What the value is waiting for: a free key, or a condition. Unset if only a change of the key can help. */
+  /** When to fetch the value again: once the store has capacity, or the function returns true. Unset means never. */
   readonly awaits?: 'capacity' | (() => boolean) | undefined
 }
 
@@ -53,16 +53,16 @@ export class UnappliedPairs {
   }
 
   /**
-   * Whether the clocks of the members explain why a key differs: nothing was rejected, and one side has a value that
-   * ends by itself. `isEnding` says so of the local value.
+   * Whether a key differs only because one member has expired or purged it before the other. `isEnding` is true if the
+   * local value has an expiry or is deleted.
    */
   differsByTime(place: number, isEnding: boolean): boolean {
     return !this.#rejections.has(place) && (isEnding || this.#expired.has(place))
   }
 
   /**
-   * Selects the {@link wanted} values. Takes no more new keys than fit, so that a store that stays nearly full fetches
-   * little. The exception is after unanswered requests, so that keys that no longer exist are used up quickly.
+   * Selects the {@link wanted} values, with only as many new keys as the store has capacity for. Each unanswered
+   * request allows two more, to get quickly past keys that the sender no longer has.
    */
   review(freeKeys: number): void {
     let allowedCount = freeKeys > 0 ? freeKeys + 2 * this.#unanswered.size : 0

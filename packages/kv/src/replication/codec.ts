@@ -40,7 +40,8 @@ export interface KvPair {
   /** When the key was deleted; 0 when it was not. A deletion without a time has no effect. */
   readonly updateTimeMs: UnixMs
   /**
-   * The time of the stale snapshot that the value comes from: unmerged in a snapshot, recently merged in a full state.
+   * When the value was saved, if it is from a stale snapshot. Snapshots set it on values that are not merged yet, and
+   * full states on those that were merged recently.
    */
   readonly savedAtMs?: UnixMs
   /** An encoded deletion log. The other fields of such a pair are ignored. */

@@ -11,7 +11,7 @@ const RECENT_STATES = 128
 
 export class DecodedStates {
   readonly #entries: ReadonlyMap<string, Entry>
-  /** A ring buffer. */
+  /** The entries that the store has decoded most recently, as a ring buffer. */
   readonly #recent: Entry[] = []
   #next = 0
   readonly #readKeys = new Set<string>()

@@ -7,7 +7,7 @@ import type { Entry } from './entry.ts'
 /** The ingester and partition rings of Mimir, Loki and Tempo, and the default prefix of their other rings. */
 const SERVER_KEY = /^collectors\/|(^|\/)ring$|(ingester|live-?store|usage-tracker|dataobj-consumer)-partitions/
 
-/** Age from which an entry in an edit is a copy, as when a ring is mirrored from etcd, and so has an unknown writer. */
+/** Age above which an edited entry counts as copied, for example from etcd, so that its writer is unknown. */
 const COPIED_AGE_MS = 3000
 
 /** What a local partition owner declares about its ring. */
@@ -18,7 +18,7 @@ export interface PartitionClaim {
 /** The origins of the entries of one key. */
 export class EntryOrigins {
   readonly #own = new Set<string>()
-  /** The entries that show another program at work in this ring, unless they prove to be hearsay's. */
+  /** The entries whose updates suggest that another program uses this ring, unless they turn out to be hearsay's. */
   readonly #active = new Set<string>()
   /** The entries that are named after servers. */
   readonly #namesakes = new Set<string>()
@@ -31,7 +31,7 @@ export class EntryOrigins {
    */
   foreignIn(entry: Entry): (name: string) => boolean {
     const isUnknown = (name: string): boolean => !this.#isOwn(entry, name)
-    // If one of hearsay's entries has a server's name too, both are named after their hosts, and names show nothing.
+    // If a hearsay entry also has a server's name, entries are named after hosts, and names do not identify servers.
     const hasServers = (): boolean => this.#namesakes.size > 0 && [...this.#namesakes].every(isUnknown)
     const isShared =
       this.#hasForeignOwners ??
@@ -75,7 +75,9 @@ export class EntryOrigins {
     for (const id of ownedBy(true)) if (!shared.has(id)) this.#own.add(id)
   }
 
-  /** Records an edit by a hearsay member. Removals, copies and changes to existing partitions claim nothing. */
+  /**
+   * Marks the entries that a hearsay member has written as its own, except removals, copies and existing partitions.
+   */
   edited(entry: Entry, names: readonly string[], before: Entry | undefined, wallNow: number): void {
     const { type, state } = entry
     if (!type.writtenAtOf) return this.addOwn(entry, names)

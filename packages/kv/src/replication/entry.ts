@@ -184,7 +184,7 @@ export class Entry implements EntryFields {
     return this.#pair!
   }
 
-  /** Records the previous version. A custom type may encode two states, and yet fail on their merge. */
+  /** Keeps the previous version for snapshots, in case a custom type fails to encode this one. */
   succeed(before: Entry): void {
     const { isPackable, isSoftState } = this.#rules
     if (this.isEncoded || isPackable || isSoftState || this.deleted || before.type !== this.type) return

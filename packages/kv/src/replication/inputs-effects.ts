@@ -62,7 +62,7 @@ export type KvInput =
   | { readonly kind: 'delete'; readonly key: string }
   /** A batch of pairs from peers. */
   | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[] }
-  /** A batch of one. */
+  /** A single pair from a peer. */
   | ({ readonly kind: 'remote-pair' } & RemotePair)
   /**
    * Restores a snapshot. Pairs are merged immediately, but in a stale snapshot, types not covered by the deletion log

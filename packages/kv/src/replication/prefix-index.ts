@@ -10,7 +10,7 @@ interface Chunk {
 }
 
 export class PrefixIndex {
-  /** No chunk is empty. */
+  /** The sorted keys, in non-empty chunks. */
   readonly #chunks: Chunk[] = []
   #nextSequence = 0
 

@@ -86,7 +86,7 @@ export class SnapshotPairs {
   readonly #hints = new Map<string, readonly SavedPair[]>()
   /** Pairs that cannot be merged, possibly several of one key and type. */
   #kept: SavedPair[] = []
-  /** Former hints that are never merged. */
+  /** Stale saved pairs that are never merged, because they could revive removed entries. */
   withheld: SavedPair[] = []
   /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined

@@ -16,7 +16,7 @@ export const END_OF_TIME: UnixMs = asUnixMs(MAX_TIMESTAMP_MS)
 /** Default retention for tombstones inside values: Mimir's `left-ingesters-timeout`. */
 export const DEFAULT_TOMBSTONE_TIMEOUT_MS = 5 * 60_000
 
-/** How writes and deletions are ordered, and how long their traces are kept. Methods propagate errors from the type. */
+/** How writes and deletions are ordered, and how long tombstones are kept. Methods propagate errors from the type. */
 export interface OrderingRules {
   /** Whether a deletion is a flag beside the value, which stays readable and absorbs writes until the purge. */
   readonly isDeletionSticky: boolean
@@ -31,7 +31,9 @@ export interface OrderingRules {
   deletionTimeOf(pair: { readonly deleted: boolean; readonly updateTimeMs: UnixMs }): UnixMs
   /** Whether a key counts as deleted once an expiry has reduced its value to `state`. */
   isDeletedAfterExpiry(before: StoredValue, state: unknown): boolean
-  /** Whether a deleted key may be purged, with deletions kept since `limit`. `isIdle` says that it is as old. */
+  /**
+   * Whether a deleted key is older than `limit`, and may be purged. `isIdle` says that its last change is older too.
+   */
   isPurgeable(current: StoredValue, limit: UnixMs, isIdle: boolean): boolean
   /** Returns the retention of tombstones inside a value, from the store's two options. 0 keeps them forever. */
   tombstoneTimeoutMs(leftIngestersMs: number, obsoleteEntriesMs: number): number
@@ -54,7 +56,7 @@ export interface TypeRules extends OrderingRules {
   readonly changesInPlace: boolean
   /** Whether decoding is known to be fast and lossless, so that a state can be dropped in favor of its encoding. */
   readonly isPackable: boolean
-  /** Whether running members keep rewriting their entries, so that an old copy can only add those of former ones. */
+  /** Whether the entries are heartbeats, as in a ring, so that a stale copy has nothing worth restoring. */
   readonly isSoftState: boolean
   /** Whether all members purge a deleted key at the same time, so that it can be recreated; see `PurgeSchedule`. */
   readonly guardsRecreatedKeys: boolean

@@ -8,7 +8,7 @@ import type { KvMachine } from '../replication/machine.ts'
 const CHECK_EVERY_MS = 1000
 /** Time without servers before a warning. A routine restart of all of them is shorter. */
 const WARN_AFTER_MS = 60_000
-/** hearsay members that a new one asks for the origins of entries. Some may have crashed, or be new as well. */
+/** Number of hearsay members to request the origins of entries from. Some may have crashed, or be new as well. */
 const ASKED_PEERS = 3
 
 interface DskitServersOptions {
@@ -51,7 +51,7 @@ export class DskitServers {
     const foreign = machine.foreignEntries
     const [servers, known] = [host.dskitMembers!(), this.#known]
     const hasNewcomer = servers.some(({ name }) => !known.has(name))
-    // Members reach their verdicts at different times, so a peer may find a new cluster while the old one is suspect.
+    // A peer may declare the old servers dead and join their replacements while this member only suspects them.
     const isReplaced = hasNewcomer && known.size > 0 && !servers.some(({ name, isAlive }) => isAlive && known.has(name))
     this.#known = new Set(servers.map(({ name }) => name))
     foreign.areServersSuspect = servers.length > 0 && !servers.some(({ isAlive }) => isAlive)

@@ -8,7 +8,7 @@ import type { Subscribers } from './subscribers.ts'
 
 export interface SavedStore {
   readonly log: DeletionLog
-  /** Missing if the store comes from an installed copy of an earlier release. */
+  /** Access to single values. A store from an installed copy of an earlier release lacks it. */
   readonly values?: SavedValues
   /** Like `KvStore.snapshot`, but writes `logPair` instead of the deletion log. */
   snapshot(logPair: Uint8Array): Uint8Array

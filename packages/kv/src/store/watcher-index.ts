@@ -1,7 +1,7 @@
 /** Finds the watchers of a key without visiting those of other keys. */
 export class WatcherIndex<Watcher> {
   readonly all = new Set<Watcher>()
-  /** Watchers by the number of leading characters that they compare, which is `Infinity` for a key, and by name. */
+  /** Watchers by prefix length and then by name. Watchers of a single key have the length `Infinity`. */
   readonly #byLength = new Map<number, Map<string, Set<Watcher>>>()
 
   /** Returns a function that removes the watcher. */

@@ -80,7 +80,8 @@ export function keepConcurrentAdds(
     const cleared = line(clearedName)
     const resetAtMs = (cleared ?? line(reachedName))?.resetAtMs
     if (!resetAtMs) continue
-    // Either tombstone proves the reset, which may have been missed or purged. The count would be added to `kept`.
+    // A `cleared` or `reached` entry implies that the count was reset. Apply that reset in case it was missed or
+    // purged, or the increments in `kept` would be counted twice.
     const own = line(id.writer)
     if (own?.epochMs === id.epochMs && own.resetAtMs === 0) raise(id.writer, { ...own, resetAtMs }) // mutant: implied-reset
     // A reset count includes concurrent increments. Send the `cleared` entry with it, or the receiver would log those

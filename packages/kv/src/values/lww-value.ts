@@ -90,7 +90,7 @@ export class Written<T> implements Part<Written<T>> {
     noteRead(this)
   }
 
-  /** @internal Whether the writer already had this value; see `update-calls.ts`. */
+  /** @internal Whether this write only renewed the timestamp of its writer's stored value. */
   get isRewrite(): boolean {
     return this.#isRewrite
   }

@@ -528,7 +528,9 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
 
 const loggedPart = (name: string, writer: string): string => `${writer.length} ${writer}${name}`
 
-/** Names the log record that says that an element stayed in the set, by another addition, when this one was removed. */
+/**
+ * Returns the name of the log record for an addition that was removed while another one kept its element in the set.
+ */
 const outlivedPart = (name: string, writer: string): string => `outlived ${loggedPart(name, writer)}`
 
 /**
@@ -567,8 +569,8 @@ function tombstonesFor({ parts }: Any, find: FindRemoval, wallNow: UnixMs): Any 
 }
 
 /**
- * Omits the tombstones that would hide an element of `stored` although it has outlived their additions. They wait for
- * the newer addition, or for a correction from a member that no longer has the old one.
+ * Omits the tombstones of elements that the log marks as added again, while `stored` lacks the new addition. Applying
+ * them first would hide those elements temporarily.
  */
 function withoutPremature(tombstones: Any, stored: Any, find: FindRemoval): Any | undefined {
   const premature: [string, undefined][] = []

@@ -9,7 +9,7 @@ export interface MergeTraits<State> {
   readonly inheritsExpiry?: true
   /** Returns the parts of `visible` that must accompany tombstones, which alone would hide them on a peer. */
   replacementsFor?(visible: State, tombstones: State): State
-  /** Returns the tombstones from the log without those whose replacements `stored` lacks, or `undefined` for none. */
+  /** Omits the tombstones of re-added parts that `stored` has yet to receive. Returns `undefined` if none is left. */
   withoutPremature?(tombstones: State, stored: State, find: FindRemoval): State | undefined
   /** Returns a change without the parts that only renew a timestamp, or `undefined` if it has no others. */
   withoutRewrites?(change: State, before: State): State | undefined
