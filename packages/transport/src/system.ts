@@ -1,4 +1,5 @@
-/** Real timers for the transports. */
+/** Real timers and scheduler statistics for the transports. */
+import { readFileSync } from 'node:fs'
 import { detached } from '@hearsay/runtime/internal'
 
 /** Calls `run` asynchronously after `delayMs`. Returns a function that cancels the call. */
@@ -16,6 +17,16 @@ export const realSchedule: Schedule = (delayMs, run) => {
   if (delayMs > MAX_TIMEOUT_MS) return () => {}
   const timer = detached(() => setTimeout(run, delayMs))
   return () => clearTimeout(timer)
+}
+
+/** Returns the total time that this thread has waited for a CPU, or 0 where it cannot be read, as outside Linux. */
+export function cpuWaitMs(): number {
+  try {
+    const [, waitNs] = readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')
+    return Number(waitNs) / 1e6 || 0
+  } catch {
+    return 0
+  }
 }
 
 /** Minimum number of event loop turns that the TCP and TLS handshakes need together, even with an instant peer. */

@@ -13,12 +13,13 @@ describe('accept backlog detection', () => {
    * Simulates event loop turns of `turnMs` that accept the given numbers of connections. Returns the state after each
    * turn.
    */
-  function play(handleCount: number, turnMs: number, turns: readonly number[]): string[] {
+  function play(handleCount: number, turnMs: number, turns: readonly number[], cpuWaitShare = 0): string[] {
     let nowMs = 0
     let isPersistent = false
     const atEndOfTurn: (() => void)[] = []
     const backlog = new AcceptBacklog({
       now: () => nowMs,
+      cpuWaitMs: () => cpuWaitShare * nowMs,
       schedule: (_delayMs, run) => {
         atEndOfTurn.push(run)
         return () => {}
@@ -43,6 +44,11 @@ describe('accept backlog detection', () => {
 
   it('reports a backlog as persistent after one uninterrupted second', () => {
     expect(play(1, 200, [1, 1, 1, 1, 0, 1, 1, 1, 1, 1]).indexOf('persistent')).toBe(9)
+  })
+
+  it('tolerates ten more seconds of backlog while the process is waiting for a CPU', () => {
+    const turnCount = play(1, 100, new Array(200).fill(1), 0.95).indexOf('persistent') + 1
+    expect(turnCount * 100).toBe(11_000)
   })
 
   it('does not report a single long pause as a persistent backlog', () => {

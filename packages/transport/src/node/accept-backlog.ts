@@ -8,10 +8,17 @@ import type { Schedule } from '../system.ts'
 export const PERSISTENT_BACKLOG_MS = 1000
 /** Minimum number of event loop turns of a persistent backlog, so that a single long pause does not count. */
 export const PERSISTENT_BACKLOG_TURNS = 4
+/**
+ * Maximum time spent waiting for a CPU that does not count towards a persistent backlog. Members that start together on
+ * few cores all have a backlog, and a child process for each would prolong the overload.
+ */
+const EXCUSED_CPU_WAIT_MS = 10_000
 
 export interface AcceptBacklogSystem {
   /** Returns monotonic time in milliseconds. */
   now(): number
+  /** Returns the total time that this thread has waited for a CPU. */
+  cpuWaitMs(): number
   /** Schedules a callback. With a delay of 0, it runs at the end of the current event loop turn. */
   readonly schedule: Schedule
   /** The number of handles that listen on the socket. */
@@ -28,6 +35,7 @@ export class AcceptBacklog {
   /** Consecutive turns in which every handle accepted a connection. */
   #fullTurns = 0
   #sinceMs = 0
+  #cpuWaitBeforeMs = 0
 
   constructor(system: AcceptBacklogSystem) {
     this.#system = system
@@ -59,7 +67,11 @@ export class AcceptBacklog {
     this.#isWatching = false
     if (!this.exists) return
     this.#watchTurn()
+    // Not in the first turn, which every single connection fills.
+    if (this.#fullTurns === 2) this.#cpuWaitBeforeMs = this.#system.cpuWaitMs()
     const lastedMs = this.#system.now() - this.#sinceMs
-    if (this.#fullTurns >= PERSISTENT_BACKLOG_TURNS && lastedMs >= PERSISTENT_BACKLOG_MS) this.#system.onPersistent()
+    if (this.#fullTurns < PERSISTENT_BACKLOG_TURNS || lastedMs < PERSISTENT_BACKLOG_MS) return
+    const excusedMs = Math.min(this.#system.cpuWaitMs() - this.#cpuWaitBeforeMs, EXCUSED_CPU_WAIT_MS)
+    if (lastedMs - excusedMs >= PERSISTENT_BACKLOG_MS) this.#system.onPersistent()
   }
 }

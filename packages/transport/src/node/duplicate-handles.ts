@@ -77,7 +77,7 @@ function spawnEcho(): ChildProcess {
   return spawn(process.execPath, ['-e', ECHO_HANDLE], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector
-    // port.
-    env: { ...process.env, NODE_OPTIONS: '' },
+    // port. Parsing extra certificates can take longer than the rest of its life.
+    env: { ...process.env, NODE_OPTIONS: '', NODE_EXTRA_CA_CERTS: undefined },
   })
 }

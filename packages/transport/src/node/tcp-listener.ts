@@ -6,7 +6,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { performance } from 'node:perf_hooks'
 import { assertNetworkAllowed } from '@hearsay/runtime/internal'
 import { listenFailed } from '../errors.ts'
-import { realSchedule } from '../system.ts'
+import { cpuWaitMs, realSchedule } from '../system.ts'
 import { formatAddress } from '../transport.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
 import { duplicateHandles, type ListeningHandle } from './duplicate-handles.ts'
@@ -57,6 +57,7 @@ export class TcpListener implements BoundSocket {
     if (options.maxAcceptsPerTurn === undefined) return
     this.#backlog = new AcceptBacklog({
       now: () => performance.now(),
+      cpuWaitMs,
       schedule: realSchedule,
       handleCount: () => this.handleCount,
       onPersistent: () => this.#addHandles(),
