@@ -215,6 +215,16 @@ describe('connections that carry membership packets', () => {
     expect([cluster.members.links.length, b.send('a', 'ping', 'probe')]).toEqual([1, true])
   })
 
+  it('are opened one at a time', async () => {
+    const cluster = new Cluster()
+    const [a] = ['a', 'b', 'c'].map((name) => cluster.add(name))
+    for (const linkCount of [1, 2]) {
+      for (const name of ['b', 'c']) a!.send(name, 'ping', 'probe')
+      await cluster.advance()
+      expect(cluster.members.links).toHaveLength(linkCount)
+    }
+  })
+
   it('are not opened in a large cluster', async () => {
     const cluster = new Cluster()
     cluster.memberCount = MAX_FULLY_CONNECTED_MEMBERS + 1

@@ -16,6 +16,14 @@ const SELECTION_DELAY_MS = 10
  * Handshake delay for the member with the greater name, so that two members do not dial each other at the same time.
  */
 const SECOND_GREETER_DELAY_MS = 500
+/**
+ * Maximum number of new peers that a store connects to concurrently in the background. If members that start together
+ * dialled all their peers at once, the handshakes would time out in the accept queues, and their retries would keep the
+ * cluster overloaded.
+ */
+export const MAX_OPENING_LINKS = 2
+/** Time after which an unanswered handshake no longer counts towards {@link MAX_OPENING_LINKS}. */
+const OPENING_MS = 2000
 /** Backoff for a peer that cannot be reached or has stopped relaying. It doubles with each attempt. */
 const FIRST_RETRY_MS = 1000
 const MAX_RETRY_MS = 30_000
@@ -56,6 +64,8 @@ export class PeerLinks {
   readonly #links = new Map<string, { readonly link: PeerLink; readonly retry: Retry }>()
   /** Links with deliveries in flight. */
   readonly #busy = new Set<PeerLink>()
+  /** The start time of each first handshake that counts towards {@link MAX_OPENING_LINKS}, oldest first. */
+  readonly #opening = new Map<PeerLink, number>()
   #overlay: Overlay
   #isStale = true
   /** Number of live members at the last refresh. `#otherCount` excludes the local member. */
@@ -174,10 +184,14 @@ export class PeerLinks {
   }
 
   #greetPeers(): void {
+    const now = this.#system.now()
+    for (const [link, since] of this.#opening) if (since + OPENING_MS <= now) this.#opening.delete(link)
     for (const member of this.overlay.peerNames()) {
-      const { at } = this.#links.get(member)!.retry
-      if (at <= this.#system.now()) this.#greet(member)
-      else this.#greetings.setBy(at)
+      const { link, retry } = this.#links.get(member)!
+      const mustWait = link.status === 'new' && !link.isBusy && this.#opening.size >= MAX_OPENING_LINKS
+      if (retry.at > now) this.#greetings.setBy(retry.at)
+      else if (mustWait) this.#greetings.setBy(this.#opening.values().next().value! + OPENING_MS)
+      else this.#greet(member)
     }
   }
 
@@ -186,7 +200,10 @@ export class PeerLinks {
     const { link, retry } = this.#links.get(member)!
     retry.at = Number.POSITIVE_INFINITY
     if (this.#isClosed || (!link.isUsable && link.isBusy)) return
+    if (link.status === 'new') this.#opening.set(link, this.#system.now())
     const onEnd = (): void => {
+      const freesSlot = this.#opening.delete(link) && this.#opening.size === MAX_OPENING_LINKS - 1
+      if (freesSlot && !this.#isClosed) this.#greetings.setBy(this.#system.now())
       if (link.status !== 'up') return
       // Assume that the member cannot relay until its `relayed` receipt arrives, which may be after the
       // acknowledgement.

@@ -49,6 +49,12 @@ export interface ConnectionHandler {
 /** Bytes buffered for a connection before its `receive` is called. Above the limit, the connection is closed. */
 export const MAX_UNREAD_CONNECTION_BYTES = 4 * 1024 * 1024
 
+/**
+ * Minimum handshake timeout if the transport opens a connection for each packet. The handshake waits behind those in a
+ * busy peer's accept queue, and a new attempt would start at the back of that queue.
+ */
+const QUEUED_HANDSHAKE_MS = 10_000
+
 /** Opens, accepts and tracks the persistent connections of one member. */
 export class Connections {
   readonly #network: Network
@@ -142,9 +148,8 @@ export class Connections {
         reject(error)
       }
       this.#handshakes.add(fail)
-      const disarm = system.arm(tuning.streamTimeoutMs, () =>
-        fail(failed(`${remote} did not answer within ${tuning.streamTimeoutMs} ms`)),
-      )
+      const timeoutMs = Math.max(tuning.streamTimeoutMs, transport.carriedPackets ? QUEUED_HANDSHAKE_MS : 0)
+      const disarm = system.arm(timeoutMs, () => fail(failed(`${remote} did not answer within ${timeoutMs} ms`)))
       const read = (): void => {
         const result = reader.next()
         if (result.kind === 'need-more') return

@@ -76,7 +76,8 @@ export interface Tuning {
   }
   /**
    * Timeout for connecting, and for each read or write step on a stream. A large state gets more time, as long as the
-   * link carries 100 kB per second.
+   * link carries 100 kB per second. With the `tcp` transport, the handshake of a persistent connection gets at least 10
+   * s.
    */
   readonly streamTimeoutMs: number
   /**

@@ -601,6 +601,7 @@ export class Messaging {
       name: this.#host.name,
       system,
       counters: this.#counters,
+      isDialling: () => this.#machine.isDialling,
       fallbackReason: (member, to, sizeBytes) => this.#machine.packetFallback(member, to, sizeBytes, system.now()),
       write: (member, packet, call) => this.#input({ kind: 'packet', member, packet, call }),
       open: (member) => this.open(member),

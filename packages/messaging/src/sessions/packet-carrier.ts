@@ -31,6 +31,8 @@ export interface CarrierConnections {
   fallbackReason(member: string, to: string, sizeBytes: number): PacketFallback | undefined
   /** Writes a packet immediately. With a `call`, an acknowledgement is requested. */
   write(member: string, packet: Uint8Array, call: Call | undefined): void
+  /** Whether a connection to any member is being opened. */
+  isDialling(): boolean
   /** Opens a connection, unless one is open or being opened. */
   open(member: string): void
 }
@@ -90,6 +92,8 @@ export class PacketCarrier {
     if (member < name || this.#endpoint.memberCount() > MAX_FULLY_CONNECTED_MEMBERS) return
     const now = system.now()
     if (now < (this.#dialAtMs.get(member) ?? now)) return
+    // The packet needs no connection, so a member that is busy connecting leaves the dial to a later packet.
+    if (this.#connections.isDialling()) return
     this.#dialAtMs.set(member, now + REDIAL_MS)
     this.#connections.open(member)
   }
