@@ -150,10 +150,11 @@ export class RingChange {
 /** Returns the difference between two snapshots of a ring, or `undefined` if only heartbeats differ. */
 export function changeBetween(before: RingMoment, now: RingMoment, self: string): RingChange | undefined {
   if (routeAlike(before.view, now.view) && routeAlike(before.alive, now.alive)) return undefined
-  const old = new Map(before.view.instances.map((instance) => [instance.id, instance]))
+  const [earlier, later] = differingParts(before, now)
+  const old = new Map(earlier.map((instance) => [instance.id, instance]))
   const joined: string[] = []
   const changed: string[] = []
-  for (const instance of now.view.instances) {
+  for (const instance of later) {
     const previous = old.get(instance.id)
     if (previous === undefined) joined.push(instance.id)
     else if (differs(previous, instance) || isAlive(before, instance) !== isAlive(now, instance))
@@ -164,6 +165,20 @@ export function changeBetween(before: RingMoment, now: RingMoment, self: string)
   return joined.length + left.length + changed.length === 0
     ? undefined
     : new RingChange(before, now, self, { joined, left, changed })
+}
+
+/** Returns the instances of two snapshots, without the views that they share at the start and at the end. */
+function differingParts(before: RingMoment, now: RingMoment): [readonly InstanceView[], readonly InstanceView[]] {
+  const earlier = before.view.instances
+  const later = now.view.instances
+  // A death does not change the instance's view.
+  if (before.alive !== before.view || now.alive !== now.view) return [earlier, later]
+  const limit = Math.min(earlier.length, later.length)
+  let head = 0
+  let tail = 0
+  while (head < limit && earlier[head] === later[head]) head++
+  while (head + tail < limit && earlier.at(-1 - tail) === later.at(-1 - tail)) tail++
+  return [earlier.slice(head, earlier.length - tail), later.slice(head, later.length - tail)]
 }
 
 const isAlive = ({ view, alive }: RingMoment, { id }: InstanceView): boolean =>

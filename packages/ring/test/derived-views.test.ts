@@ -213,3 +213,12 @@ it('after a heartbeat, owner(), changes() and instances() examine only the insta
   expect(isDead.mock.calls.map(([{ id }]) => id)).toEqual([nameOf(2)])
   for (const spy of [scans, healthChecks, onChange]) expect(spy).not.toHaveBeenCalled()
 })
+
+it('a registration creates new views only for the new instance and one that loses a token to it', () => {
+  const ring = ringOf(70)
+  const previous = new RingView(ring, at(START_S))
+  const known = new Set(previous.instances)
+  const view = new RingView(ring.with([['a', I(START_S, 'ACTIVE', [650])]]), at(START_S), {}, previous)
+  const created = view.instances.filter((instance) => !known.has(instance))
+  expect(created.map(({ id, tokens }) => `${id} ${tokens}`)).toEqual(['a 650', 'i-065 5650'])
+})

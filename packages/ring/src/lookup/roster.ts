@@ -6,7 +6,7 @@ import { countExpiry, type Expiry, excusingMark, healthChangesAt, isRecent, noEx
 import { InstanceView } from './instance-view.ts'
 import type { SharedPlan } from './replicas.ts'
 import type { ViewRules } from './ring-view.ts'
-import { type NamedInstance, type Topology, topologyOf } from './topology.ts'
+import { formerPositions, type NamedInstance, type Topology, topologyOf } from './topology.ts'
 
 /** The data that determines key placement. Ring snapshots that differ only by heartbeats share one object. */
 interface Routing {
@@ -69,6 +69,7 @@ export class Roster {
     const moment =
       (before && afterHeartbeats(before, ring, wallNow, rules)) ??
       momentOf(ring, wallNow, rules, before?.routing.topology)
+    if (before && moment.routing !== before.routing) inheritViews(before, moment)
     return new Roster(moment, moment.routing.topology)
   }
 
@@ -91,7 +92,9 @@ export class Roster {
   all(): InstanceView[] {
     if (this.whole !== undefined) return this.topology.places.map((_, position) => this.at(position))
     const lists = this.#pages.map((page, index) => {
-      if (!page.isFull) for (let slot = 0; slot < page.views.length; slot++) this.at(index * PAGE_SIZE + slot)
+      if (!page.isFull)
+        for (let slot = 0; slot < page.views.length; slot++)
+          page.views[slot] ??= this.#createView(index * PAGE_SIZE + slot)
       page.isFull = true
       return page.views as InstanceView[]
     })
@@ -204,6 +207,22 @@ function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: T
     pages.push({ views: new Array(Math.min(PAGE_SIZE, size - start)), isFull: false })
   const routing = { topology: topologyOf(live, previous), states, hasHeartbeat, plans: new WeakMap() }
   return { ring, wallNow, rules, routing, pages, expiry, excusable }
+}
+
+/** Gives a new snapshot the views of unchanged instances, if a reader has listed all those of the previous one. */
+function inheritViews(before: Moment, { ring, rules, routing, pages }: Moment): void {
+  if (rules.deaths || before.rules.deaths || !before.pages.every(({ isFull }) => isFull)) return
+  const { topology, hasHeartbeat } = routing
+  const positions = formerPositions(topology.names, before.routing.topology.names)
+  ring.forEachUnlike(before.ring, (name, entry) => {
+    if (!entry.isTombstone) positions[topology.positionOf(name)] = -1
+  })
+  positions.forEach((former, position) => {
+    if (former < 0) return
+    const view = before.pages[former >> PAGE_BITS]!.views[former & (PAGE_SIZE - 1)]!
+    if (view.tokens === topology.held[position] && view.isHeartbeatHealthy === hasHeartbeat[position])
+      pages[position >> PAGE_BITS]!.views[position & (PAGE_SIZE - 1)] = view
+  })
 }
 
 /**

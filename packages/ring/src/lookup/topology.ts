@@ -206,8 +206,8 @@ class WholeTopology extends Topology {
   readonly isLeaving: Uint8Array
 
   constructor(live: readonly NamedInstance[], former?: WholeTopology) {
-    const entries = live.map(([, entry]) => entry)
-    const names = live.map(([name]) => name)
+    const entries = live.map((instance) => instance[1])
+    const names = live.map((instance) => instance[0])
     const ownership = resolveTokens(
       entries,
       former && {
@@ -218,21 +218,22 @@ class WholeTopology extends Topology {
     )
     const zones = [...new Set(entries.map(({ zone }) => zone))].sort(compareText)
     const zoneNumbers = new Map(zones.map((zone, index) => [zone, index]))
+    // `TypedArray.from` with a callback would be several times slower than `map`.
     super(
       {
         names,
         zones,
-        zoneOf: Uint32Array.from(entries, ({ zone }) => zoneNumbers.get(zone)!),
+        zoneOf: new Uint32Array(entries.map(({ zone }) => zoneNumbers.get(zone)!)),
         held: ownership.held,
-        registeredAtS: Float64Array.from(entries, ({ registeredTimestamp }) => Number(registeredTimestamp)),
-        isReadOnly: Uint8Array.from(entries, ({ readOnly }) => Number(readOnly)),
-        readOnlyChangedAtS: Float64Array.from(entries, (entry) => Number(entry.readOnlyUpdatedTimestamp)),
+        registeredAtS: new Float64Array(entries.map(({ registeredTimestamp }) => Number(registeredTimestamp))),
+        isReadOnly: new Uint8Array(entries.map(({ readOnly }) => Number(readOnly))),
+        readOnlyChangedAtS: new Float64Array(entries.map((entry) => Number(entry.readOnlyUpdatedTimestamp))),
       },
       () => ownership,
     )
     this.settled = ownership
     this.claimed = entries.map(({ tokens }) => tokens)
-    this.isLeaving = Uint8Array.from(entries, isLeaving)
+    this.isLeaving = new Uint8Array(entries.map(isLeaving))
     if (former && ownership.change) this.succeed(former, ownership.change)
   }
 
@@ -276,7 +277,7 @@ function changeTimesOf({ registeredAtS, readOnlyChangedAtS }: Columns): Float64A
 const isLeaving = (entry: InstanceDesc): number => Number(entry.state === InstanceState.LEAVING)
 
 /** Returns the former position of each name, or -1 for a new name. Both lists are in byte order. */
-function formerPositions(names: readonly string[], former: readonly string[]): Int32Array {
+export function formerPositions(names: readonly string[], former: readonly string[]): Int32Array {
   const positions = new Int32Array(names.length).fill(-1)
   let before = 0
   for (let at = 0; at < names.length; at++) {
