@@ -1,6 +1,9 @@
-/** Real timers and scheduler statistics for the transports. */
+/** The timers, scheduler statistics and TLS of Node.js. */
 import { readFileSync } from 'node:fs'
 import { detached } from '@hearsay/runtime/internal'
+
+/** Loads `node:tls` on first use. An import would also read the root certificates, in every process. */
+export const nodeTls = (): typeof import('node:tls') => process.getBuiltinModule('node:tls')
 
 /** Calls `run` asynchronously after `delayMs`. Returns a function that cancels the call. */
 export type Schedule = (delayMs: number, run: () => void) => () => void

@@ -30,7 +30,8 @@ const MAX_ADDRESS_CHARS = 128
 export function canonicalIp(text: string): string | undefined {
   if (text.length > MAX_ADDRESS_CHARS) return undefined
   if (isIPv4(text)) return text
-  if (!isIPv6(text)) return undefined
+  // Compiling the pattern of `isIPv6` takes about 10 ms, which a process without IPv6 addresses can save.
+  if (!text.includes(':') || !isIPv6(text)) return undefined
   const [bare = '', zone] = text.split('%')
   // The URL standard specifies this form, so it is the same on every runtime. Bun's `SocketAddress` does not normalize
   // its input.
@@ -60,7 +61,7 @@ export function parseAddress(text: Address): AddressParts | undefined {
   const ip = canonicalIp(match[1] ?? match[2] ?? '')
   if (ip === undefined || port > 65535) return undefined
   // Brackets are needed for IPv6, and not allowed for IPv4.
-  if ((match[1] !== undefined) !== isIPv6(match[1] ?? match[2] ?? '')) return undefined
+  if (match[1] !== undefined && !match[1].includes(':')) return undefined
   return { ip, port, family: isIPv4(ip) ? 4 : 6 }
 }
 

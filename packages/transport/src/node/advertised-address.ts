@@ -88,13 +88,13 @@ const hasNetwork = (interfaces: InterfaceTable): boolean =>
  */
 export function defaultBindIp(advertiseAddress: string | undefined, interfaces: InterfaceTable): '0.0.0.0' | '::' {
   const all = Object.values(interfaces).flatMap((addresses) => addresses ?? [])
-  if (!all.some(({ address }) => isIPv6(address))) return '0.0.0.0'
+  if (!all.some(({ address }) => !isIPv4(address))) return '0.0.0.0'
   if (advertiseAddress)
     return isIPv6(canonicalIp(advertiseAddress) ?? selectAddress(advertiseAddress, interfaces).ip ?? '')
       ? '::'
       : '0.0.0.0'
   const candidates = rank(interfaces, undefined)
-  return candidates.length > 0 && candidates.every(({ ip }) => isIPv6(ip)) && !all.some(isOutsideIpv4)
+  return candidates.length > 0 && candidates.every(({ ip }) => !isIPv4(ip)) && !all.some(isOutsideIpv4)
     ? '::'
     : '0.0.0.0'
 }
@@ -147,7 +147,7 @@ export const hostDefaultRouteIp = async (): Promise<string | undefined> =>
  */
 export function hostIpTowards(ip: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = createSocket(isIPv6(ip) ? 'udp6' : 'udp4')
+    const socket = createSocket(isIPv4(ip) ? 'udp4' : 'udp6')
     const settle = (ip: string | undefined) => {
       socket.removeAllListeners()
       socket.on('error', () => {})

@@ -3,7 +3,7 @@
  * new file descriptor. A short-lived child process therefore receives the handle and sends it back several times. The
  * child never accepts a connection.
  */
-import { type ChildProcess, type SendHandle, spawn } from 'node:child_process'
+import type { ChildProcess, SendHandle } from 'node:child_process'
 import type { Server } from 'node:net'
 import { basename } from 'node:path'
 
@@ -74,6 +74,7 @@ function spawnEcho(): ChildProcess {
   // In a single executable application or in Electron, this would start the application again.
   if (!/^node(js)?[\d.-]*$/.test(basename(process.execPath)))
     throw new Error(`${process.execPath} is not known to be Node.js`)
+  const { spawn } = process.getBuiltinModule('node:child_process')
   return spawn(process.execPath, ['-e', ECHO_HANDLE], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector

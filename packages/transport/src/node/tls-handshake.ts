@@ -7,7 +7,8 @@
  * `TLSSocket` and its private `ssl.verifyError()` are therefore used as long as that method exists.
  */
 import { type Duplex, PassThrough } from 'node:stream'
-import { createServer, TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
+import { nodeTls } from '../system.ts'
 import type { LoadedTls } from './tls-options.ts'
 
 export interface HandshakeEvents {
@@ -25,7 +26,7 @@ export interface HandshakeEvents {
  */
 export function startHandshake(stream: Duplex, tls: LoadedTls, mustVerify: boolean, events: HandshakeEvents): void {
   if (mustVerify && !hasVerifyError()) return handshakeInServer(stream, tls, events)
-  const socket = new TLSSocket(stream, {
+  const socket = new (nodeTls().TLSSocket)(stream, {
     isServer: true,
     secureContext: tls.context,
     requestCert: mustVerify,
@@ -38,7 +39,12 @@ export function startHandshake(stream: Duplex, tls: LoadedTls, mustVerify: boole
 
 function handshakeInServer(stream: Duplex, { contextOptions }: LoadedTls, events: HandshakeEvents): void {
   // With `rejectUnauthorized`, the server would close the connection without reporting why.
-  const server = createServer({ ...contextOptions, requestCert: true, rejectUnauthorized: false, allowHalfOpen: true })
+  const server = nodeTls().createServer({
+    ...contextOptions,
+    requestCert: true,
+    rejectUnauthorized: false,
+    allowHalfOpen: true,
+  })
   server.on('tlsClientError', events.error)
   server.once('secureConnection', (socket) => {
     socket.on('error', events.error)
@@ -75,7 +81,7 @@ function hasVerifyError(): boolean {
   // Deno and Bun have a `verifyError` method with different semantics.
   if (process.versions.deno || process.versions.bun) return false
   if (isVerifyErrorPresent !== undefined) return isVerifyErrorPresent
-  const socket = new TLSSocket(new PassThrough(), { isServer: true })
+  const socket = new (nodeTls().TLSSocket)(new PassThrough(), { isServer: true })
   // Only check that `verifyError` exists: calling it before a handshake can crash the process.
   isVerifyErrorPresent = typeof (socket as NodeInternals).ssl?.verifyError === 'function'
   socket.destroy()

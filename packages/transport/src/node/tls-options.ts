@@ -1,7 +1,7 @@
 /** TLS options, named after dskit's `tls-*` flags. This module validates them and loads certificates and keys. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
-import { createSecureContext, getCiphers, type SecureContext, type SecureContextOptions } from 'node:tls'
+import type { SecureContext, SecureContextOptions } from 'node:tls'
 import { OptionProblems } from '@hearsay/runtime'
 import {
   type Checks,
@@ -13,6 +13,7 @@ import {
   oneOf,
   readFailure,
 } from '@hearsay/runtime/internal'
+import { nodeTls } from '../system.ts'
 
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
 
@@ -95,7 +96,7 @@ export function loadTls(options: TlsOptions): { loaded?: LoadedTls; problems: Tl
       // Without a session ID context, OpenSSL fails to resume the sessions of clients that have a certificate.
       sessionIdContext: 'hearsay',
     }
-    return { loaded: { context: createSecureContext(contextOptions), contextOptions }, problems }
+    return { loaded: { context: nodeTls().createSecureContext(contextOptions), contextOptions }, problems }
   } catch (error) {
     const message = `cannot be used: ${(error as Error).message}`
     return { problems: [{ path: optionOf(options, 'cert'), message }] }
@@ -302,7 +303,9 @@ function cipherSuiteProblem(goName: string): string | undefined {
   const name = openSslNames.get(goName)
   if (name === undefined)
     return `${JSON.stringify(goName)} is not a cipher suite; use Go's names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`
-  return getCiphers().includes(name.toLowerCase()) ? undefined : `this version of Node.js does not support ${goName}`
+  return nodeTls().getCiphers().includes(name.toLowerCase())
+    ? undefined
+    : `this version of Node.js does not support ${goName}`
 }
 
 /** Returns the cipher list in OpenSSL's format, or `undefined` to use the defaults of Node.js. */

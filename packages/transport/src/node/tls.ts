@@ -1,8 +1,9 @@
 /** TLS for dskit's transport: certificates, both sides of the handshake, and descriptive error messages. */
 import { isIP, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { checkServerIdentity, connect, type PeerCertificate, type TLSSocket } from 'node:tls'
+import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { systemCode, TransportError } from '../errors.ts'
+import { nodeTls } from '../system.ts'
 import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
 import { NO_CLIENT_CERTIFICATE, startHandshake } from './tls-handshake.ts'
 import { fileStamp, hasPart, type LoadedTls, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
@@ -162,7 +163,7 @@ const socketOptions = { allowHalfOpen: true, noDelay: true }
 /** Opens a TLS connection. The socket emits `secureConnect` once the peer is verified. */
 export function connectTls({ ip, port }: AddressParts, identity: TlsIdentity): TLSSocket {
   const servername = identity.sni(ip)
-  return connect({
+  return nodeTls().connect({
     host: ip,
     port,
     ...socketOptions,
@@ -182,7 +183,7 @@ function nameFault(
   const name = identity.expectedName(ip)
   const { subjectaltname } = certificate
   // Require subject alternative names, as Go does. Node.js would fall back to the common name.
-  if (subjectaltname && checkServerIdentity(name, certificate) === undefined) return undefined
+  if (subjectaltname && nodeTls().checkServerIdentity(name, certificate) === undefined) return undefined
   const names = subjectaltname?.slice(0, MAX_QUOTED_CHARS) || 'nothing: it has no subject alternative names'
   const sentence = `the certificate of ${address} is not valid for the name ${name}, but for ${names}; set ${identity.name('serverName')}, or use a certificate for that name`
   return Object.assign(new Error(sentence), { code: NAME_MISMATCH })
