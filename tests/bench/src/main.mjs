@@ -13,7 +13,7 @@
 //   npm run bench -- --sharding [--only deploy] [--quick] [--json] [--write]
 //   npm run bench -- --cost [--only registers] [--quick] [--json] [--write] [--keys 20000] [--profile DIR]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
-//                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
+//                                  [--members 30,60] [--writes 50] [--runs 3] [--profile DIR] [--commit REF]
 
 import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -68,6 +68,7 @@ const separate = new Set(['packets', 'claims', 'broadcasts', 'random-members', '
 const suitesByOption = {
   members: ['propagation'],
   writes: ['propagation'],
+  runs: ['propagation'],
   commit: ['propagation'],
   keys: ['cost'],
   checkout: ['change-path'],
@@ -172,6 +173,7 @@ function optionsOf(args) {
       gossip: { type: 'boolean', default: false },
       members: { type: 'string' },
       writes: { type: 'string' },
+      runs: { type: 'string' },
       profile: { type: 'string' },
       commit: { type: 'string' },
     },

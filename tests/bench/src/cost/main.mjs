@@ -5,7 +5,6 @@ import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
-import { registrations } from './registrations.mjs'
 import { ringJoin, ringLookups } from './ring.mjs'
 import { besideYjs, writeRate } from './store.mjs'
 
@@ -23,7 +22,6 @@ const measurements = {
   'write-rate': writeRate,
   'ring-join': ringJoin,
   'ring-lookups': ringLookups,
-  registrations,
 }
 
 const fullSize = {

@@ -29,6 +29,8 @@ export async function runCluster({ measurement, members, system }, workload, pro
     const request = JSON.stringify({ command, options, workload })
     const { error, ...figures } = JSON.parse(await coordinator.ask(`run ${request}`))
     if (error !== undefined) throw new Error(`${title}: ${error}`)
+    const [median, p99, cpu] = [figures.medianMs, figures.p99Ms, figures.cpuMs].map(Math.round)
+    console.error(`  median ${median} ms, p99 ${p99} ms, CPU ${cpu} ms`)
     return figures
   } finally {
     await coordinator.stop()

@@ -32,10 +32,9 @@ async function run({ command, options, workload }) {
   const names = Array.from({ length: members }, (_, index) => `member-${index}`)
   const [seedNames, ...otherNames] = inOneProcess ? [names] : names.map((name) => [name])
   const spawnedMs = now()
-  const cluster = [spawnMembers(command, seedNames)]
+  const cluster = [seedNames, ...otherNames].map((each) => spawnMembers(command, each))
   try {
     const seed = await cluster[0].ask('start', { ...options, names: seedNames })
-    for (const each of otherNames) cluster.push(spawnMembers(command, each))
     await Promise.all(cluster.slice(1).map(({ ask, names }) => ask('start', { ...options, names, seed })))
     await awaitFullMembership(cluster, members)
     const joinMs = now() - spawnedMs

@@ -54,6 +54,7 @@ function measure(system, { intervalMs, nodes, pushPullMs }, quick) {
     { measurement: `gossip ${intervalMs} ms × ${nodes}`, members, system },
     {
       ...workload,
+      readsRing: false,
       drainMs: Math.max(workload.drainMs, DRAIN_ROUNDS * intervalMs),
       options: system === 'dskit' ? { tuning } : { tuning, profile: 'mimir', replication: system },
     },

@@ -7,7 +7,7 @@ import { startChild } from '../processes/child.mjs'
 import { buildBundles, resolveCommit } from './build.mjs'
 import { nodeArguments, runCluster, systems } from './cluster.mjs'
 import { print, writePage } from './page.mjs'
-import { comparisonRows, rotatingWritersRows, throughputRows } from './rows.mjs'
+import { comparisonRows, rotatingWritersRows, summarize, throughputRows } from './rows.mjs'
 import { workloads } from './workloads.mjs'
 
 const measurements = [...Object.keys(workloads), 'changes']
@@ -42,7 +42,7 @@ export async function propagation(options) {
 }
 
 /** Yields the rows of one measurement. */
-async function* measure(measurement, { systems: wanted, sizes, writes, quick, profile }) {
+async function* measure(measurement, { systems: wanted, sizes, writes, runs, quick, profile }) {
   if (measurement === 'changes') {
     console.error('measuring changes …')
     const args = nodeArguments('throughput', profile, measurement)
@@ -59,15 +59,18 @@ async function* measure(measurement, { systems: wanted, sizes, writes, quick, pr
     }
     let dskit
     for (const system of wanted) {
-      const figures = await runCluster({ ...run, system }, workload, profile)
-      yield* comparisonRows({ ...run, system }, figures, dskit)
+      const count = runs ?? (quick || profile ? 1 : (workloads[measurement].runs?.[system] ?? 1))
+      const results = []
+      while (results.length < count) results.push(await runCluster({ ...run, system }, workload, profile))
+      const figures = summarize(results)
+      yield* comparisonRows({ ...run, system, runs: count }, figures, dskit)
       if (system === 'dskit') dskit = figures
     }
   }
 }
 
 /** `--only` names measurements and systems. Where it names none of a kind, all of that kind run. */
-function selection({ only, members, writes, quick }) {
+function selection({ only, members, writes, runs, quick }) {
   // The first item is the whole argument, and the others are its parts.
   const names = only?.slice(1) ?? []
   const known = [...measurements, ...Object.keys(systems)]
@@ -83,6 +86,7 @@ function selection({ only, members, writes, quick }) {
     systems: named(Object.keys(systems), Object.keys(systems)),
     sizes: members?.split(',').map((size) => integer('--members', size, 2)),
     writes: writes === undefined ? undefined : integer('--writes', writes, 1),
+    runs: runs === undefined ? undefined : integer('--runs', runs, 1),
   }
 }
 

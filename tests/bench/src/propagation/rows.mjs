@@ -1,9 +1,14 @@
 // Figures as rows, with their ratios and targets. A row is one line of `--json`.
 
-/** The metrics, by name. `maxRatio` is the target, as a multiple of dskit's figure. */
+import { median } from '../statistics.mjs'
+
+/**
+ * The metrics, by name. `maxRatio` is the target, as a multiple of dskit's figure for `baseline` or the same metric.
+ */
 const metrics = {
   medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.1 },
-  p99Ms: { what: 'p99 to the last member', unit: 'ms', maxRatio: 0.2 },
+  p99Ms: { what: 'p99 to the last member', unit: 'ms' },
+  worstP99Ms: { what: 'p99 in the worst run', unit: 'ms', maxRatio: 0.4, baseline: 'bestP99Ms' },
   maxMs: { what: 'slowest change', unit: 'ms' },
   writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
   cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 1.3 },
@@ -16,12 +21,24 @@ const cpuPerReceiver = { what: 'CPU per change and receiver', unit: 'ms' }
 
 const maxP99Ms = (members) => (members <= 60 ? 100 : undefined)
 
+/** Combines the runs of one system into the median of each figure, and the extreme latencies. */
+export function summarize(results) {
+  const all = (metric) => results.map((figures) => figures[metric])
+  return {
+    ...Object.fromEntries(Object.keys(results[0]).map((metric) => [metric, median(all(metric))])),
+    worstP99Ms: Math.max(...all('p99Ms')),
+    // In some of dskit's runs, a change waits 30 s for a push/pull. Such a baseline would hide any stall.
+    bestP99Ms: Math.min(...all('p99Ms')),
+    maxMs: Math.max(...all('maxMs')),
+  }
+}
+
 /** The rows of one system. Ratios and targets need the figures of `dskit`. */
 export function comparisonRows(run, figures, dskit) {
-  return Object.entries(metrics).map(([metric, { what, unit, maxRatio }]) => {
+  return Object.entries(metrics).map(([metric, { what, unit, maxRatio, baseline = metric }]) => {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     if (dskit === undefined) return row
-    const ratio = row.value / dskit[metric]
+    const ratio = row.value / dskit[baseline]
     return maxRatio === undefined ? { ...row, ratio } : { ...row, ratio, target: { maxRatio }, met: ratio <= maxRatio }
   })
 }

@@ -6,13 +6,15 @@ const HEARTBEATS_PER_MEMBER = 6
 
 /**
  * The workloads by name, each with its cluster sizes and a function that builds it for one size. `setup` is written and
- * replicated before the measurement, and `plan` is measured.
+ * replicated before the measurement, and `plan` is measured. A system that `runs` does not list runs once.
  */
 export const workloads = {
   registrations: {
+    runs: { dskit: 3, mimir: 10, default: 10 },
     sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
-    create: ({ members, quick, writes = quick ? 8 : 100 }) => ({
+    create: ({ members, quick, writes = quick ? 8 : 96 }) => ({
       ...common(members, quick),
+      readsRing: true,
       plan: registrations({ members, writes, tokens: 16, intervalMs: quick ? 50 : 300 }),
     }),
   },
