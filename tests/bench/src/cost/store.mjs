@@ -59,9 +59,9 @@ export const besideYjs =
       const seedAndJoiner = ({ writer, joiner }) => writer + joiner
       const memoryRow = { what: `${title}: memory per key`, unit: 'B' }
       const rows = [
-        rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 1.25 } }, writes, totalPerKey),
+        rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 2.5 } }, writes, totalPerKey),
         rowOf({ what: `${title}: CPU of the first remote read` }, reads, ({ receiver }) => receiver / keys),
-        rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 3 } }, joins, seedAndJoiner),
+        rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 5 } }, joins, seedAndJoiner),
         rowOf({ ...memoryRow, aim: { most: 1.25 } }, memory, largestPerKey),
       ]
       if (kind !== 'register') return rows

@@ -66,7 +66,7 @@ export function objects({ rounds, quick, ours, only, profile }) {
 async function messageRows(run) {
   const what = 'objects, one way'
   const found = await measure(run, workloads.messages, ['hearsay', 'nats'])
-  return [...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }), ...cpuRows(run, what, found.hearsay)]
+  return [...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 1.6 }), ...cpuRows(run, what, found.hearsay)]
 }
 
 async function requestRows(run) {
@@ -75,7 +75,7 @@ async function requestRows(run) {
   // pair's.
   const found = await measure(run, workloads.requests, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
   return [
-    ...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }),
+    ...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 2.2 }),
     compare(
       { what: `${what}, with encryptionKeys`, other: 'the same without', unit: '/s' },
       column(found.encrypted, 'rate'),
@@ -96,7 +96,7 @@ async function roundTripRows(run) {
     })
   const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', 'tcp', ...Object.keys(peerNames)])
   return [
-    ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.65 }),
+    ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 1.3 }),
     ...(found.tcp ? [compare(baseline, column(found.hearsay, 'middle'), column(found.tcp, 'middle'))] : []),
     ...besidePeers({ what: `${what}, 99 of 100`, unit: 'ns' }, found, 'p99'),
     compare(

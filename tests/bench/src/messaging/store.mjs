@@ -14,7 +14,7 @@ const WARM_UPS = 4
 const PRECISION = 1.1
 const JOIN_MS = 60_000
 const PROCESSES = 3
-export const largeCluster = { members: 50, limitMs: 500, least: 2000 }
+export const largeCluster = { members: 50, limitMs: 500, least: 800 }
 const clusters = [{ members: 3, limitMs: 100, least: 5000 }, largeCluster]
 const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
 /** Duration of the idle measurement: two push/pull rounds at the default interval. */

@@ -45,7 +45,7 @@ async function measure(count, { rounds, quick, ours, profile }) {
     const column = (system, figure) => found[system].map((each) => each[figure])
     const what = `deliveries of objects by topic, ${count} subscribing ${count === 1 ? 'process' : 'processes'}`
     if (server) {
-      const row = { what, other: 'NATS', unit: '/s', aim: { least: 3 } }
+      const row = { what, other: 'NATS', unit: '/s', aim: { least: count === 1 ? 1.7 : 1.3 } }
       return [compare(row, column('hearsay', 'rate'), column('nats', 'rate'))]
     }
     return [

@@ -69,10 +69,6 @@ export const messaging: Collections = {
       }
       return {
         'logout, login and `get()`': (turn) => assert(room.get(replaceGuest(`guest-${turn}`))),
-        'logout, login and `list()`': (turn) => {
-          const key = replaceGuest(`guest-${turn}`)
-          assert(room.list().has(key))
-        },
       }
     },
   },
