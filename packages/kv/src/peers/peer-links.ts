@@ -17,11 +17,13 @@ const SELECTION_DELAY_MS = 10
  */
 const SECOND_GREETER_DELAY_MS = 500
 /**
- * Maximum number of new peers that a store connects to concurrently in the background. If members that start together
- * dialled all their peers at once, the handshakes would time out in the accept queues, and their retries would keep the
- * cluster overloaded.
+ * Maximum number of new peers that a store connects to concurrently in the background, except in a small cluster. If
+ * members that start together dialled all their peers at once, the handshakes would time out in the accept queues, and
+ * their retries would keep the cluster overloaded.
  */
 export const MAX_OPENING_LINKS = 2
+/** Up to this many peers cannot fill an accept queue, and are all greeted at once. */
+const FEW_PEERS = 8
 /** Time after which an unanswered handshake no longer counts towards {@link MAX_OPENING_LINKS}. */
 const OPENING_MS = 2000
 /** Backoff for a peer that cannot be reached or has stopped relaying. It doubles with each attempt. */
@@ -200,7 +202,7 @@ export class PeerLinks {
     const { link, retry } = this.#links.get(member)!
     retry.at = Number.POSITIVE_INFINITY
     if (this.#isClosed || (!link.isUsable && link.isBusy)) return
-    if (link.status === 'new') this.#opening.set(link, this.#system.now())
+    if (link.status === 'new' && this.#overlay.peers.length > FEW_PEERS) this.#opening.set(link, this.#system.now())
     const onEnd = (): void => {
       const freesSlot = this.#opening.delete(link) && this.#opening.size === MAX_OPENING_LINKS - 1
       if (freesSlot && !this.#isClosed) this.#greetings.setBy(this.#system.now())
