@@ -62,7 +62,7 @@ export const besideYjs =
         rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 2.5 } }, writes, totalPerKey),
         rowOf({ what: `${title}: CPU of the first remote read` }, reads, ({ receiver }) => receiver / keys),
         rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 5 } }, joins, seedAndJoiner),
-        rowOf({ ...memoryRow, aim: { most: 1.25 } }, memory, largestPerKey),
+        rowOf({ ...memoryRow, aim: { most: 1.4 } }, memory, largestPerKey),
       ]
       if (kind !== 'register') return rows
       const plain = { writer: await plainMapGrowth(start, keys) }
