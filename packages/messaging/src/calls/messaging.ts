@@ -456,7 +456,7 @@ export class Messaging {
     return this.#machine.peer(member)?.process
   }
 
-  /** @internal Whether a member is known to have no messaging, as a Go program. It can be no witness of a loss. */
+  /** @internal Whether a member is known to lack messaging, like a Go program, and so cannot report lost messages. */
   isMemberlistOnly(member: string): boolean {
     return this.#machine.peer(member)?.isMemberlistOnly ?? false
   }
@@ -494,7 +494,7 @@ export class Messaging {
     return this.connected().filter((member) => (this.#machine.overdueMs(member, now) ?? Infinity) < REPLACE_AFTER_MS)
   }
 
-  /** @internal Returns the delay of a member's responses that its link's latency and congestion explain. */
+  /** @internal Returns the time to add to a timeout for a member, based on its link's latency and congestion. */
   toleranceMs(member: string): number {
     return this.#machine.toleranceMs(member, this.#system.now())
   }
