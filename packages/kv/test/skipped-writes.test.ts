@@ -596,6 +596,7 @@ describe('a deleted key of a type without writtenAfter', () => {
   it.each([
     [29, false],
     [31, true],
+    [340, false],
   ])('is recreated, and its deletion arrives %i s after the purge: removed is %s', async (seconds, isRemoved) => {
     const { stores, codes, early, late } = await deleted()
     const delayed = late.delegate().localState(false)

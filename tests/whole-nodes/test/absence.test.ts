@@ -451,6 +451,21 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
     },
   )
 
+  it('can be recreated after five minutes by the replacement of a member that never returns', async () => {
+    const cluster = await written()
+    cluster.cut([1, 2, 4], [3])
+    await cluster.wait(MINUTE_MS)
+    await cluster.start([4], [1], false)
+    await cluster.finish(keyOf(cluster.node(1)).delete())
+    await cluster.wait(5 * MINUTE_MS)
+    await cluster.finish(keyOf(cluster.node(4)).update(() => ['new']))
+    await cluster.wait(6 * MINUTE_MS)
+    expect([[1, 2, 4].map((id) => keyOf(cluster.node(id)).get()), lostWrites(cluster)]).toEqual([
+      Array(3).fill(['new']),
+      [],
+    ])
+  })
+
   it('can be recreated after five minutes in a connected cluster', async () => {
     const cluster = await written()
     await cluster.finish(keyOf(cluster.node(1)).delete())

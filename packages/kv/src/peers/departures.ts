@@ -8,10 +8,10 @@ export const MAX_MISSING_MEMBERS = 256
 const MISSING_MS = 600_000
 
 export class Departures {
-  /** Called when a member is declared dead. */
-  onFailure: (() => void) | undefined
+  /** Called when a member returns, with the time since it was declared dead. */
+  onReturn: ((absentMs: number) => void) | undefined
   /** When each member failed. A member that joins afterwards counts as its replacement. */
-  readonly #failedAtMs = new Map<string, number>()
+  readonly #failed = new Map<string, { readonly atMs: number; isReplaced: boolean }>()
   /** The incarnations of the live members that are leaving. */
   readonly #leaving = new Map<string, number | undefined>()
   readonly #host: KvHost
@@ -23,19 +23,22 @@ export class Departures {
   }
 
   memberChanged(type: 'join' | 'fail' | 'leave', member: string): void {
-    const failed = this.#failedAtMs
-    const hasReturned = failed.delete(member)
-    if (type === 'join' && !hasReturned) failed.clear()
-    if (type === 'fail') failed.set(member, this.#system.now())
+    const failed = this.#failed
+    const failure = failed.get(member)
+    failed.delete(member)
+    if (type === 'join' && failure?.isReplaced !== false) for (const each of failed.values()) each.isReplaced = true
+    if (type === 'fail') failed.set(member, { atMs: this.#system.now(), isReplaced: false })
     if (failed.size > MAX_MISSING_MEMBERS) failed.delete(failed.keys().next().value!)
     if (type !== 'join') this.#leaving.delete(member)
-    if (type === 'fail') this.onFailure?.()
+    else if (failure) this.onReturn?.(this.#system.now() - failure.atMs)
   }
 
   /** Returns the members that have failed recently, and have neither returned nor been replaced. */
   missing(): string[] {
     const sinceMs = this.#system.now() - MISSING_MS
-    return Array.from(this.#failedAtMs).flatMap(([member, atMs]) => (atMs > sinceMs ? [member] : []))
+    return Array.from(this.#failed).flatMap(([member, { atMs, isReplaced }]) =>
+      atMs > sinceMs && !isReplaced ? [member] : [],
+    )
   }
 
   /** Handles a leave notice. */

@@ -71,8 +71,8 @@ export type KvInput =
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
   /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
-  /** A member was declared dead. */
-  | { readonly kind: 'member-failed' }
+  /** A member has returned, `absentMs` after it was declared dead. */
+  | { readonly kind: 'member-returned'; readonly absentMs: number }
   /** A peer has joined, whose process started at this time by its own clock. */
   | { readonly kind: 'peer-started'; readonly atMs: number }
   /**

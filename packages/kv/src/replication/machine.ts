@@ -104,8 +104,8 @@ export class KvMachine {
       case 'dskit-state-merged':
         replica.foreign.stateMerged()
         break
-      case 'member-failed':
-        replica.entries.purges.lastFailureAt = wallNow
+      case 'member-returned':
+        replica.repeatDeletions(wallNow - input.absentMs)
         break
       case 'peer-started':
         this.#restorer.peerStarted(input.atMs)

@@ -11,8 +11,6 @@ import type { Entry } from './entry.ts'
 const GRACE_FRACTION = 0.1
 
 export class PurgeSchedule {
-  /** The wall clock when a member was last declared dead. It may be cut off, and return with a deleted key. */
-  lastFailureAt: number = Number.NEGATIVE_INFINITY
   readonly #timeoutMs: number
 
   /** With a `timeoutMs` of 0, nothing is purged. */
@@ -21,20 +19,19 @@ export class PurgeSchedule {
   }
 
   /**
-   * Returns the wall-clock time of an entry's purge, or infinity if this schedule does not apply to it. A recent
-   * failure adds a timeout, and a deletion that arrived late is kept until the next multiple of the timeout.
+   * Returns the wall-clock time of an entry's purge, or infinity if this schedule does not apply to it. A
+   * deletion that arrived late is kept until the next multiple of the timeout.
    */
   timeOf({ rules, deleted, deletedAt, updatedAt }: Entry): number {
     const timeoutMs = this.#timeoutMs
     if (!deleted || !rules.guardsRecreatedKeys || timeoutMs === 0) return Number.POSITIVE_INFINITY
     if (!isPlausible(deletedAt, updatedAt)) return updatedAt + timeoutMs
-    const minTimeouts = this.lastFailureAt > deletedAt - timeoutMs ? 2 : 1
-    return deletedAt + timeoutMs * Math.max(minTimeouts, Math.floor((updatedAt - deletedAt) / timeoutMs) + 1)
+    return deletedAt + timeoutMs * Math.max(1, Math.floor((updatedAt - deletedAt) / timeoutMs) + 1)
   }
 
-  /** Whether a purge time of a deletion has just passed, so that it must not remove a key that was recreated since. */
-  isInGracePeriod(deletedAt: UnixMs, wallNow: UnixMs): boolean {
+  /** Whether a deletion must not remove a live key: just after its purge, and after twice the timeout. */
+  isVoid(deletedAt: UnixMs, wallNow: UnixMs): boolean {
     const timeouts = (wallNow - deletedAt) / this.#timeoutMs
-    return this.#timeoutMs > 0 && timeouts >= 1 && timeouts % 1 < GRACE_FRACTION
+    return this.#timeoutMs > 0 && timeouts >= 1 && (timeouts < 1 + GRACE_FRACTION || timeouts >= 2)
   }
 }

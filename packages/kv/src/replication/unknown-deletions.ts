@@ -1,4 +1,4 @@
-/** Deletions of keys that the store does not have yet. */
+/** Deletions of keys that the store does not have yet, or has purged. */
 
 import type { UnixMs } from '../contract/system.ts'
 import { isPlausible } from '../contract/system.ts'
@@ -16,6 +16,8 @@ export const asDeleted = (merged: Merge, deletedAt: UnixMs, updatedAt: UnixMs = 
 const MAX_DELETIONS = 65_536
 /** Maximum length, in characters, of an unknown key whose deletion is remembered. */
 const MAX_DELETED_KEY_LENGTH = 1024
+/** How long a member may have been unreachable before it is declared dead. */
+const DETECTION_MS = 60_000
 
 /**
  * Remembers deletions of keys that this store does not have. dskit ignores them, so a stale copy that arrives later
@@ -26,6 +28,8 @@ export class Deletions {
   /** Deletion times by key, in arrival order. */
   readonly #deletedAt = new Map<string, UnixMs>()
   #trimAtSize = 1024
+  /** The period in which returning members have missed deletions. Those apply for a second timeout. */
+  #missed = { from: 0, to: 0 }
 
   /** `timeoutMs` is how long a deletion is remembered, and equals the retention of deleted keys. 0 means forever. */
   constructor(timeoutMs: number) {
@@ -40,8 +44,16 @@ export class Deletions {
     this.#deletedAt.set(key, deletedAt)
     if (this.#deletedAt.size < this.#trimAtSize) return
     for (const [oldest, at] of this.#deletedAt)
-      if (!this.#isRecent(at, wallNow) || this.#deletedAt.size > 0.75 * MAX_DELETIONS) this.#deletedAt.delete(oldest)
+      if (!this.#isRecent(at, wallNow, 2) || this.#deletedAt.size > 0.75 * MAX_DELETIONS) this.#deletedAt.delete(oldest)
     this.#trimAtSize = Math.min(MAX_DELETIONS, 2 * this.#deletedAt.size + 1024)
+  }
+
+  /** Returns the deletions that have expired while a member was absent, and lets them apply again. */
+  reinstate(failedAt: number, wallNow: UnixMs): [key: string, deletedAt: UnixMs][] {
+    const missed = { from: failedAt - DETECTION_MS, to: wallNow - this.#timeoutMs }
+    if (this.#timeoutMs === 0 || missed.from > missed.to) return []
+    this.#missed = missed
+    return Array.from(this.#deletedAt).filter(([, at]) => this.#isReinstated(at, wallNow))
   }
 
   /** Adds a remembered deletion to an incoming state before its merge. Sticky deletions need {@link applyAfter}. */
@@ -56,14 +68,20 @@ export class Deletions {
    * deletion.
    */
   applyAfter(merged: Merge, wallNow: UnixMs): Merge {
-    const { key, deletedAt: known } = merged.entry
+    const { key, rules, deletedAt: known } = merged.entry
     const deletedAt = this.#deletedAt.get(key)
-    if (deletedAt === undefined || !this.#isRecent(deletedAt, wallNow)) return merged
+    if (deletedAt === undefined) return merged
+    const isReinstated = rules.guardsRecreatedKeys && this.#isReinstated(deletedAt, wallNow)
+    if (!isReinstated && !this.#isRecent(deletedAt, wallNow)) return merged
     this.#deletedAt.delete(key)
     return deletedAt > known ? asDeleted(merged, deletedAt) : merged
   }
 
-  #isRecent(deletedAt: UnixMs, wallNow: UnixMs): boolean {
-    return this.#timeoutMs === 0 || wallNow - deletedAt < this.#timeoutMs
+  #isReinstated(deletedAt: UnixMs, wallNow: UnixMs): boolean {
+    return deletedAt >= this.#missed.from && deletedAt <= this.#missed.to && this.#isRecent(deletedAt, wallNow, 2)
+  }
+
+  #isRecent(deletedAt: UnixMs, wallNow: UnixMs, timeouts = 1): boolean {
+    return this.#timeoutMs === 0 || wallNow - deletedAt < timeouts * this.#timeoutMs
   }
 }
