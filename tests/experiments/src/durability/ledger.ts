@@ -297,7 +297,8 @@ export class Ledger extends Journal {
     if (crashOf(op) < op.committedAtMs) return 'crash'
     if (op.committedAtMs < NEVER && op.overwrittenBy && this.#mayOverwrite(op.overwrittenBy, op)) return 'blind write'
     if (this.#isMemoryErased || this.#couldNotBeSavedAtStop(op)) return 'full stop'
-    if (op.committedAtMs < NEVER || merges) return undefined
+    // A failed save can still commit after its copy was discarded in a conflict.
+    if (op.committedAtMs < op.reportedAtMs || merges) return undefined
     // No database decides here, so the copies of a member that restarted empty must not win.
     if (level === 'memory' && this.#seedless && op.ranOn !== this.#seedless) return undefined
     // A save that commits after its process has ended competes with the next holder, like the other side of a
