@@ -607,6 +607,15 @@ describe('a deleted key of a type without writtenAfter', () => {
     expect([early.entry('k')!.deleted, codes]).toEqual([isRemoved, isRemoved ? ['HEARSAY_WRITE_TO_DELETED_KEY'] : []])
   })
 
+  it('is deleted by a deletion that is new to a member, however old it looks', async () => {
+    const { stores, late, cutOff } = await deleted()
+    const delayed = late.delegate().localState(false)
+    await stores.system.advance(8 * MINUTE_MS)
+    cutOff.delegate().mergeRemoteState(delayed, false, { from: 'late', channel: 'stream' })
+    await stores.system.advance(1000)
+    expect(cutOff.entry('k')!.deleted).toBe(true)
+  })
+
   it('removes a later write of a member that was cut off, and warns only that member', async () => {
     const { stores, codes, early, late, cutOff } = await deleted()
     await cutOff.mergeIn('k', growOnlySet, ['new'])

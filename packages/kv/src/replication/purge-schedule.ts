@@ -29,9 +29,12 @@ export class PurgeSchedule {
     return deletedAt + timeoutMs * Math.max(1, Math.floor((updatedAt - deletedAt) / timeoutMs) + 1)
   }
 
-  /** Whether a deletion must not remove a live key: just after its purge, and after twice the timeout. */
-  isVoid(deletedAt: UnixMs, wallNow: UnixMs): boolean {
+  /**
+   * Whether a deletion must not remove a live key: just after its purge, and after twice the timeout. The latter needs
+   * `isKnown`, because a wrong clock makes a new deletion look old.
+   */
+  isVoid(deletedAt: UnixMs, wallNow: UnixMs, isKnown: boolean): boolean {
     const timeouts = (wallNow - deletedAt) / this.#timeoutMs
-    return this.#timeoutMs > 0 && timeouts >= 1 && (timeouts < 1 + GRACE_FRACTION || timeouts >= 2)
+    return this.#timeoutMs > 0 && timeouts >= 1 && (timeouts < 1 + GRACE_FRACTION || (isKnown && timeouts >= 2))
   }
 }

@@ -48,6 +48,10 @@ export class Deletions {
     this.#trimAtSize = Math.min(MAX_DELETIONS, 2 * this.#deletedAt.size + 1024)
   }
 
+  has(key: string, deletedAt: UnixMs): boolean {
+    return this.#deletedAt.get(key) === deletedAt
+  }
+
   /** Returns the deletions that have expired while a member was absent, and lets them apply again. */
   reinstate(failedAt: number, wallNow: UnixMs): [key: string, deletedAt: UnixMs][] {
     const missed = { from: failedAt - DETECTION_MS, to: wallNow - this.#timeoutMs }
