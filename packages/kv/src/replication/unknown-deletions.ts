@@ -72,13 +72,18 @@ export class Deletions {
    * deletion.
    */
   applyAfter(merged: Merge, wallNow: UnixMs): Merge {
-    const { key, rules, deletedAt: known } = merged.entry
+    const { key, deletedAt: known } = merged.entry
     const deletedAt = this.#deletedAt.get(key)
-    if (deletedAt === undefined) return merged
-    const isReinstated = rules.guardsRecreatedKeys && this.#isReinstated(deletedAt, wallNow)
-    if (!isReinstated && !this.#isRecent(deletedAt, wallNow)) return merged
+    if (deletedAt === undefined || !this.#isRecent(deletedAt, wallNow)) return merged
     this.#deletedAt.delete(key)
     return deletedAt > known ? asDeleted(merged, deletedAt) : merged
+  }
+
+  /** Marks a new entry as deleted if {@link reinstate} has returned a deletion of its key. */
+  applyReinstated(merged: Merge, wallNow: UnixMs): Merge {
+    const { key, rules } = merged.entry
+    const deletedAt = rules.guardsRecreatedKeys ? this.#deletedAt.get(key) : undefined
+    return deletedAt !== undefined && this.#isReinstated(deletedAt, wallNow) ? asDeleted(merged, deletedAt) : merged
   }
 
   #isReinstated(deletedAt: UnixMs, wallNow: UnixMs): boolean {
