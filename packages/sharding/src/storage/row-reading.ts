@@ -61,7 +61,9 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
     const derived = updates.filter((each) => !isFrom(written, each) && !isRestamped(each))
     const isUntouched = (each: Difference): boolean => !isRefused && isSameIn(written, each) && isSameIn(current, each)
     if (!changes.some(showsIt) || !versions.every(isPossible) || !derived.every(isUntouched)) return []
-    const adopted = [...stamps.filter((each) => isSameIn(written, each) || known.isVersion(each)), ...derived]
+    const adopted = stamps.filter((each) => isSameIn(written, each) || known.isVersion(each))
+    // Only a new version proves that the fields which `load` derives are later than the copy's.
+    if (copy.base && versions.some(hasAdvanced)) adopted.push(...derived)
     const isAdopted = (each: Difference): boolean => adopted.some(({ path }) => isEqual(path, each.path))
     const isComplete = differences(written, found).every(isAdopted)
     // The default of a field that is not stored may happen to equal what this save had.
