@@ -93,7 +93,8 @@ function isRejected(reading: Reading, failures: Failures, isHidden: boolean, isO
   const failedMs = lastAtMs - firstAtMs
   if (count >= CONCLUSIVE_REFUSALS && (isHidden || !isOwn)) return true
   if (!versions.every(hasAdvanced)) {
-    // One refusal is not enough, since `load` may read a replica that lags.
+    if (isRefused && host.stamps.isRefusalFinal(reading.row.fields())) return true
+    // Otherwise one refusal is not enough, since `load` may read a replica that lags.
     const isRestored = isRefused && failedMs > 0 && ![...versions, ...data].every(({ after }) => isEmpty(after))
     return isRestored || (failedMs >= MISSING_VERSION_MS && (isRefused || !isOwn))
   }
