@@ -6,7 +6,6 @@ import { ShardingError } from '../errors.ts'
 import {
   assertValidOptions,
   isStorableText,
-  type Query,
   quoted,
   type StateStorage,
   type StorageOptions,
@@ -15,14 +14,24 @@ import {
 
 /** The subset of a `pg` `Pool` that {@link postgresStorage} uses. */
 export interface PostgresPool {
-  query(statement: { name?: string; text: string; values: unknown[] }): Promise<{ readonly rows: readonly unknown[] }>
+  query(statement: {
+    name?: string
+    text: string
+    values: unknown[]
+  }): Promise<{ readonly rows: readonly unknown[]; readonly rowCount: number | null }>
 }
 
 /** The subset of a `postgres` (postgres.js) `sql` instance that {@link postgresStorage} uses. */
 export interface PostgresJs {
-  unsafe(text: string, values: never[], options: { prepare: boolean }): PromiseLike<readonly unknown[]>
+  unsafe(
+    text: string,
+    values: never[],
+    options: { prepare: boolean },
+  ): PromiseLike<readonly unknown[] & { readonly count: number }>
   end(): Promise<void>
 }
+
+type Query = (sql: string, values: unknown[]) => ReturnType<PostgresPool['query']>
 
 /** Maximum length of a schema or table name, in bytes. PostgreSQL truncates longer identifiers. */
 const MAX_IDENTIFIER_BYTES = 63
@@ -60,7 +69,10 @@ export function postgresStorage<State extends object>(
   assertValidOptions('postgresStorage', problems, options, tableName)
   const { table, initial } = options
   const query: Query =
-    'unsafe' in pool ? async (sql, values) => pool.unsafe(sql, values as never[], { prepare: true }) : preparing(pool)
+    'unsafe' in pool
+      ? async (sql, values) =>
+          pool.unsafe(sql, values as never[], { prepare: true }).then((rows) => ({ rows, rowCount: rows.count }))
+      : preparing(pool)
 
   async function create(): Promise<void> {
     try {
@@ -77,8 +89,8 @@ export function postgresStorage<State extends object>(
     {
       name: qualified(table),
       parameter: (position) => `$${position}`,
-      read: query,
-      write: query,
+      read: async (sql, values) => (await query(sql, values)).rows,
+      write: async (sql, values) => (await query(sql, values)).rowCount ?? 0,
       isMissing: (error) => codeOf(error) === UNDEFINED_TABLE,
       create,
     },
@@ -94,12 +106,12 @@ function preparing(pool: PostgresPool): Query {
     // A pooler shares sessions among processes, so a name must mean the same statement in all of them.
     if (!names.has(text)) names.set(text, `hearsay_${createHash('sha256').update(text).digest('base64url')}`)
     try {
-      if (canPrepare) return (await pool.query({ name: names.get(text)!, text, values })).rows
+      if (canPrepare) return await pool.query({ name: names.get(text)!, text, values })
     } catch (error) {
       if (!SESSION_CHANGED.has(codeOf(error))) throw error
       canPrepare = false
     }
-    return (await pool.query({ text, values })).rows
+    return pool.query({ text, values })
   }
 }
 
@@ -111,10 +123,11 @@ export function postgresStorageSql(table: string): string {
   const invalid = (message: string): Error => new ShardingError('CONFIG_INVALID', `postgresStorageSql: ${message}`)
   assertOptions({ table }, { table: required(tableName) }, invalid)
   // Keys use byte order, because a locale-dependent index is corrupted when the server's collation rules change.
+  // Free space in each page allows HOT updates, which leave the index unchanged.
   return `CREATE TABLE IF NOT EXISTS ${qualified(table)} (
   key text COLLATE "C" PRIMARY KEY,
   version bigint NOT NULL,
   etag text NOT NULL,
   state bytea NOT NULL
-);`
+) WITH (fillfactor = 70);`
 }

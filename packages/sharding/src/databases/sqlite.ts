@@ -51,7 +51,7 @@ export function sqliteStorage<State extends object>(
           database.exec('SELECT 1 FROM sqlite_master WHERE 0')
           return run(sql, values)
         }),
-      write: async (sql, values) => transaction(database, 'IMMEDIATE', () => run(sql, values)),
+      write: async (sql, values) => transaction(database, 'IMMEDIATE', () => run(`${sql} RETURNING 1`, values).length),
       isMissing: (error) => messageOf(error).includes('no such table'),
       create: async () =>
         transaction(database, 'IMMEDIATE', () => database.exec(`CREATE TABLE IF NOT EXISTS ${name} (${COLUMNS})`)),

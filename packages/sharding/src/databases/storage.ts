@@ -39,8 +39,8 @@ export interface Table {
   /** Returns the placeholder of a parameter, counted from 1. Each occurs once in a statement, and in order. */
   readonly parameter: (position: number) => string
   readonly read: Query
-  /** Resolves after the commit. */
-  readonly write: Query
+  /** Resolves after the commit, with the number of rows written. */
+  write(sql: string, values: unknown[]): Promise<number>
   isMissing(error: unknown): boolean
   create(): Promise<unknown>
 }
@@ -59,9 +59,9 @@ export function tableStorage<State extends object>(
   const { name, parameter: $ } = table
   const select = `SELECT version, etag, state FROM ${name} WHERE key = ${$(1)}`
   const insert = `INSERT INTO ${name} (version, etag, state, key) VALUES (${$(1)}, ${$(2)}, ${$(3)}, ${$(4)})
-    ON CONFLICT (key) DO NOTHING RETURNING 1`
+    ON CONFLICT (key) DO NOTHING`
   const update = `UPDATE ${name} SET version = ${$(1)}, etag = ${$(2)}, state = ${$(3)}
-    WHERE key = ${$(4)} AND version = ${$(5)} AND etag = ${$(6)} RETURNING 1`
+    WHERE key = ${$(4)} AND version = ${$(5)} AND etag = ${$(6)}`
 
   let creation: Promise<unknown> | undefined
 
@@ -83,7 +83,7 @@ export function tableStorage<State extends object>(
    */
   async function write(key: string, etag: string, sql: string, values: unknown[]): Promise<boolean> {
     try {
-      if ((await table.write(sql, values)).length > 0) return true
+      if ((await table.write(sql, values)) > 0) return true
     } catch (error) {
       if ((await read(key).catch(() => undefined))?.etag === etag) return true
       throw error
