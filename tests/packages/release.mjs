@@ -56,7 +56,7 @@ await check('a release to a registry on loopback', () =>
       for (const key of ['registry', '@hearsay:registry'])
         assert.equal(run(manager, ['config', 'get', key], clone, env).trim(), url)
 
-    await release(env)
+    await release(url, env)
     await check('every package is published and tagged with the version in the manual', () => assertVersions(url))
     for (const name of CORE_PACKAGES)
       await check(`${name} installs alone, and its README's samples run`, () => useAlone(name, env))
@@ -67,8 +67,11 @@ await check('a release to a registry on loopback', () =>
 rmSync(work, { recursive: true, force: true })
 finish()
 
-/** @param {NodeJS.ProcessEnv} env */
-async function release(env) {
+/**
+ * @param {string} url
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function release(url, env) {
   // `run` would put this checkout's tools on the PATH, which a fresh clone does not have.
   const shell = (script) => run('sh', ['-ec', script], clone, { ...env, PATH: process.env.PATH })
   await check('a checkout with uncommitted changes is refused', () =>
@@ -79,6 +82,14 @@ async function release(env) {
     await check('the first release has one changeset', () => assert.deepEqual(changesets(), ['first-release.md']))
   if (changesets().length === 0)
     writeFileSync(join(clone, '.changeset/next.md'), "---\n'@hearsay/node': patch\n---\n\nThe next release.\n")
+
+  await check('a dry run lists every package, and publishes none', async () => {
+    const output = shell('npm run release -- --dry-run 2>&1')
+    for (const { name } of published(clone)) {
+      assert.ok(output.includes(`+ ${name}@`), `${name} is not listed in:\n${output}`)
+      assert.equal((await fetch(`${url}${name}`)).status, 404)
+    }
+  })
 
   const [, steps] = /^### Releasing by hand$.*?^```sh\n(.*?)^```$/ms.exec(read('CONTRIBUTING.md'))
   shell(steps)
