@@ -44,6 +44,8 @@ const { values } = parseArgs({ options: { manual: { type: 'boolean' } } })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-release-'))
 const clone = join(work, 'clone')
 const read = (file) => readFileSync(join(clone, file), 'utf8')
+// Without keep-alive: while `run` blocks this process, it cannot notice that the registry closed an idle connection.
+const get = (url) => fetch(url, { headers: { connection: 'close' } })
 const changesets = () => readdirSync(join(clone, '.changeset')).filter((file) => /(?<!README)\.md$/.test(file))
 
 await check('a release to a registry on loopback', () =>
@@ -87,7 +89,7 @@ async function release(url, env) {
     const output = shell('npm run release -- --dry-run 2>&1')
     for (const { name } of published(clone)) {
       assert.ok(output.includes(`+ ${name}@`), `${name} is not listed in:\n${output}`)
-      assert.equal((await fetch(`${url}${name}`)).status, 404)
+      assert.equal((await get(`${url}${name}`)).status, 404)
     }
   })
 
@@ -103,7 +105,7 @@ async function assertVersions(url) {
   assert.deepEqual(new Set(stated.trim().split('\n')), new Set([`${version}.tgz`]))
   const tags = run('git', ['tag', '--points-at=HEAD'], clone).split('\n')
   for (const { name } of published(clone)) {
-    const manifest = await (await fetch(`${url}${name}/latest`)).json()
+    const manifest = await (await get(`${url}${name}/latest`)).json()
     assert.equal(`${manifest.name}@${manifest.version}`, `${name}@${version}`)
     assert.ok(tags.includes(`${name}@${version}`), `${name} has no tag`)
   }
