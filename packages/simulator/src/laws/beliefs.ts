@@ -12,7 +12,8 @@ import { sameBytes } from '../overlay/storage.ts'
 import { Appointments, Interest } from './checker.ts'
 import { type Claim, claimsOf, heard, isInquiry, isQuiet, isRoutine, isUnasked, ofPacket } from './claims.ts'
 import { idleStep, type ProbeStep, Probes } from './probes.ts'
-import { Reference, type ReferenceRecord } from './reference.ts'
+import { extendedDeadlineOf, Reference, type ReferenceRecord } from './reference.ts'
+import { SuspectResponses } from './suspect-responses.ts'
 
 /** The configuration against which invariants are checked. */
 export interface Setting {
@@ -78,6 +79,7 @@ interface OwnView extends View {
    * Nothing else in their replies may be merged.
    */
   readonly inquiries: Map<ExchangeId, readonly Member[]>
+  readonly responses: SuspectResponses
   incarnation: number
   status: MemberStatus
 }
@@ -174,6 +176,8 @@ export class Beliefs implements Observer {
       this.touched = this.#compare(view, effects, claims, evidence, now)
       view.score = node.machine.healthScore
     }
+    if (this.due?.reason === 'suspect-probe' && this.policyOf(node).verifiedDeaths) view.responses.probed(effects, now)
+    view.responses.received(input, now)
     this.swept = ++view.inputs % SWEEP_EVERY === 0
     this.strays = this.swept ? this.sweep(view) : []
   }
@@ -234,6 +238,7 @@ export class Beliefs implements Observer {
       meetings: new Set(),
       inputs: 0,
       inquiries: new Map(),
+      responses: new SuspectResponses(reference, tuning.streamTimeoutMs),
       incarnation: node.machine.self.incarnation,
       status: node.machine.self.status,
     }
@@ -267,7 +272,7 @@ export class Beliefs implements Observer {
       note(node)
       reference.hear({ type: 'suspect', node, incarnation, from: self, address: undefined, meta: undefined }, now)
     }
-    const late = this.due?.reason === 'suspicion' ? this.#late(reference, effects) : undefined
+    const late = this.due?.reason === 'suspicion' ? this.#late(reference, effects, now) : undefined
     if (late) {
       note(late.name)
       reference.expire(late, now)
@@ -279,12 +284,16 @@ export class Beliefs implements Observer {
    * Returns the record whose suspicion expired. If several expire at nearly the same time, the machine's choice is
    * accepted.
    */
-  #late(reference: Reference, effects: readonly Effect[]): ReferenceRecord | undefined {
+  #late(reference: Reference, effects: readonly Effect[], now: number): ReferenceRecord | undefined {
     for (const effect of effects) {
       const record = effect.kind === 'event' ? reference.records.get(effect.event.member.name) : undefined
       if (record?.episode) return record
     }
-    return reference.firstToExpire()
+    // An extension emits no event.
+    const extendable = [...reference.records.values()].filter(
+      ({ episode }) => episode && (episode.isOpen || episode.deadlineMs <= now) && extendedDeadlineOf(episode) > now,
+    )
+    return extendable.sort((a, b) => a.episode!.deadlineMs - b.episode!.deadlineMs)[0] ?? reference.firstToExpire()
   }
 
   #compare(

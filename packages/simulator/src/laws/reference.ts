@@ -17,7 +17,13 @@ export interface ReferenceEpisode {
   /** Whether the suspicion may also end at its minimum timeout, because another member announced the same address. */
   isOpen: boolean
   deadlineMs: number
+  /** When the suspect last acknowledged a probe or sent data. */
+  heardAtMs?: number
 }
+
+/** Returns the time before which a suspect that has responded must not be declared dead. */
+export const extendedDeadlineOf = ({ heardAtMs, startedAtMs, minMs, maxMs }: ReferenceEpisode): number =>
+  heardAtMs === undefined ? Number.NEGATIVE_INFINITY : Math.min(heardAtMs + minMs, startedAtMs + maxMs)
 
 export interface ReferenceRecord {
   readonly name: string
@@ -202,6 +208,10 @@ export class Reference {
   /** Applies a suspect or dead message to a record. */
   #accuse(record: ReferenceRecord, claim: Omit<Claim, 'address' | 'meta'>, now: number, isFixed = false): void {
     const { type, node, from, incarnation } = claim
+    if (type === 'dead' && from !== node && record.episode && extendedDeadlineOf(record.episode) > now) {
+      record.episode.deadlineMs = extendedDeadlineOf(record.episode)
+      return
+    }
     record.status = type === 'suspect' ? 'suspect' : from === node ? 'left' : 'dead'
     record.incarnation = incarnation
     record.evidence = Math.max(record.evidence, incarnation)

@@ -3,7 +3,7 @@ import type { Tuning } from '@hearsay/membership'
 import type { Machine } from '@hearsay/membership/internal'
 import type { Fault } from '../faults/plan.ts'
 import { Interest, isUp, law, longestSuspicionMs, probingBoundMs, promise, shortestSuspicionMs } from './checker.ts'
-import type { ReferenceEpisode } from './reference.ts'
+import { extendedDeadlineOf, type ReferenceEpisode } from './reference.ts'
 
 export const suspicionEpisode = law(
   {
@@ -15,7 +15,8 @@ export const suspicionEpisode = law(
       if (beliefs.view.stopped) return
       if (beliefs.due?.reason === 'suspicion') {
         const verdicts = effects.filter((effect) => effect.kind === 'event' && effect.event.type === 'fail').length
-        check(verdicts === 1, node, () => `the timer of a suspicion led to ${verdicts} verdicts`)
+        const isExtended = beliefs.touched.some(({ expected }) => expected?.episode?.heardAtMs !== undefined)
+        check(verdicts === (isExtended ? 0 : 1), node, () => `the timer of a suspicion led to ${verdicts} verdicts`)
         for (const { isSelf, name, before, after } of beliefs.touched) {
           if (isSelf || before?.status !== 'suspect' || after?.status !== 'dead') continue
           const [from, to] = [before.incarnation, after.incarnation]
@@ -40,7 +41,7 @@ const ROUNDING_MS = 0.001
 export const suspicionDeadline = law(
   {
     name: 'suspicion-deadline',
-    law: 'A suspicion lasts between its minimum and maximum timeout, exactly as its confirmations determine, and is never extended',
+    law: 'A suspicion lasts between its minimum and maximum timeout, exactly as its confirmations determine, and is extended only if the suspect responds',
   },
   (beliefs, check) => {
     const deadlines = new WeakMap<ReferenceEpisode, number>()
@@ -58,7 +59,7 @@ export const suspicionDeadline = law(
         if (!episode || isOpen) return
         const { startedAtMs, minMs, maxMs, expected } = episode
         const lastedMs = due.at - startedAtMs
-        const mostMs = expected > 0 ? maxMs : minMs
+        const mostMs = expected > 0 || episode.heardAtMs !== undefined ? maxMs : minMs
         check(
           lastedMs >= minMs - ROUNDING_MS && lastedMs <= mostMs + ROUNDING_MS,
           node,
@@ -69,7 +70,8 @@ export const suspicionDeadline = law(
         const episode = expected?.episode
         if (!episode) return
         const before = deadlines.get(episode) ?? Number.POSITIVE_INFINITY
-        check(episode.deadlineMs <= before, node, () => `the suspicion of ${name} was extended`)
+        const limitMs = Math.max(before, extendedDeadlineOf(episode))
+        check(episode.deadlineMs <= limitMs, node, () => `the suspicion of ${name} was extended`)
         deadlines.set(episode, episode.deadlineMs)
       },
     }

@@ -1,7 +1,20 @@
 import { lan } from '@hearsay/membership'
 import { describe, expect, it } from 'vitest'
+import { precedence } from '../../src/laws/records.ts'
 import { confirmations, suspicionDeadline, suspicionEpisode } from '../../src/laws/suspicion.ts'
-import { alive, deadline, event, type FakeMachine, History, member, packet, send, set, suspect } from './history.ts'
+import {
+  alive,
+  deadline,
+  event,
+  type FakeMachine,
+  History,
+  member,
+  packet,
+  ping,
+  send,
+  set,
+  suspect,
+} from './history.ts'
 
 // Among five members a suspicion lasts from 4 s to 24 s, and two confirmations reduce it to the minimum.
 const suspected = set('b', { status: 'suspect', statusSinceMs: 1000 })
@@ -100,6 +113,40 @@ describe('suspicion-deadline', () => {
     }
     expect(afterLeaves(5000)).toEqual([])
     expect(afterLeaves(25_000)).not.toEqual([])
+  })
+})
+
+describe('a suspect that responds', () => {
+  const ack = (seqNo: number) => packet({ type: 'ack', seqNo, payload: null })
+  const death = { effects: [event('fail', member('b', { status: 'dead' }))], leaves: set('b', { status: 'dead' }) }
+  /** Among three members the suspicion would end at 5 s. A response at 3.5 s extends it by the minimum of 4 s. */
+  const violations = (response: typeof deadline, diesAt: number) =>
+    [precedence, suspicionEpisode, suspicionDeadline].flatMap((checker) => {
+      const history = new History(checker, { names: 'abc' })
+        .step({ input: packet(suspect('b', 1)), at: 1000, leaves: with_(suspected, timer(3000)) })
+        .step({
+          input: deadline,
+          due: 'suspect-probe',
+          at: 3000,
+          effects: [send('b', ping('b', 7))],
+          leaves: timer(5000),
+        })
+        .step({ input: response, at: 3500 })
+      if (diesAt > 5000) history.step({ input: deadline, due: 'suspicion', at: 5000, leaves: timer(diesAt) })
+      return history.step({ input: deadline, due: 'suspicion', at: diesAt, ...death }).end()
+    })
+
+  it.each([
+    ['an ack', ack(7)],
+    ['data', { kind: 'heard', name: 'b' } as const],
+  ])('must be declared dead exactly one minimum timeout after %s', (_, response) => {
+    expect(violations(response, 7500)).toEqual([])
+    for (const diesAt of [5000, 7499, 7501]) expect(violations(response, diesAt)).not.toEqual([])
+  })
+
+  it('gets no extension for the ack of another ping', () => {
+    expect(violations(ack(8), 5000)).toEqual([])
+    expect(violations(ack(8), 7500)).not.toEqual([])
   })
 })
 
