@@ -20,7 +20,10 @@ async function makeUnlessPresent(disk: Disk, path: string): Promise<void> {
   try {
     await disk.mkdir(path)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !(await disk.stat(path)).isDirectory()) throw error
+    if (isMissing(error)) throw error
+    // The code is not always EEXIST: Windows reports EPERM for the root of a drive.
+    const found = await disk.stat(path).catch(() => undefined)
+    if (!found?.isDirectory()) throw error
   }
 }
 

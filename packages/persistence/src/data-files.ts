@@ -13,6 +13,7 @@ import { LoggedSnapshot } from './logged-snapshot.ts'
 import { isCorruptSnapshot, MAX_STORE_FILE_BYTES, readWithin, setAside, TooLargeError } from './read-files.ts'
 import { decodeSlowCopy } from './snapshot-patches.ts'
 import { nodeSystem } from './system.ts'
+import { isInUse } from './windows-disk.ts'
 
 interface StoreSettings {
   readonly snapshotIntervalMs: number
@@ -283,6 +284,26 @@ export class IncarnationFile implements IncarnationStore {
   }
 
   async save(incarnation: number): Promise<void> {
-    await replaceFile(this.#disk, this.#path, `${JSON.stringify({ incarnation })}\n`)
+    const text = `${JSON.stringify({ incarnation })}\n`
+    try {
+      await replaceFile(this.#disk, this.#path, text)
+    } catch (error) {
+      if (!isInUse(error) || (error as NodeJS.ErrnoException).syscall !== 'rename') throw error
+      await this.#overwrite(text).catch(() => Promise.reject(error))
+    }
+  }
+
+  /**
+   * Writes in place, which Windows allows while another program reads the file. A crash cannot tear one write within a
+   * disk sector, so the text is padded instead of the file being truncated.
+   */
+  async #overwrite(text: string): Promise<void> {
+    const file = await this.#disk.open(this.#path, 'r+')
+    try {
+      await file.write(text.padEnd((await file.readFile()).length), 0)
+      await file.sync()
+    } finally {
+      await file.close()
+    }
   }
 }

@@ -108,7 +108,12 @@ export class DataDirLock {
       await this.#system.disk.rm(draft, { force: true })
       return false
     }
-    await this.#system.disk.rename(draft, this.#path)
+    try {
+      await this.#system.disk.rename(draft, this.#path)
+    } catch (error) {
+      await this.#system.disk.rm(draft, { force: true }).catch(() => {})
+      throw error
+    }
     await pause(this.#system, SETTLING_MS, this.#ending.signal)
     return this.#isOurs()
   }

@@ -6,6 +6,7 @@ import { hostname } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
 import { isAccessDenied } from '@hearsay/runtime/internal'
 import type { Disk, PersistenceSystem, ProcessIdentity } from './host.ts'
+import { windowsDisk } from './windows-disk.ts'
 
 export const ownProcess = (): ProcessIdentity => ({
   pid: process.pid,
@@ -73,9 +74,20 @@ const openWithoutFsync: Disk['open'] = async (path, flags) => {
   return file
 }
 
+const disk: Disk = {
+  link,
+  mkdir,
+  open: 'permission' in process ? openWithoutFsync : open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+}
+
 export const nodeSystem: PersistenceSystem = {
   ...nodeClock,
   random: () => randomInt(2 ** 32) / 2 ** 32,
-  disk: { link, mkdir, open: 'permission' in process ? openWithoutFsync : open, readdir, readFile, rename, rm, stat },
+  disk: process.platform === 'win32' ? windowsDisk(disk, nodeClock) : disk,
   processes: { self: ownProcess, isSurelyDead },
 }

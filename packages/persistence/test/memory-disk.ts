@@ -25,7 +25,7 @@ export class MemoryDisk {
     readdir: async () => [...this.files.keys()],
     readFile: async (path) => this.#read(path),
     stat: async (path) => ({
-      size: path === '/data' ? 0 : this.#read(path).length,
+      size: basename(path) === 'data' ? 0 : this.#read(path).length,
       mtimeMs: 0,
       nlink: 1,
       isDirectory: () => true,
