@@ -3,7 +3,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of files are written so
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { main } from '../src/main.ts'
 import { FakeIo } from './fake-io.ts'
@@ -20,7 +20,7 @@ function fileFlag(content: string | Uint8Array): string {
 async function check(content: string | Uint8Array, ...flags: string[]) {
   const io = Object.assign(new FakeIo(), { environment: { EMPTY: '' } })
   const status = await main([fileFlag(content), '-config.check', ...flags], io)
-  return { status, out: io.out, err: io.err.replaceAll(`${scratch}/`, '') }
+  return { status, out: io.out, err: io.err.replaceAll(`${scratch}${sep}`, '') }
 }
 
 /** The log of a member that starts and is stopped. */

@@ -24,9 +24,10 @@ afterEach(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-describe('the service manager', () => {
+// Windows has no systemd, and cannot run the shell script that imitates it.
+describe.skipIf(process.platform === 'win32')('the service manager', () => {
   it('is notified when the daemon is ready, and when it leaves', async () => {
-    tool(`for state; do echo "$state" >> ${told}; done`)
+    tool(`for state; do echo "$state" >> "${told}"; done`)
     const complaints: string[] = []
     const notify = serviceManager('/run/systemd/notify', (sentence) => complaints.push(sentence))
     const io = Object.assign(new FakeIo(), { notify })

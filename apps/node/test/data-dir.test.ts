@@ -112,7 +112,8 @@ describe('an unusable dataDir', () => {
     const file = join(await directory(), 'file')
     await writeFile(file, '')
     expect(await refused(file)).toMatchObject({ cause: { code: 'EEXIST' } })
-    expect(await refused(join(file, 'below'))).toMatchObject({ cause: { code: 'ENOTDIR' } })
+    const code = process.platform === 'win32' ? 'EEXIST' : 'ENOTDIR'
+    expect(await refused(join(file, 'below'))).toMatchObject({ cause: { code } })
   })
 
   it('fails if the incarnation file is a directory', async () => {
@@ -122,8 +123,9 @@ describe('an unusable dataDir', () => {
   })
 
   // A privileged user can write to a read-only directory.
-  it('fails if the directory is not writable', async () => {
-    expect((await refused('/proc/hearsay')).cause).toMatchObject({ code: expect.stringMatching(/^E/) })
+  it('fails if the directory cannot be created', async () => {
+    const path = process.platform === 'win32' ? join(await directory(), 'invalid?') : '/proc/hearsay'
+    expect((await refused(path)).cause).toMatchObject({ code: expect.stringMatching(/^E/) })
   })
 
   it('is an invalid option if it is not a path', async () => {

@@ -8,6 +8,7 @@ import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type SeedProvider, seedFile } from '../src/index.ts'
 import { failure, soon, start, statuses } from './nodes.ts'
+import { hasSymlinks } from './symlinks.ts'
 
 const seed = (host: number) => `10.0.0.${host}:7946`
 const folders: string[] = []
@@ -104,7 +105,7 @@ describe('a seed file', () => {
     expect(error.message).toMatch(/file \/nowhere\/seeds failed to provide seeds: ENOENT/)
   })
 
-  it('has its new seeds joined immediately, even through a symbolic link', async () => {
+  it.runIf(hasSymlinks)('has its new seeds joined immediately, even through a symbolic link', async () => {
     const network = memoryNetwork()
     const directory = await folder()
     const path = join(directory, 'seeds')

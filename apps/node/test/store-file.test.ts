@@ -1,6 +1,7 @@
 // Goal: with `dataDir`, a node restores its values after a restart, and survives crashes and damaged files.
 // Method: real directories, and a process that is killed at random moments while it writes.
 import { spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { copyFile, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { memoryNetwork } from '@hearsay/transport'
 import ts from 'typescript'
 import { afterEach, describe, expect, it } from 'vitest'
 import { failure, start } from './nodes.ts'
+import { hasSymlinks } from './symlinks.ts'
 
 const made: string[] = []
 afterEach(async () => {
@@ -108,7 +110,7 @@ describe('a node with dataDir', () => {
     expect(await readFile(`${fileOf(dataDir)}.damaged-2`, 'utf8')).toBe('two')
   })
 
-  it('fails to start when the snapshot is unreadable, and leaves it unchanged', async () => {
+  it.runIf(hasSymlinks)('fails to start when the snapshot is unreadable, and leaves it unchanged', async () => {
     const dataDir = await directory()
     // A symbolic link to itself is unreadable even for root, but can be replaced.
     await symlink('store.snapshot', fileOf(dataDir))
@@ -158,15 +160,18 @@ describe('a node with dataDir', () => {
 })
 
 describe('atomic file replacement', () => {
-  it('keeps the old file and removes the partial one when the disk is full', async () => {
-    const path = join(await directory(), 'file')
-    await writeFile(path, 'old')
-    // Every write to /dev/full fails as on a full disk. On systems without that device, opening it fails instead.
-    await symlink('/dev/full', `${path}.new`)
-    await expect(replaceFile(host.disk, path, 'new')).rejects.toThrow(/^E/)
-    expect(await readFile(path, 'utf8')).toBe('old')
-    if (process.platform === 'linux') expect(await readdir(join(path, '..'))).toEqual(['file'])
-  })
+  it.runIf(existsSync('/dev/full'))(
+    'keeps the old file and removes the partial one when the disk is full',
+    async () => {
+      const path = join(await directory(), 'file')
+      await writeFile(path, 'old')
+      // Every write to /dev/full fails as on a full disk.
+      await symlink('/dev/full', `${path}.new`)
+      await expect(replaceFile(host.disk, path, 'new')).rejects.toThrow(/^ENOSPC/)
+      expect(await readFile(path, 'utf8')).toBe('old')
+      expect(await readdir(join(path, '..'))).toEqual(['file'])
+    },
+  )
 
   it('leaves a complete old or new file whenever the writer is killed', async () => {
     const folder = await directory()
