@@ -13,11 +13,13 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameS
 import { tmpdir } from 'node:os'
 import { basename, join, relative, sep } from 'node:path'
 import { parseArgs } from 'node:util'
+import { install } from './install.mjs'
 import { root } from './lock.mjs'
 import { commitFolder } from './packages/branch.mjs'
 import { buildInClone } from './packages/clone.mjs'
 import { published } from './packages/published.mjs'
 import { linkToRepository } from './packages/readme.mjs'
+import { repositoryOf } from './packages/repository.mjs'
 import { run } from './packages/run.mjs'
 import { CODE, unpackedPackages, writeStandalone } from './packages/standalone.mjs'
 
@@ -39,14 +41,14 @@ const isNpm = process.env.npm_config_user_agent?.startsWith('npm/') ?? false
 if (values.after) {
   if (isNpm) restore()
 } else if (values.before) {
-  if (isNpm) replace()
+  if (isNpm) await replace()
 } else if (values.here) await packHere()
-else if (values.branch) writeBranches(values.branch, values.repository)
-else packAll()
+else if (values.branch) await writeBranches(values.branch, values.repository)
+else await packAll()
 
-function packAll() {
+async function packAll() {
   const target = join(root, 'packed')
-  withPackages(
+  await withPackages(
     published(root).map(({ name }) => name),
     (packages, work) => {
       const folders = Object.keys(packages).map((name) => {
@@ -58,10 +60,13 @@ function packAll() {
       mkdirSync(target)
       run('npm', ['pack', '--silent', '--pack-destination', target, ...folders], work)
       const tarball = (name) => join(target, `hearsay-${name}-${packages[`@hearsay/${name}`].manifest.version}.tgz`)
-      console.log(`${folders.length} packages are in ${target}. To install them:
+      console.log(`${folders.length} packages are in ${target}. For createNode(), run this in your project:
 
-  npm install ${tarball('node')}                in your project, for createNode()
-  npm install --global ${tarball('daemon')}     for the commands hearsay and hearsayd
+  npm install "${tarball('node')}"
+
+For the commands hearsay and hearsayd:
+
+  npm install --global "${tarball('daemon')}"
 
 The others are beside them, such as ${basename(tarball('lease'))}.`)
     },
@@ -80,29 +85,30 @@ async function packHere() {
   })
 }
 
-function writeBranches(branch, repository) {
+async function writeBranches(branch, repository) {
   const all = published(root)
-  withPackages(
+  await withPackages(
     all.map(({ name }) => name),
     (packages, work) => {
+      const remote = repositoryOf(root)
       for (const { name, folder: source } of all) {
         const isNode = name === '@hearsay/node'
         const target = isNode ? branch : `${branch}-${basename(name)}`
         const folder = join(work, target, 'branch')
         writeStandalone(packages, name, folder, isNode ? '@hearsay/daemon' : name)
-        linkToRepository(join(folder, 'README.md'), relative(root, source).replaceAll(sep, '/'))
+        linkToRepository(join(folder, 'README.md'), relative(root, source).replaceAll(sep, '/'), remote)
         console.log(`The branch ${target} is at ${commitFolder(folder, repository, target, root)}.`)
       }
-      console.log(`To publish them: git push origin 'refs/heads/${branch}*:refs/heads/${branch}*'`)
+      console.log(`To publish them: git push origin "refs/heads/${branch}*:refs/heads/${branch}*"`)
     },
   )
 }
 
-function replace() {
+async function replace() {
   // A backup exists if the previous run was interrupted.
   if (existsSync(manifestOfSource)) restore()
   const { name } = JSON.parse(readFileSync('package.json', 'utf8'))
-  withPackages([name], (packages) => {
+  await withPackages([name], (packages) => {
     mkdirSync(join(root, '.hearsay'), { recursive: true })
     copyFileSync('package.json', manifestOfSource)
     writeStandalone(packages, name, here)
@@ -115,9 +121,9 @@ function restore() {
 }
 
 /** Installs and builds as needed, then calls `use` with the named packages and their workspace dependencies. */
-function withPackages(names, use) {
+async function withPackages(names, use) {
   console.error('building the packages, which takes up to a minute …')
-  run(process.execPath, [join(root, 'scripts/run.mjs'), 'install'], root)
+  await install()
   const filters = names.map((name) => `--filter=${name}`)
   run('turbo', ['run', 'build', ...filters, '--output-logs=errors-only'], root)
   withBuiltPackages(names, use)

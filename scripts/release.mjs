@@ -1,35 +1,77 @@
 // Builds a clean checkout, and publishes every package whose version is not in the registry yet. `--dry-run` does
 // everything except publishing, and lists the contents of each package.
 
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { root } from './lock.mjs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, relative, sep } from 'node:path'
+import { install } from './install.mjs'
+import { root, say } from './lock.mjs'
 import { published } from './packages/published.mjs'
 import { linkToRepository } from './packages/readme.mjs'
+import { repositoryOf } from './packages/repository.mjs'
 import { run, runAttached } from './packages/run.mjs'
 
 // npm consumes the flag in `npm run release --dry-run`, and passes it as a variable.
 const isRehearsal = process.argv.includes('--dry-run') || process.env.npm_config_dry_run === 'true'
-const { GITHUB_REPOSITORY: repository } = process.env
 
+await install()
 const changed = run('git', ['status', '--porcelain'], root)
-if (changed !== '') {
-  process.stderr.write(`release: the checkout has uncommitted changes. Commit or discard them first:\n${changed}`)
-  process.exit(1)
-}
-runAttached('node', ['scripts/run.mjs', 'install'])
+if (changed !== '') refuse(`the checkout has uncommitted changes. Commit or discard them first:\n${changed.trimEnd()}`)
+const pending = pendingChangesets()
+if (pending.length > 0 && !isRehearsal)
+  refuse(`changesets are pending (${pending.join(', ')}). Run "npm run version-packages" and commit first.`)
+
+const repository = repositoryOf(root)
+const remedy = 'Point the remote "origin" at GitHub, GitLab or Bitbucket, or set GITHUB_REPOSITORY to OWNER/NAME.'
+if (!repository)
+  say(`warning: no git remote names a host, so the packages get no "repository" and dead README links. ${remedy}`)
+else if (!repository.files)
+  say(`warning: the web pages of ${repository.url} are unknown, so the packages get dead README links. ${remedy}`)
+
 // Bypasses the cache, because restoring from it leaves the files of other builds in `dist`.
 runAttached('turbo', ['run', 'build', '--force', '--output-logs=errors-only'])
-// The registry checks the manifest's repository against the package's provenance.
-if (repository) for (const { folder } of published(root)) nameRepository(folder)
+if (repository) {
+  const folders = published(root).map(({ folder }) => folder)
+  restoreOnExit(folders.flatMap((folder) => [join(folder, 'package.json'), join(folder, 'README.md')]))
+  for (const folder of folders) nameRepository(folder)
+}
 if (isRehearsal) runAttached('pnpm', ['--recursive', 'publish', '--dry-run', '--no-git-checks', '--access=public'])
 else runAttached('changeset', ['publish'])
 
+/** @returns {string[]} */
+function pendingChangesets() {
+  // In prerelease mode, applied changesets stay in the folder, and this file lists them.
+  const prerelease = join(root, '.changeset/pre.json')
+  const applied = existsSync(prerelease) ? JSON.parse(readFileSync(prerelease, 'utf8')).changesets : []
+  return readdirSync(join(root, '.changeset')).filter(
+    (file) => file.endsWith('.md') && file !== 'README.md' && !applied.includes(file.slice(0, -'.md'.length)),
+  )
+}
+
+/**
+ * Keeps the checkout clean, so that a failed or interrupted release can be repeated.
+ *
+ * @param {string[]} files
+ */
+function restoreOnExit(files) {
+  const originals = files.map((file) => [file, readFileSync(file)])
+  process.on('exit', () => {
+    for (const [file, content] of originals) writeFileSync(file, content)
+  })
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1))
+}
+
+/** @param {string} folder */
 function nameRepository(folder) {
   const file = join(folder, 'package.json')
   const manifest = JSON.parse(readFileSync(file, 'utf8'))
-  const directory = folder.slice(root.length + 1).replaceAll('\\', '/')
-  manifest.repository = { type: 'git', url: `git+https://github.com/${repository}.git`, directory }
+  const directory = relative(root, folder).replaceAll(sep, '/')
+  manifest.repository = { type: 'git', url: repository.url, directory }
   writeFileSync(file, `${JSON.stringify(manifest, undefined, 2)}\n`)
-  linkToRepository(join(folder, 'README.md'), directory)
+  linkToRepository(join(folder, 'README.md'), directory, repository)
+}
+
+/** @param {string} reason */
+function refuse(reason) {
+  process.stderr.write(`release: ${reason}\n`)
+  process.exit(1)
 }

@@ -1,13 +1,18 @@
 // Runs the commands of a checkout. This is plain JavaScript without dependencies, because it runs before anything is
 // installed. It installs and builds whatever is missing or stale, and then runs the command,
 // passing through stdin, stdout, signals and the exit code.
+//
+// The npm scripts of servers begin with `set _=; exec env _=\&`, which is a portable `exec`. A POSIX shell replaces
+// itself with node, so that it cannot swallow the signals that npm forwards. cmd.exe has no `exec`, and reads
+// everything before the `&` as the assignment of an unused variable.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { constants, tmpdir } from 'node:os'
+import { readdirSync } from 'node:fs'
+import { constants } from 'node:os'
 import { join } from 'node:path'
 import { callersFolder } from './caller.mjs'
-import { root, say, withLock } from './lock.mjs'
+import { install } from './install.mjs'
+import { root, withLock } from './lock.mjs'
 import { run } from './packages/run.mjs'
 
 /** Flags that compile the packages as they are imported, which is much faster than building them all. */
@@ -44,6 +49,8 @@ const suites = {
 const benchmarksWithoutGo = ['--messaging', '--scaling', '--deletion-log', '--change-path']
 
 const [command, ...args] = process.argv.slice(2)
+// With some versions of npm, PowerShell drops the `--` of `npm run demo -- --once`. npm then passes a variable.
+if (command === 'demo' && process.env.npm_config_once === 'true') args.push('--once')
 await main()
 
 async function main() {
@@ -80,55 +87,24 @@ function requireGo() {
     )
 }
 
-async function install() {
-  const stamp = 'node_modules/.modules.yaml'
-  const sources = ['pnpm-lock.yaml', 'pnpm-workspace.yaml', 'package.json']
-  const modifiedAt = (path) => statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0
-  const upToDate = () => sources.every((path) => modifiedAt(path) <= modifiedAt(stamp))
-  if (upToDate()) return
-  await withLock(() => {
-    if (upToDate()) return
-    const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-    say(`installing dependencies with ${packageManager} (only when they are missing or have changed) …`)
-    const env = { ...process.env, CI: '1' }
-    // Development tools are needed to build, whatever the caller's environment says.
-    delete env.NODE_ENV
-    const options = ['--frozen-lockfile', '--prod=false', '--reporter=append-only', '--loglevel=error']
-    // In the checkout, npx would use the pnpm in node_modules, which deletes itself when it purges an install by
-    // another pnpm version.
-    const cwd = existsSync(join(root, stamp)) ? tmpdir() : root
-    prepare('npx', ['--yes', packageManager, '--dir', root, 'install', ...options], env, cwd)
-  })
-}
-
 /** Bundles an app, unless turbo has cached it. Prints only failures. */
 async function bundle(app) {
   const argv = ['run', 'bundle', `--filter=@hearsay/${app}`, '--output-logs=errors-only']
   await withLock(() => run('turbo', argv, root)).catch((error) => fail(error.message))
 }
 
-/** Runs a preparation step. Its output goes to stderr, because stdout is reserved for the command. */
-function prepare(file, argv, env, cwd) {
-  const windows = process.platform === 'win32'
-  const { status, error } = spawnSync(file, argv, {
-    cwd,
-    env,
-    stdio: ['ignore', process.stderr.fd, process.stderr.fd],
-    shell: windows,
-  })
-  if (error) fail(`could not run ${file}: ${error.message}`)
-  if (status !== 0) fail(`${file} ${argv.join(' ')} ended with status ${status}; its output is above.`, status ?? 1)
-}
-
 /** Runs the command as a child process, forwards signals to it, and exits with its status. */
 function become(entry, argv, cwd, flags = []) {
   const child = spawn(process.execPath, ['--enable-source-maps', ...flags, entry, ...argv], { cwd, stdio: 'inherit' })
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
+  // On Windows, `kill()` would end the child without running its handlers. The console signals the child itself, and
+  // this process only has to outlive it.
+  const forward = process.platform === 'win32' ? () => {} : (signal) => child.kill(signal)
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, forward)
   // A shell between npm and this process may die of a signal without forwarding it. A changed parent is therefore
   // treated as a signal.
   const parent = process.ppid
   setInterval(() => {
-    if (process.ppid !== parent) child.kill('SIGTERM')
+    if (process.ppid !== parent) forward('SIGTERM')
   }, 200).unref()
   child.on('error', (error) => fail(`could not start ${entry}: ${error.message}`))
   child.on('exit', (code, signal) => {
@@ -136,7 +112,7 @@ function become(entry, argv, cwd, flags = []) {
   })
 }
 
-function fail(message, status = 1) {
+function fail(message) {
   process.stderr.write(`hearsay: ${message}\n`)
-  process.exit(status)
+  process.exit(1)
 }

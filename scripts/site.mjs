@@ -2,18 +2,20 @@
 // comments. A broken link fails the build. Also validates the manifests of the examples, offline. `--serve` starts a
 // live preview. `--layout` builds only the HTML and styles of the pages, for tests/browser/manual.mjs.
 
-import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { install } from './install.mjs'
 import { root } from './lock.mjs'
+import { runAttached } from './packages/run.mjs'
 
 const website = join(root, 'docs', 'website')
-const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const bin = (name) => join(website, 'node_modules', '.bin', name)
+const run = (file, args) => runAttached(file, args, website)
 
+await install()
 // The website is outside the workspace, so that building and testing do not install its dependencies.
-run('npx', ['--yes', packageManager, 'install', '--ignore-workspace', '--frozen-lockfile', '--reporter=silent'])
+run('pnpm', ['install', '--ignore-workspace', '--frozen-lockfile', '--reporter=silent'])
 if (process.argv.includes('--serve')) run(bin('vitepress'), ['dev', '.'])
 else if (process.argv.includes('--layout'))
   run(bin('vitepress'), ['build', '.', '--mpa', '--outDir', '.vitepress/dist'])
@@ -23,16 +25,6 @@ else {
   run(bin('vitepress'), ['build', '.'])
   run(bin('typedoc'), ['--logLevel', 'Warn'])
   console.log('the site is in docs/website/dist')
-}
-
-function run(file, args) {
-  const { status, error } = spawnSync(file, args, {
-    cwd: website,
-    stdio: 'inherit',
-    shell: process.platform === 'win32',
-  })
-  if (error) throw error
-  if (status !== 0) process.exit(status ?? 1)
 }
 
 /** Validates the manifests of the examples against the schemas of the tools that consume them. */

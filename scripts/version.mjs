@@ -3,14 +3,16 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { install } from './install.mjs'
 import { root } from './lock.mjs'
 import { runAttached } from './packages/run.mjs'
 
-runAttached('node', ['scripts/run.mjs', 'install'])
+await install()
 runAttached('changeset', ['version'])
 const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
 setVersion('package.json', /(?<="version": ")[^"]+/)
-for (const page of ['README.md', 'docs/install.md']) setVersion(page, /\d+\.\d+\.\d+\S*(?=\.tgz)/g)
+for (const page of ['README.md', 'docs/getting-started.md', 'docs/install.md'])
+  setVersion(page, /\d+\.\d+\.\d+\S*(?=\.tgz)/g)
 
 /**
  * @param {string} file

@@ -3,10 +3,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
-/** The repository and commit being released. Both are set only in GitHub workflows. */
-const { GITHUB_REPOSITORY: repository, GITHUB_SHA: commit } = process.env
-const files = repository && `https://github.com/${repository}/blob/${commit ?? 'HEAD'}`
-
 /**
  * Links to files of the repository become links to `base`, such as https://github.com/OWNER/hearsay/blob/main. Code
  * stays as it is.
@@ -23,8 +19,12 @@ export function withAbsoluteLinks(markdown, directory, base) {
 }
 
 /**
- * Makes the links of a README absolute if the repository is known. `directory` is the package's path in the repository.
+ * Makes the links of a README absolute if the repository's web pages are known.
+ *
+ * @param {string} readme
+ * @param {string} directory The package's path in the repository.
+ * @param {import('./repository.mjs').Repository} [repository]
  */
-export function linkToRepository(readme, directory) {
+export function linkToRepository(readme, directory, { files } = {}) {
   if (files) writeFileSync(readme, withAbsoluteLinks(readFileSync(readme, 'utf8'), directory, files))
 }

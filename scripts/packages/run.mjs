@@ -1,6 +1,7 @@
 // Runs commands with the tools of this checkout on the PATH.
 
 import { spawnSync } from 'node:child_process'
+import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
 import { root } from '../lock.mjs'
 
@@ -10,14 +11,22 @@ const env = {
   TURBO_TELEMETRY_DISABLED: '1',
 }
 
+/**
+ * On Windows, npm and the tools are batch files, whose arguments cross-spawn escapes for cmd.exe. It is loaded on
+ * demand, because scripts import this module before they install the dependencies.
+ *
+ * @type {typeof spawnSync}
+ */
+const spawn = (...args) =>
+  process.platform === 'win32' ? createRequire(import.meta.url)('cross-spawn').sync(...args) : spawnSync(...args)
+
 /** Runs a command and returns its output. Throws an error with the full output if it fails. */
 export function run(file, args, cwd, more = {}) {
-  const { status, stdout, stderr, error } = spawnSync(file, args, {
+  const { status, stdout, stderr, error } = spawn(file, args, {
     cwd,
     env: { ...env, ...more },
     encoding: 'utf8',
     timeout: 1_200_000,
-    shell: process.platform === 'win32',
   })
   if (error) throw error
   if (status !== 0) throw new Error(`${file} ${args.join(' ')} ended with ${status}\n${stdout}${stderr}`)
@@ -25,14 +34,14 @@ export function run(file, args, cwd, more = {}) {
 }
 
 /**
- * Runs a command in the checkout's root, attached to the terminal so that it can prompt. Exits if the command fails.
+ * Runs a command attached to the terminal, so that it can prompt. Exits if the command fails.
  *
  * @param {string} file
  * @param {string[]} args
+ * @param {string} [cwd]
  */
-export function runAttached(file, args) {
-  const shell = process.platform === 'win32'
-  const { status, error } = spawnSync(file, args, { cwd: root, env, stdio: 'inherit', shell })
+export function runAttached(file, args, cwd = root) {
+  const { status, error } = spawn(file, args, { cwd, env, stdio: 'inherit' })
   if (error) throw error
   if (status !== 0) process.exit(status ?? 1)
 }

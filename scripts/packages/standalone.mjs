@@ -2,6 +2,7 @@
 // registry.
 
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { dirname, join, posix, relative, sep } from 'node:path'
 import { root } from '../lock.mjs'
 import { published, withDependencies } from './published.mjs'
@@ -29,11 +30,13 @@ export function unpackedPackages(names, work) {
   )
   // The packages' scripts act only for `npm pack`, and would start two processes each.
   run('pnpm', ['--recursive', ...filters, '--config.ignore-scripts=true', 'pack', '--pack-destination', work], root)
+  // Loaded on demand, because scripts import this module before they install the dependencies.
+  const tar = createRequire(import.meta.url)('tar')
   const packages = {}
   for (const tarball of readdirSync(work).filter((name) => name.endsWith('.tgz'))) {
     const folder = join(work, tarball.slice(0, -'.tgz'.length))
     mkdirSync(folder)
-    run('tar', ['-xzf', join('..', tarball), '--strip-components=1'], folder)
+    tar.extract({ file: join(work, tarball), cwd: folder, strip: 1, strict: true, sync: true })
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
     packages[manifest.name] = { folder, manifest }
   }

@@ -75,7 +75,7 @@ finish()
  */
 async function release(url, env) {
   // `run` would put this checkout's tools on the PATH, which a fresh clone does not have.
-  const shell = (script) => run('sh', ['-ec', script], clone, { ...env, PATH: process.env.PATH })
+  const shell = (script) => run('sh', ['-ec', script], clone, { ...env, PATH: process.env.PATH, GITHUB_REPOSITORY: '' })
   await check('a checkout with uncommitted changes is refused', () =>
     assert.throws(() => shell('touch stray && npm run release'), /uncommitted changes.*\n\?\? stray/),
   )
@@ -85,8 +85,13 @@ async function release(url, env) {
   if (changesets().length === 0)
     writeFileSync(join(clone, '.changeset/next.md'), "---\n'@hearsay/node': patch\n---\n\nThe next release.\n")
 
-  await check('a dry run lists every package, and publishes none', async () => {
+  shell('git add --all && git commit --quiet --allow-empty --message Changeset')
+  await check('a checkout with pending changesets is refused', () =>
+    assert.throws(() => shell('npm run release'), /changesets are pending.*version-packages/),
+  )
+  await check('a dry run lists every package, publishes none, and reports the missing remote', async () => {
     const output = shell('npm run release -- --dry-run 2>&1')
+    assert.match(output, /warning: no git remote/)
     for (const { name } of published(clone)) {
       assert.ok(output.includes(`+ ${name}@`), `${name} is not listed in:\n${output}`)
       assert.equal((await get(`${url}${name}`)).status, 404)
@@ -94,6 +99,8 @@ async function release(url, env) {
   })
 
   const [, steps] = /^### Releasing by hand$.*?^```sh\n(.*?)^```$/ms.exec(read('CONTRIBUTING.md'))
+  // The steps only read the remote's URL.
+  shell('git remote add origin git@github.com:example/hearsay.git')
   shell(steps)
   await check('the release leaves the checkout clean', () => assert.equal(shell('git status --porcelain'), ''))
 }
@@ -107,6 +114,7 @@ async function assertVersions(url) {
   for (const { name } of published(clone)) {
     const manifest = await (await get(`${url}${name}/latest`)).json()
     assert.equal(`${manifest.name}@${manifest.version}`, `${name}@${version}`)
+    assert.equal(manifest.repository?.url, 'git+https://github.com/example/hearsay.git')
     assert.ok(tags.includes(`${name}@${version}`), `${name} has no tag`)
   }
 }
@@ -118,6 +126,9 @@ async function assertVersions(url) {
 function useAlone(name, env) {
   const project = emptyProject(join(work, name))
   run('npm', ['install', name], project, env)
+  const readme = readFileSync(join(project, 'node_modules', name, 'README.md'), 'utf8')
+  assert.match(readme, /\]\(https:\/\/github\.com\/example\/hearsay\/blob\/[0-9a-f]{40}\/docs\//)
+  assert.doesNotMatch(readme, /\]\(\.\.?\//)
   const programs = writeReadmePrograms(project, [{ name, folder: join(project, 'node_modules', name) }])
   assert.ok(programs.length > 0, 'the published README has no sample')
   for (const each of programs) {
