@@ -66,7 +66,7 @@ await once(adminServer, 'listening')
 const { port } = /** @type {import('node:net').AddressInfo} */ (adminServer.address())
 
 await new Promise((resolve) => {
-  // `disconnect` means that start.js has died.
+  // `disconnect` means that start.js is stopping this replica, or has died.
   for (const event of ['SIGINT', 'SIGTERM', 'disconnect']) process.on(event, resolve)
   process.channel?.unref()
   console.log(JSON.stringify({ name: node.name, url, gossip: node.address, livePage: `http://127.0.0.1:${port}` }))

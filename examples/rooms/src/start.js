@@ -74,7 +74,8 @@ async function startReplica() {
     ...JSON.parse(ready[0]),
     stop() {
       replicas.delete(replica)
-      child.kill('SIGTERM')
+      // Stands in for SIGTERM, which on Windows ends a process without running its handlers.
+      if (child.connected) child.disconnect()
       return exited
     },
   }
