@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { addressesInHosts, fullNames } from '../src/io/names.ts'
+import { addressesInHosts, fullNames, hostsFile } from '../src/io/names.ts'
 import { nameResolver } from '../src/io/system.ts'
 import { resolveSeed, SharedLookups } from '../src/seeds.ts'
 
@@ -129,4 +129,11 @@ describe('the system resolver files', () => {
     expect(addressesInHosts(hosts, 'api')).toEqual(['10.0.0.2'])
     expect(addressesInHosts(hosts, 'other')).toEqual([])
   })
+})
+
+it('finds the hosts file below the system root on Windows, and reads its line endings', () => {
+  const env = { SystemRoot: 'D:\\Windows' }
+  expect(hostsFile({ platform: 'win32', env })).toBe('D:\\Windows\\System32\\drivers\\etc\\hosts')
+  expect(hostsFile({ platform: 'darwin', env })).toBe('/etc/hosts')
+  expect(addressesInHosts('\uFEFF127.0.0.1\tseed\r\n# ::2 seed\r\n::1 seed\r\n', 'seed')).toEqual(['127.0.0.1', '::1'])
 })

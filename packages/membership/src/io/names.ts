@@ -11,6 +11,10 @@ const lines = (text: string): string[][] =>
       .filter(Boolean),
   )
 
+/** Returns the path of the system's hosts file. */
+export const hostsFile = ({ platform, env }: Pick<NodeJS.Process, 'platform' | 'env'>): string =>
+  platform === 'win32' ? `${env.SystemRoot ?? 'C:\\Windows'}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
+
 /** Addresses of a host in the text of `/etc/hosts`. */
 export function addressesInHosts(text: string, host: string): readonly string[] {
   const wanted = host.toLowerCase().replace(/\.$/, '')

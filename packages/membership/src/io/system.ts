@@ -7,7 +7,7 @@ import { nodeClock } from '@hearsay/runtime'
 import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
 import type { Resolver } from '../seeds.ts'
 import type { System } from './driver.ts'
-import { addressesInHosts, fullNames } from './names.ts'
+import { addressesInHosts, fullNames, hostsFile } from './names.ts'
 
 /** The process facilities that a member depends on. Simulations supply their own implementation. */
 export interface NodeSystem extends System {
@@ -52,7 +52,7 @@ export interface NameSources {
   readonly servers?: readonly string[]
   /** Path of the resolver configuration. Default `/etc/resolv.conf`. */
   readonly resolvConf?: string
-  /** Path of the hosts file. Default `/etc/hosts`. */
+  /** Path of the hosts file. Default: that of the system. */
   readonly hosts?: string
 }
 
@@ -69,13 +69,13 @@ const lookUpAll = (host: string) => untraced(() => lookup(host, { all: true }))
 const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
 
 /**
- * Resolves names through `/etc/hosts` and DNS. `dns.lookup` is the last resort: it consults further sources, but it
+ * Resolves names through the hosts file and DNS. `dns.lookup` is the last resort: it consults further sources, but it
  * cannot be cancelled, and an unresponsive name server makes it block all lookups in the process.
  */
 export function nameResolver({
   servers,
   resolvConf = '/etc/resolv.conf',
-  hosts = '/etc/hosts',
+  hosts = hostsFile(process),
 }: NameSources = {}): Resolver {
   const inFlight = new Set<NameServers>()
   let cancelCount = 0
