@@ -23,10 +23,10 @@ members, and to partition or heal the network.
 
 Settings, as in hearsayd. In the tour, they apply to the first chapter.
 
-  -memberlist.replication=direct|gossip    default: gossip in the tour or with a setting below, else direct
-  -memberlist.gossip-interval=DURATION     default 200ms, in the tour 2s; 0: never
-  -memberlist.gossip-nodes=N               default 3, in the tour 1
-  -memberlist.pullpush-interval=DURATION   default 10s, in the tour 0; 0: never
+  --memberlist.replication=direct|gossip    default: gossip in the tour or with a setting below, else direct
+  --memberlist.gossip-interval=DURATION     default 200ms, in the tour 2s; 0: never
+  --memberlist.gossip-nodes=N               default 3, in the tour 1
+  --memberlist.pullpush-interval=DURATION   default 10s, in the tour 0; 0: never
 `
 
 const options = parse()

@@ -315,7 +315,7 @@ function addCompletion(program: Command, io: CliIo): void {
     .addArgument(new Argument('<shell>', 'name of the shell').choices(shells))
     .addHelpText(
       'after',
-      '\nTo enable completion in the current shell:\n  eval "$(hearsay completion bash)"       # or zsh\n  hearsay completion fish | source',
+      '\nTo enable completion in the current shell:\n  eval "$(hearsay completion bash)"\n  eval "$(hearsay completion zsh)"\n  hearsay completion fish | source',
     )
     .action((shell: (typeof shells)[number]) => io.stdout(shellScripts[shell]))
   program

@@ -87,9 +87,11 @@ const intro = `hearsayd: a member of a gossip cluster, with an HTTP API.
 
 Usage: hearsayd [-flag=value | -flag value | --flag=value] ...
 
-  hearsayd -memberlist.join=10.0.0.1                  join the cluster through the member at 10.0.0.1
-  hearsayd -profile=mimir -config.file=mimir.yaml     join a Mimir, Loki or Tempo cluster
-  hearsayd -config.file=hearsay.yaml -config.check    validate the configuration and print it
+  hearsayd --memberlist.join=10.0.0.1                   join the cluster through the member at 10.0.0.1
+  hearsayd --profile=mimir --config.file=mimir.yaml     join a Mimir, Loki or Tempo cluster
+  hearsayd --config.file=hearsay.yaml --config.check    validate the configuration and print it
+
+In PowerShell, write flags with two dashes: it splits the other form at the dot.
 
 Every flag can also be set as an environment variable (HEARSAY_MEMBERLIST_JOIN for -memberlist.join) or in the YAML
 file given by -config.file. Precedence, from highest to lowest: flags, environment variables, file, profile.
