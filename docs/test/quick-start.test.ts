@@ -1,11 +1,10 @@
 // Runs the README's server as two processes, with the commands of the README, on loopback.
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { promisify } from 'node:util'
 import { createNode } from '@hearsay/node'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -19,7 +18,7 @@ const patiently = { timeout: 60_000, interval: 50 }
 
 interface Reply {
   readonly members: readonly string[]
-  readonly likes: number
+  readonly views: number
   readonly owner: string
 }
 
@@ -39,31 +38,28 @@ it('the README’s replicas share members, a counter and a ring when the second 
     outfile: join(folder, 'server.mjs'),
   })
 
-  const commands = Array.from(page.matchAll(/^(.+) node server\.mjs &$/gm), ([, variables]) => variables!)
-  const call = async (port: string, method = 'GET'): Promise<Reply> =>
-    JSON.parse(await (await fetch(`http://127.0.0.1:${ports.get(port)}/cats`, { method })).text())
-  const start = async (variables: string, port: string): Promise<ChildProcess> => {
-    const env = Object.fromEntries(variables.split(' ').map((variable) => variable.split('=')))
-    const child = spawn(process.execPath, ['server.mjs'], { cwd: folder, env, stdio: ['ignore', 'ignore', 'inherit'] })
+  const commands = Array.from(page.matchAll(/^node (server\.mjs .+)$/gm), ([, line]) => line!.split(' '))
+  const call = async (port: string, path = '/cats'): Promise<Reply> =>
+    JSON.parse(await (await fetch(`http://127.0.0.1:${ports.get(port)}${path}`)).text())
+  const start = async (args: string[], port: string): Promise<ChildProcess> => {
+    const child = spawn(process.execPath, args, { cwd: folder, env: {}, stdio: ['ignore', 'pipe', 'inherit'] })
     onTestFinished(() => void child.kill('SIGKILL'))
-    await vi.waitFor(() => call(port), patiently)
+    let output = ''
+    child.stdout.on('data', (data) => (output += data))
+    await vi.waitFor(() => expect(output).toBe(`Open http://127.0.0.1:${ports.get(port)}/cats\n`), patiently)
     return child
   }
-  // Begins before either replica listens, as on a busy machine.
-  const waiting = promisify(execFile)('sh', ['-ec', /^for port .*$/m.exec(page)![0]], {
-    env: { PATH: process.env.PATH },
-  })
   const second = await start(commands[1]!, '3001')
-  expect(waiting.child.exitCode).toBeNull()
   await start(commands[0]!, '3000')
-  await waiting
 
   // No polling: the replica that starts last has joined the other before it serves.
   const members = ['a is alive', 'b is alive']
   const owner = expect.stringMatching(/^[ab]$/)
-  const reply = await call('3000', 'POST')
-  expect(reply).toEqual({ members, likes: 1, owner })
-  await expect.poll(() => call('3001'), patiently).toEqual(reply)
+  const reply = await call('3000')
+  expect(reply).toEqual({ members, views: 1, owner })
+  // A browser also requests the icon, which must not count as a view.
+  await expect.poll(() => call('3001', '/favicon.ico'), patiently).toMatchObject({ views: 1 })
+  expect(await call('3001')).toEqual({ ...reply, views: 2 })
 
   const witness = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [`127.0.0.1:${ports.get('7947')}`] })
   onTestFinished(() => witness.close())

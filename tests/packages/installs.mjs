@@ -205,7 +205,8 @@ async function checkManual(sources, packedUser) {
       const isMeasured = isNewest && install === installs.find(isFromSources)
       const script = install.script
         .replaceAll('git+https://github.com/OWNER/hearsay.git', sources)
-        .replaceAll(/\/path\/to\/hearsay|\$HEARSAY/g, checkout)
+        .replace(' ./hearsay-', ' /path/to/hearsay/packed/hearsay-')
+        .replaceAll('/path/to/hearsay', checkout)
       await check(`npm ${npm.major}: ${install.command}`, () => {
         const seconds = runInstall(script, npm, folder)
         assertInstalled(install.command, folder)

@@ -21,7 +21,7 @@ export function manualInstalls() {
   for (const page of run('git', ['ls-files', '*.md'], root).trim().split('\n')) {
     const text = readFileSync(join(root, page), 'utf8')
     for (const [, block, inline] of text.matchAll(/^ *```\w*\n([\s\S]*?)^ *```$|`([^`\n]+)`/gm)) {
-      const lines = (block ?? inline).split('\n').map((line) => line.replace(/\s+#\s.*/, '').trim())
+      const lines = (block ?? inline).split('\n').map((line) => line.trim())
       for (const [index, command] of lines.entries()) {
         // Prose also names the command without arguments.
         if (!INSTALL.test(command) || (inline && command.split(' ').length === 2)) continue

@@ -7,7 +7,7 @@ import { check } from './check.mjs'
 
 /** Installs into `home` the packages of the first `npm install` command in a Markdown file. */
 export function installAsReadmeSays(home, file, installInto) {
-  const command = /^npm install ([^#\n]+)/m.exec(readFileSync(file, 'utf8'))
+  const command = /^npm install (.+)/m.exec(readFileSync(file, 'utf8'))
   if (!command) throw new Error(`${file} has no npm install command`)
   for (const word of command[1].trim().split(' ')) if (!word.startsWith('-')) installInto(home, word)
 }

@@ -30,15 +30,18 @@ export async function checkQuickStart(processes, { online }) {
   const [, code] = /^```js\n\/\/ server\.mjs\n([\s\S]*?)^```$/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))
   const program = code.replace('createNode({', 'createNode({ dataDir: process.env.DATA_DIR,')
   writeFileSync(join(processes.folder, 'restricted-server.mjs'), program)
-  const settings = async () => ({
-    HOST: '127.0.0.1',
-    PORT: await freePort(),
-    GOSSIP_PORT: await freePort(),
+  const settings = async (name) => ({
+    name,
+    port: await freePort(),
+    gossipPort: await freePort(),
     DATA_DIR: join(hiddenDirectory(processes), 'data'),
   })
-  const start = (env, flags) => processes.start([...online, ...flags, 'restricted-server.mjs'], env)
-  const request = ({ PORT }, method = 'GET') =>
-    fetch(`http://127.0.0.1:${PORT}/page`, { method }).then(
+  const [a, b] = [await settings('a'), await settings('b')]
+  const start = ({ name, port, gossipPort, DATA_DIR, SEEDS = `127.0.0.1:${gossipPort}` }, flags) =>
+    processes.start([...online, ...flags, 'restricted-server.mjs', name, port, gossipPort], { DATA_DIR, SEEDS })
+  // A request for the icon does not count as a view.
+  const request = ({ port }, path = '/favicon.ico') =>
+    fetch(`http://127.0.0.1:${port}${path}`).then(
       (response) => response.text(),
       () => undefined,
     )
@@ -48,16 +51,18 @@ export async function checkQuickStart(processes, { online }) {
     return server
   }
 
-  const [a, b] = [await settings(), await settings()]
   const denied = start(a, [])
   assert.equal(await denied.exited(), 1)
   assert.match(denied.stderr, /DATA_DIR_UNUSABLE/)
-  assert.ok(denied.stderr.includes(`--allow-fs-read=${a.DATA_DIR}/* --allow-fs-write=${a.DATA_DIR}/*`), denied.stderr)
+  assert.ok(
+    denied.stderr.includes(`"--allow-fs-read=${a.DATA_DIR}/*" "--allow-fs-write=${a.DATA_DIR}/*"`),
+    denied.stderr,
+  )
 
   const first = await serve(a)
-  const second = await serve({ ...b, SEEDS: `localhost:${a.GOSSIP_PORT}` })
-  await request(b, 'POST')
-  await first.until(async () => (await request(a))?.includes('"likes":1,'))
+  const second = await serve({ ...b, SEEDS: `localhost:${a.gossipPort}` })
+  await request(b, '/page')
+  await first.until(async () => (await request(a))?.includes('"views":1,'))
   assert.equal(await second.terminate(), 0, second.output)
   assert.doesNotMatch(first.output + second.output, /HEARSAY_/)
 
