@@ -1,11 +1,12 @@
 /**
  * Duplicates the handle of a listening socket. Node.js has no `dup`, but a handle sent over an IPC channel arrives as a
  * new file descriptor. A short-lived child process therefore receives the handle and sends it back several times. The
- * child never accepts a connection.
+ * child never accepts a connection. This is for Unix only: Windows needs no duplicates.
  */
 import type { ChildProcess, SendHandle } from 'node:child_process'
 import type { Server } from 'node:net'
 import { basename } from 'node:path'
+import { loadBuiltin } from '../system.ts'
 
 /** The script of the child process, which runs until it is killed or its parent exits. */
 const ECHO_HANDLE = `process.on('message', (count, handle) => { while (count-- > 0) process.send('handle', handle) })`
@@ -74,7 +75,7 @@ function spawnEcho(): ChildProcess {
   // In a single executable application or in Electron, this would start the application again.
   if (!/^node(js)?[\d.-]*$/.test(basename(process.execPath)))
     throw new Error(`${process.execPath} is not known to be Node.js`)
-  const { spawn } = process.getBuiltinModule('node:child_process')
+  const { spawn } = loadBuiltin('node:child_process')
   return spawn(process.execPath, ['-e', ECHO_HANDLE], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector
