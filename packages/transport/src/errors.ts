@@ -15,8 +15,8 @@ export type TransportErrorCode =
    */
   | 'ADDRESS_NOT_AVAILABLE'
   /**
-   * This process is not permitted to bind the port. Fix: set a `bindPort` of 1024 or higher, or grant the permission.
-   * Under the permission model of Node.js, add `--allow-net`.
+   * This process is not permitted to bind the port, or the system has reserved it. Fix: set another `bindPort`, of 1024
+   * or higher, or grant the permission. Under the permission model of Node.js, add `--allow-net`.
    */
   | 'PERMISSION_DENIED'
   /** No interface has an address that peers could use. Fix: set `advertiseAddress`, or bind a specific address. */
@@ -134,7 +134,7 @@ export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Addre
     case 'EPERM':
       return error(
         'PERMISSION_DENIED',
-        `Permission denied to bind ${kind} address ${address}: set a bindPort of 1024 or higher, or grant this process the permission.`,
+        `Permission denied to bind ${kind} address ${address}: ${denialRemedy(address)}.`,
       )
     case 'EAFNOSUPPORT':
       return error(
@@ -150,6 +150,20 @@ export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Addre
       return error('ADDRESS_NOT_AVAILABLE', `${kind} address ${address} cannot be bound: ${code}.`)
   }
 }
+
+function denialRemedy(address: Address): string {
+  const port = Number(address.slice(address.lastIndexOf(':') + 1))
+  if (port === 0) return 'grant this process the permission'
+  if (port < 1024) return 'set a bindPort of 1024 or higher, or grant this process the permission'
+  return 'the system has reserved the port, or a security policy forbids it; set another bindPort (0 picks a free one)'
+}
+
+export const isPortInUse = (error: unknown): boolean =>
+  error instanceof TransportError && error.code === 'ADDRESS_IN_USE'
+
+/** Windows denies the ports that it has reserved, and those that another process has bound exclusively. */
+export const isPortDenied = (error: unknown): boolean =>
+  error instanceof TransportError && systemCode(error.cause) === 'EACCES'
 
 /** Returns an error's code, such as `ECONNREFUSED`, or its message if it has no code. */
 export function systemCode(cause: unknown): string {

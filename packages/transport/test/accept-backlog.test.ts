@@ -1,6 +1,7 @@
 // Tests that a process with a slow event loop detects an accept backlog, and then accepts more connections per turn.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { AcceptBacklog } from '../src/node/accept-backlog.ts'
 import { encodePacketFrame } from '../src/node/dskit-packets.ts'
@@ -24,7 +25,7 @@ describe('accept backlog detection', () => {
         atEndOfTurn.push(run)
         return () => {}
       },
-      handleCount: () => handleCount,
+      acceptsPerTurn: () => handleCount,
       onPersistent: () => {
         isPersistent = true
       },
@@ -69,7 +70,11 @@ describe('a socket timeout', () => {
   })
 })
 
-describe.skipIf(process.platform !== 'linux')('a transport in a process with a slow event loop', () => {
+/** The floods need an accept queue of 400 connections, which only Linux reports. That of macOS holds 128. */
+const QUEUE_LIMIT_FILE = '/proc/sys/net/core/somaxconn'
+const hasLongAcceptQueue = existsSync(QUEUE_LIMIT_FILE) && Number(readFileSync(QUEUE_LIMIT_FILE, 'utf8')) >= 400
+
+describe.skipIf(!hasLongAcceptQueue)('a transport in a process with a slow event loop', () => {
   const TURN_MS = 50
   const SENDER = `const [port, count, hex] = process.argv.slice(1)
     let written = 0
@@ -128,6 +133,15 @@ describe.skipIf(process.platform !== 'linux')('a transport in a process with a s
     const { seen, slowTurnsUntil, handles } = await flooded(50, { maxAcceptsPerTurn: 1 })
     await slowTurnsUntil(() => seen.packets.length === 50)
     expect(handles()).toBe(1)
+  }, 60_000)
+
+  it('keeps one handle and reports no error if the platform is Windows', async () => {
+    const { platform } = process
+    Object.defineProperty(process, 'platform', { value: 'win32' })
+    onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }))
+    const { transport, seen, slowTurnsUntil, handles } = await flooded(50)
+    await slowTurnsUntil(() => seen.packets.length === 50)
+    expect([handles(), transport.stats().detail?.accept_errors_total]).toEqual([1, 0])
   }, 60_000)
 
   it.each(['/nonexistent/node', '/nonexistent/application'])(

@@ -112,6 +112,11 @@ describe('the advertised address', () => {
     expect(chooseAdvertiseIp({ ...everywhere, interfaces: others })).toBe('172.20.0.1')
   })
 
+  it('is not that of a host-internal switch of Windows', () => {
+    const interfaces = host({ 'vEthernet (WSL)': ['172.20.0.1/20'], 'vEthernet (External)': ['192.168.1.5/24'] })
+    expect(chooseAdvertiseIp({ ...everywhere, interfaces })).toBe('192.168.1.5')
+  })
+
   it('is a public address rather than that of a container bridge', () => {
     const interfaces = host({ lo, docker0: ['172.17.0.1/16'], 'br-4f2a': ['172.18.0.1/16'], eth0: ['8.8.4.4/24'] })
     for (const defaultRouteIp of [undefined, '8.8.4.4'])

@@ -1,6 +1,6 @@
 /**
- * Detects a backlog in the accept queue. The queue length cannot be read, but libuv accepts one connection per
- * listening handle in each event loop turn. If every handle accepted one, more connections may be queued.
+ * Detects a backlog in the accept queue. The queue length cannot be read, but libuv accepts a fixed number of
+ * connections per listening handle in each event loop turn. If a turn reached that limit, more may be queued.
  */
 import type { Schedule } from '../system.ts'
 
@@ -21,8 +21,8 @@ export interface AcceptBacklogSystem {
   cpuWaitMs(): number
   /** Schedules a callback. With a delay of 0, it runs at the end of the current event loop turn. */
   readonly schedule: Schedule
-  /** The number of handles that listen on the socket. */
-  handleCount(): number
+  /** The number of connections that can be accepted in one turn. */
+  acceptsPerTurn(): number
   /** Called in each turn of a persistent backlog. */
   onPersistent(): void
 }
@@ -32,7 +32,7 @@ export class AcceptBacklog {
   readonly #system: AcceptBacklogSystem
   #isWatching = false
   #acceptedInTurn = 0
-  /** Consecutive turns in which every handle accepted a connection. */
+  /** Consecutive turns that accepted as many connections as they could. */
   #fullTurns = 0
   #sinceMs = 0
   #cpuWaitBeforeMs = 0
@@ -57,7 +57,7 @@ export class AcceptBacklog {
   #watchTurn(): void {
     this.#isWatching = true
     // Read the count now, since a handle added during this turn starts accepting only in the next one.
-    const capacity = this.#system.handleCount()
+    const capacity = this.#system.acceptsPerTurn()
     this.#system.schedule(0, () => this.#turnEnded(capacity))
   }
 

@@ -183,9 +183,9 @@ interface Candidate {
   readonly isBridge: boolean
 }
 
-/** Names that container engines and hypervisors give to their bridges. */
+/** Names that container engines and hypervisors give to their bridges, on Linux, macOS and Windows. */
 const bridgeNames =
-  /^(docker|podman|nerdctl|br-|virbr|lxcbr|lxdbr|incusbr|cni|cbr|kube-|flannel|cali|cilium|weave|veth|vnet|vmnet|vboxnet|bridge\d)/
+  /^(docker|podman|nerdctl|br-|virbr|lxcbr|lxdbr|incusbr|cni|cbr|kube-|flannel|cali|cilium|weave|veth|vnet|vmnet|vboxnet|bridge\d|vEthernet \((WSL|Default Switch|nat\))|VMware Network Adapter|VirtualBox Host-Only)/
 
 function rank(interfaces: InterfaceTable, defaultRouteIp: string | undefined): Candidate[] {
   const candidates: Candidate[] = []

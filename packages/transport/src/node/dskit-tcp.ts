@@ -58,7 +58,7 @@ export interface TcpOptions extends BindOptions {
   /**
    * Maximum number of connections accepted per event loop turn. Node.js accepts only one per listening handle, so when
    * connections have been queued for a second, a short-lived child process duplicates the handle to reach this number.
-   * Default 32; 1 never starts a process.
+   * It has no effect on Windows, where one handle accepts 32. Default 32; 1 never starts a process.
    */
   readonly maxAcceptsPerTurn?: number | undefined
   /** How long `close` waits for packets in flight. Default 500 ms. */

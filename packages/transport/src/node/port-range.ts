@@ -1,6 +1,6 @@
 /** Validates the `bindPortRange` option, and binds the first free port of the range. */
 import { type OptionProblem, shown } from '@hearsay/runtime'
-import { TransportError } from '../errors.ts'
+import { isPortDenied, isPortInUse, TransportError } from '../errors.ts'
 import type { PortRange } from '../transport.ts'
 import type { BindOptions } from './socket-transport.ts'
 
@@ -38,8 +38,8 @@ export function portRangeProblems({
 
 /**
  * Calls `bind` for one port after the other until one is free. Binding is the only test, so processes that start
- * together need no coordination. Rejects with `PORT_RANGE_FULL`, or with any error of `bind` other than
- * `ADDRESS_IN_USE`.
+ * together need no coordination. Ports that are in use or denied are skipped. Rejects with `PORT_RANGE_FULL`, with
+ * `PERMISSION_DENIED` if every port is denied, or with any other error of `bind`.
  */
 export async function bindFirstFree<Bound>(
   { first, last }: PortRange,
@@ -50,10 +50,12 @@ export async function bindFirstFree<Bound>(
     try {
       return await bind(port)
     } catch (error) {
-      if (!(error instanceof TransportError && error.code === 'ADDRESS_IN_USE')) throw error
-      cause = error
+      if (isPortInUse(error)) cause = error
+      else if (isPortDenied(error)) cause ??= error
+      else throw error
     }
   }
+  if (isPortDenied(cause)) throw cause
   const message =
     `All ports from ${first} to ${last} are in use: widen the range (bindPortRange, -memberlist.bind-port-range). ` +
     'It needs a port for each process, and old and new processes overlap during a reload.'

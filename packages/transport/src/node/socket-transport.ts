@@ -1,4 +1,5 @@
 /** The base class of socket-based transports: binding, admission of connections, and the open/close lifecycle. */
+import { randomInt } from 'node:crypto'
 import { isIPv4, type Socket } from 'node:net'
 import { shown } from '@hearsay/runtime'
 import {
@@ -10,7 +11,7 @@ import {
   isAccessDenied,
   permissionRemedy,
 } from '@hearsay/runtime/internal'
-import { notOpen, TransportError } from '../errors.ts'
+import { isPortDenied, isPortInUse, notOpen, TransportError } from '../errors.ts'
 import { realSchedule } from '../system.ts'
 import {
   type Address,
@@ -409,6 +410,9 @@ function checkAddresses(addresses: readonly string[]): string[] {
 /** Maximum number of attempts to find a port that is free for all of the transport's sockets. */
 export const MAX_PORT_ATTEMPTS = 10
 
+/** Returns a port of the dynamic range of RFC 6335. */
+const randomDynamicPort = (): number => randomInt(49_152, 65_536)
+
 /**
  * Binds the first socket, then the others to the same port. With `port` 0, the port that the operating system picks may
  * be unavailable to the other sockets, so up to {@link MAX_PORT_ATTEMPTS} ports are tried. On failure, closes all
@@ -418,15 +422,18 @@ export async function bindSharedPort<Socket extends BoundSocket>(
   port: number,
   binds: readonly ((port: number) => Promise<Socket>)[],
 ): Promise<Socket[]> {
+  let wanted = port
   for (let attempt = 1; ; attempt++) {
     const bound: Socket[] = []
     try {
-      for (const bind of binds) bound.push(await bind(bound[0]?.port ?? port))
+      for (const bind of binds) bound.push(await bind(bound[0]?.port ?? wanted))
       return bound
     } catch (error) {
       await Promise.all(bound.map((socket) => socket.close()))
-      const mayTryAnother = port === 0 && error instanceof TransportError && error.code === 'ADDRESS_IN_USE'
+      const mayTryAnother = port === 0 && (isPortInUse(error) || isPortDenied(error))
       if (!mayTryAnother || attempt >= MAX_PORT_ATTEMPTS) throw error
+      // Windows reserves ports in blocks and assigns them in sequence, so its next choice would be denied too.
+      if (wanted !== 0 || isPortDenied(error)) wanted = randomDynamicPort()
     }
   }
 }

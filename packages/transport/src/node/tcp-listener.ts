@@ -36,6 +36,9 @@ export interface TcpListenerOptions {
 /** Requested length of the accept queue. The kernel caps it at its own limit, which is the length that Go uses. */
 const LISTEN_BACKLOG = 65_535
 
+/** On Windows, libuv keeps this many accepts pending on one handle. Elsewhere, a handle accepts once per turn. */
+const WINDOWS_ACCEPTS_PER_TURN = 32
+
 export class TcpListener implements BoundSocket {
   readonly #options: TcpListenerOptions
   /** One server per listening handle. The first one bound the socket. */
@@ -55,12 +58,15 @@ export class TcpListener implements BoundSocket {
   private constructor(options: TcpListenerOptions) {
     this.#options = options
     if (options.maxAcceptsPerTurn === undefined) return
+    const isWindows = process.platform === 'win32'
     this.#backlog = new AcceptBacklog({
       now: () => performance.now(),
       cpuWaitMs,
       schedule: realSchedule,
-      handleCount: () => this.handleCount,
-      onPersistent: () => this.#addHandles(),
+      acceptsPerTurn: () => (isWindows ? WINDOWS_ACCEPTS_PER_TURN : this.handleCount),
+      onPersistent: () => {
+        if (!isWindows) this.#addHandles()
+      },
     })
   }
 
@@ -68,7 +74,7 @@ export class TcpListener implements BoundSocket {
     return this.#port
   }
 
-  /** The number of connections that can be accepted in one turn. */
+  /** The number of handles that listen on the socket. */
   get handleCount(): number {
     return this.#servers.length
   }

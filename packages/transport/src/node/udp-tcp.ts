@@ -93,6 +93,7 @@ class UdpTcpTransport extends SocketTransport {
       udp.on('error', () => this.metrics.socket_errors_total++)
       udp.on('message', (packet, remote) => this.#packet(packet, remote))
       this.#receiveBufferBytes = enlargeReceiveBuffer(udp, this.#wantedBufferBytes)
+      enlargeSendBuffer(udp)
       const sender = new DatagramSender(udp, this.counters)
       if (reachesIpv4) this.#ipv4 ??= sender
       if (reachesIpv6) this.#ipv6 ??= sender
@@ -164,6 +165,17 @@ function enlargeReceiveBuffer(socket: UdpSocket, wantedBytes: number): number {
   }
   return socket.getRecvBufferSize()
 }
+
+/** macOS refuses a datagram that is larger than the send buffer, whose default size is 9,216 bytes. */
+function enlargeSendBuffer(socket: UdpSocket): void {
+  try {
+    if (socket.getSendBufferSize() < MIN_SEND_BUFFER_BYTES) socket.setSendBufferSize(MIN_SEND_BUFFER_BYTES)
+  } catch {
+    // Packets of the default size still fit, and a refused one is counted as `send-failed`.
+  }
+}
+
+const MIN_SEND_BUFFER_BYTES = 64 * 1024
 
 /** The largest payload of a UDP datagram over IPv4. */
 export const MAX_DATAGRAM_BYTES = 65507
