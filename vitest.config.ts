@@ -63,6 +63,9 @@ console.error(`Property tests use HEARSAY_TEST_SEED=${process.env.HEARSAY_TEST_S
 /** Workers that run many files start with a large heap, which saves the collections that would grow it. */
 const largeHeap = [...nativeSources.execArgv, '--min-semi-space-size=32', '--initial-old-space-size=512']
 
+/** Ends a hanging test within a minute, in the projects whose tests take seconds at most. */
+const testTimeout = isFull ? usual.testTimeout : 60_000
+
 const inRoot = (path: string): string => join(import.meta.dirname, path)
 
 /** The folder in which Vitest starts: the root, or a package under `turbo run test`. */
@@ -103,8 +106,9 @@ export default defineConfig({
         execArgv: largeHeap,
         include: ['**/test/**/*.test.ts'],
         exclude: ['{docs,examples}/**', 'tests/!(whole-nodes)/**', ...programs, ...simulations, ...load, ...heap],
+        testTimeout,
       }),
-      project('heap', { include: heap, isolate: true }),
+      project('heap', { include: heap, isolate: true, testTimeout }),
       project('programs', { include: programs, exclude }),
       project('simulations', {
         include: simulations,
@@ -112,7 +116,7 @@ export default defineConfig({
         execArgv: largeHeap,
         // A worker that has run the large variants of many files keeps gigabytes of heap, which slows the later files.
         isolate: isFull,
-        testTimeout: isFull ? usual.testTimeout : 60_000,
+        testTimeout,
       }),
       project('load', { include: load, exclude }),
       project('docs', { include: ['docs/test/*.test.ts'] }),

@@ -37,22 +37,18 @@ it('startup can be aborted while the transport begins to listen', async () => {
   await start({ transport: network.transport(own) })
 })
 
-it.each([false, true])(
-  'startup can be aborted while a seed does not respond (requireJoin %s)',
-  { timeout: 300_000 },
-  async (requireJoin) => {
-    const network = memoryNetwork()
-    await start({ name: 'seed', transport: network.transport(seed) })
-    network.cut(own, seed)
-    const controller = new AbortController()
-    const transport = observed(network.transport(own), () => controller.abort('enough'))
-    const { signal } = controller
-    const join = [seed]
-    const error = await failure({ name: 'a', transport, join, requireJoin, joinTimeoutMs: 3_600_000, signal })
-    expect(error).toMatchObject({ code: 'ABORTED', cause: 'enough' })
-    await start({ name: 'b', transport: network.transport(own) })
-  },
-)
+it.each([false, true])('startup can be aborted while a seed does not respond (requireJoin %s)', async (requireJoin) => {
+  const network = memoryNetwork()
+  await start({ name: 'seed', transport: network.transport(seed) })
+  network.cut(own, seed)
+  const controller = new AbortController()
+  const transport = observed(network.transport(own), () => controller.abort('enough'))
+  const { signal } = controller
+  const join = [seed]
+  const error = await failure({ name: 'a', transport, join, requireJoin, joinTimeoutMs: 3_600_000, signal })
+  expect(error).toMatchObject({ code: 'ABORTED', cause: 'enough' })
+  await start({ name: 'b', transport: network.transport(own) })
+})
 
 it('aborting the startup signal has no effect on a running node', async () => {
   const controller = new AbortController()

@@ -3,6 +3,7 @@
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { hasLoopbackRange } from '../../../packages/transport/test/host-network.ts'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
 import { cluster, failure, soon, start } from './nodes.ts'
@@ -226,11 +227,14 @@ it('a local seed without a port that resolves to the node itself causes a warnin
   ])
 })
 
-it("a seed without a port at the node's own dedicated loopback address causes no warning", async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  await start({ bindAddress: '127.0.0.2', bindPort: 27_946, join: ['127.0.0.2'], logger: undefined })
-  expect(warned).not.toHaveBeenCalled()
-})
+it.skipIf(!hasLoopbackRange)(
+  "a seed without a port at the node's own dedicated loopback address causes no warning",
+  async () => {
+    const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    await start({ bindAddress: '127.0.0.2', bindPort: 27_946, join: ['127.0.0.2'], logger: undefined })
+    expect(warned).not.toHaveBeenCalled()
+  },
+)
 
 it('join failures give different advice for a firewalled seed and a stopped seed', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})

@@ -4,6 +4,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { expect, it } from 'vitest'
+import { freePort } from '../../../scripts/free-port.mjs'
 import { createNode } from '../src/create-node.ts'
 import type { NodeOptions } from '../src/options.ts'
 import { failure, soon, tuning } from './nodes.ts'
@@ -45,14 +46,14 @@ it('a failed join at startup leaves no socket and no timer behind', async () => 
 })
 
 it('startup on a UDP port in use rejects with a code, and closes the TCP port', async () => {
-  // No other test binds to this address.
-  const bindAddress = '127.0.0.77'
+  const { bindAddress } = loopback
+  // Not an ephemeral port, which the system could assign to another test's TCP socket.
+  const port = await freePort()
   const taken = createSocket('udp4')
-  taken.bind(0, bindAddress)
+  taken.bind(port, bindAddress)
   await once(taken, 'listening')
-  const { port } = taken.address()
   const before = resources()
-  const options: NodeOptions = { ...loopback, bindAddress, bindPort: port }
+  const options: NodeOptions = { ...loopback, bindPort: port }
   const error = await failure(options)
   expect(error.code).toBe('ADDRESS_IN_USE')
   expect(error.message).toContain(`${bindAddress}:${port}`)

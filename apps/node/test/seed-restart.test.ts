@@ -1,6 +1,7 @@
 // Goal: with default options, members reconnect through their seed after it leaves or crashes.
 // Method: nodes on loopback sockets, all with one node as their seed, which stops and restarts.
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { hasLoopbackRange } from '../../../packages/transport/test/host-network.ts'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
@@ -66,7 +67,7 @@ describe('a seed that crashes and restarts before the failure is detected', () =
 })
 
 describe('a seed without a port', () => {
-  it('defaults to the port that the node itself listens on', async () => {
+  it.skipIf(!hasLoopbackRange)('defaults to the port that the node itself listens on', async () => {
     const bindPort = await freePort(['127.0.0.1', '127.0.0.2'])
     await start({ name: 'a', bindAddress: '127.0.0.2', bindPort })
     const second = await start({ name: 'b', bindPort, join: ['127.0.0.2'], requireJoin: true })

@@ -1,5 +1,6 @@
 // Tests multiple bind addresses, both address families, and the `allows` option.
 import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { memoryNetwork } from '../src/memory-network.ts'
@@ -8,7 +9,7 @@ import type { BindOptions } from '../src/node/socket-transport.ts'
 import { udpTcpTransport } from '../src/node/udp-tcp.ts'
 import type { Transport } from '../src/transport.ts'
 import { parseAddress } from '../src/transport.ts'
-import { hasIpv6 } from './ipv6.ts'
+import { hasIpv6, hasLoopbackRange } from './host-network.ts'
 import { Recorder, receive } from './recorder.ts'
 
 const open: (() => unknown)[] = []
@@ -31,7 +32,7 @@ async function start(make: Make, options: BindOptions) {
 }
 type Started = Awaited<ReturnType<typeof start>>
 
-const until = (condition: () => void) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
+const until = (condition: () => void) => vi.waitFor(condition, { timeout: 20_000, interval: 5 })
 
 /** Asserts that both a packet and a stream from `from` reach `to`. */
 async function reaches(from: Started, to: Started, address: string): Promise<void> {
@@ -45,20 +46,20 @@ async function reaches(from: Started, to: Started, address: string): Promise<voi
 }
 
 describe.each(Object.entries(kinds))('%s', (_title, make) => {
-  it('listens on every bind address, using the port assigned to the first', async () => {
+  it.skipIf(!hasLoopbackRange)('listens on every bind address, using the port assigned to the first', async () => {
     const b = await start(make, { bindAddress: ['127.0.0.2', '127.0.0.3'] })
     expect([b.bound, b.advertised]).toEqual([`127.0.0.2:${b.port}`, `127.0.0.2:${b.port}`])
     const a = await start(make, { bindAddress: '127.0.0.1' })
     await reaches(a, b, `127.0.0.2:${b.port}`)
     await reaches(a, b, `127.0.0.3:${b.port}`)
-    await expect(a.transport.dial(`127.0.0.4:${b.port}`, { timeoutMs: 1000 })).rejects.toMatchObject({
+    await expect(a.transport.dial(`127.0.0.4:${b.port}`, { timeoutMs: 10_000 })).rejects.toMatchObject({
       code: 'DIAL_REFUSED',
     })
   })
 
-  it('reports which bind address is in use, and leaves no socket bound', async () => {
+  it.skipIf(!hasLoopbackRange)('reports which bind address is in use, and leaves no socket bound', async () => {
     const taken = createServer()
-    await new Promise<void>((resolve) => taken.listen(0, '127.0.0.3', resolve))
+    await once(taken.listen(0, '127.0.0.3'), 'listening')
     open.push(() => taken.close())
     const bindPort = (taken.address() as { port: number }).port
     await expect(start(make, { bindAddress: ['127.0.0.2', '127.0.0.3'], bindPort })).rejects.toMatchObject({
@@ -71,8 +72,8 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
   })
 
   it('deduplicates bind addresses, and rejects one that a listed wildcard covers', async () => {
-    const b = await start(make, { bindAddress: ['127.0.0.2', '::ffff:127.0.0.2'] })
-    expect(b.bound).toBe(`127.0.0.2:${b.port}`)
+    const b = await start(make, { bindAddress: ['127.0.0.1', '::ffff:127.0.0.1'] })
+    expect(b.bound).toBe(`127.0.0.1:${b.port}`)
     expect(() => make({ bindAddress: ['0.0.0.0', '127.0.0.1'] })).toThrow(
       /127\.0\.0\.1, which 0\.0\.0\.0 already covers/,
     )
@@ -81,7 +82,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
     expect(() => make({ bindAddress: Array.from({ length: 65 }, (_, i) => `127.0.0.${i + 1}`) })).toThrow(/at most 64/)
   })
 
-  it('applies one connection limit across all bind addresses', async () => {
+  it.skipIf(!hasLoopbackRange)('applies one connection limit across all bind addresses', async () => {
     const b = await start(make, { bindAddress: ['127.0.0.2', '127.0.0.3'], maxInboundConnections: 2 })
     const sockets = ['127.0.0.2', '127.0.0.3', '127.0.0.2', '127.0.0.3'].map((host) => connect(b.port, host))
     for (const socket of sockets) open.push(() => socket.on('error', () => {}).destroy())
@@ -129,11 +130,11 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
       await reaches(otherWay, six, six.advertised)
     })
 
-    it('binds :: as IPv6-only when an IPv4 address is also listed', async () => {
+    it.skipIf(!hasLoopbackRange)('binds :: as IPv6-only when an IPv4 address is also listed', async () => {
       const b = await start(make, { bindAddress: ['::', '127.0.0.2'], advertiseAddress: '::1' })
       const a = await start(make, { bindAddress: '127.0.0.1' })
       await reaches(a, b, `127.0.0.2:${b.port}`)
-      await expect(a.transport.dial(`127.0.0.3:${b.port}`, { timeoutMs: 1000 })).rejects.toMatchObject({
+      await expect(a.transport.dial(`127.0.0.3:${b.port}`, { timeoutMs: 10_000 })).rejects.toMatchObject({
         code: 'DIAL_REFUSED',
       })
     })

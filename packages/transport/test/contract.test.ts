@@ -5,7 +5,7 @@ import { memoryNetwork } from '../src/memory-network.ts'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import type { BindOptions } from '../src/node/socket-transport.ts'
 import { udpTcpTransport } from '../src/node/udp-tcp.ts'
-import { hasIpv6 } from './ipv6.ts'
+import { hasIpv6 } from './host-network.ts'
 
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0 }
 const nothing = async () => {}

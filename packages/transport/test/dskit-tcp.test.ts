@@ -54,7 +54,7 @@ async function rawListener(onConnection?: (socket: Socket) => void) {
   return { frames, address: `127.0.0.1:${(server.address() as { port: number }).port}` }
 }
 
-const until = (condition: () => void | Promise<void>) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
+const until = (condition: () => void | Promise<void>) => vi.waitFor(condition, { timeout: 20_000, interval: 5 })
 
 describe('sending packets', () => {
   it('writes the recorded frame byte for byte, then ends the connection', async () => {

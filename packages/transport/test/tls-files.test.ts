@@ -32,7 +32,7 @@ const files = ({ cert, key }: Certificate, authorities = ca.cert): TlsOptions =>
   keyPath: file('key.pem', key),
   caPath: file('ca.pem', authorities),
 })
-const until = (condition: () => void | Promise<void>) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
+const until = (condition: () => void | Promise<void>) => vi.waitFor(condition, { timeout: 20_000, interval: 5 })
 
 describe('tlsProblems', () => {
   it('reports no problems for valid options, including empty strings', () => {

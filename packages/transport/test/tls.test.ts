@@ -42,7 +42,7 @@ async function rawTlsServer(options: NodeTlsOptions, onNames: (sni: string | fal
   return `127.0.0.1:${(server.address() as { port: number }).port}`
 }
 
-const until = (condition: () => void) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
+const until = (condition: () => void) => vi.waitFor(condition, { timeout: 20_000, interval: 5 })
 const dial = async (from: Awaited<ReturnType<typeof start>>, to: string, timeoutMs = 10_000) =>
   receive(await from.transport.dial(to, { timeoutMs }))
 const failure = (dialling: Promise<unknown>) =>

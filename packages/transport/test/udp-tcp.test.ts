@@ -1,5 +1,6 @@
 // Tests the transport that uses UDP and TCP on one port, on loopback.
-import { createSocket } from 'node:dgram'
+import { createSocket, Socket } from 'node:dgram'
+import { once } from 'node:events'
 import { connect, createServer, type Server } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -8,6 +9,7 @@ import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import { bindSharedPort } from '../src/node/socket-transport.ts'
 import { type UdpTcpOptions, udpTcpTransport } from '../src/node/udp-tcp.ts'
 import { parseAddress } from '../src/transport.ts'
+import { hasIpv6, hasLargeDatagrams, hasLoopbackRange } from './host-network.ts'
 import { Recorder } from './recorder.ts'
 
 const open: (() => unknown)[] = []
@@ -22,7 +24,7 @@ async function start(options: UdpTcpOptions = {}) {
   return { transport, seen, ...(await transport.listen(seen)) }
 }
 
-const until = (condition: () => void) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
+const until = (condition: () => void) => vi.waitFor(condition, { timeout: 20_000, interval: 5 })
 
 const occupyTcp = async (port = 0): Promise<number> => {
   const server: Server = createServer()
@@ -78,7 +80,7 @@ describe('listening', () => {
       expect(outcome).toMatchObject({ code: 'ADDRESS_IN_USE', message: expect.stringMatching(/^UDP address/) })
       await occupyTcp(bindPort)
     }
-    await vi.waitFor(attempt, { timeout: 60_000 })
+    await vi.waitFor(attempt, { timeout: 20_000 })
   })
 
   it('on port 0 tries up to ten ports until one is also free for UDP', async () => {
@@ -170,6 +172,16 @@ describe('listening', () => {
     )
   })
 
+  it("enlarges a send buffer of macOS's default size, so that it holds any datagram", async () => {
+    const getSize = vi.spyOn(Socket.prototype, 'getSendBufferSize').mockImplementationOnce(function (this: Socket) {
+      this.setSendBufferSize(9216)
+      return 9216
+    })
+    open.push(() => getSize.mockRestore())
+    await start()
+    expect((getSize.mock.contexts[0] as Socket).getSendBufferSize()).toBeGreaterThanOrEqual(65_507)
+  })
+
   it('reports the actual size of the UDP receive buffer', async () => {
     const { transport } = await start({ receiveBufferBytes: 64 * 1024 })
     expect(transport.stats().detail?.receive_buffer_bytes).toBeGreaterThan(0)
@@ -187,7 +199,7 @@ describe('packets', () => {
     expect(seen.packets).toEqual([])
   })
 
-  it('of the maximum datagram size are delivered', async () => {
+  it.skipIf(!hasLargeDatagrams)('of the maximum datagram size are delivered', async () => {
     const [a, b] = [await start(), await start()]
     a.transport.send(b.advertised, new Uint8Array(65_507).fill(3), 'gossip')
     await until(() => expect(b.seen.packets[0]?.bytes.length).toBe(65_507))
@@ -213,13 +225,13 @@ describe('connections', () => {
     expect(second.closed).toBe(false)
   })
 
-  it('are evicted first from the host that has the most', async () => {
+  it.skipIf(!hasLoopbackRange)('are evicted first from the host that has the most', async () => {
     const { bound, seen } = await start({ maxInboundConnections: 3 })
     const { ip, port } = parseAddress(bound)!
     const dial = async (localAddress: string) => {
       const socket = connect({ host: ip, port, localAddress }).on('error', () => {})
       open.push(() => socket.destroy())
-      await new Promise((resolve) => socket.once('connect', resolve))
+      await once(socket, 'connect')
       return socket
     }
     const member = await dial('127.0.0.2')
@@ -232,14 +244,8 @@ describe('connections', () => {
   })
 })
 
-describe('IPv6', async () => {
-  const available = await new Promise<boolean>((resolve) => {
-    const probe = createServer()
-    probe.once('error', () => resolve(false))
-    probe.listen(0, '::1', () => probe.close(() => resolve(true)))
-  })
-
-  it.skipIf(!available)('works when bound to a specific address', async () => {
+describe.skipIf(!hasIpv6)('IPv6', () => {
+  it('works when bound to a specific address', async () => {
     const [a, b] = [await start({ bindAddress: '::1' }), await start({ bindAddress: '::1' })]
     expect(a.advertised).toMatch(/^\[::1\]:\d+$/)
     a.transport.send(b.advertised, Uint8Array.of(1), 'gossip')
@@ -248,7 +254,7 @@ describe('IPv6', async () => {
     expect(stream.remote).toBe(b.advertised)
   })
 
-  it.skipIf(!available)('bound to all interfaces exchanges traffic with IPv4 peers', async () => {
+  it('bound to all interfaces exchanges traffic with IPv4 peers', async () => {
     const both = await start({ bindAddress: '::', advertiseAddress: '127.0.0.1' })
     const four = await start()
     four.transport.send(both.advertised, Uint8Array.of(1), 'gossip')

@@ -92,7 +92,7 @@ describe.each(libraries)('$vectors: compression', (library) => {
     }
   })
 
-  it('the decompressed size limit matches the recorded vectors', { timeout: 120_000 }, () => {
+  it('the decompressed size limit matches the recorded vectors', () => {
     const lines = of(library, 'limit')
     const disagreeing = lines.filter(({ in: fields, out }) => {
       const ours = once('limit', fields.input, (input) => {
