@@ -80,25 +80,29 @@ export class SuiteRunner {
     return sum('failed') === 0
   }
 
-  async #attempt({ shown = LINES_SHOWN, run, node = this.#node }, heading, command) {
+  async #attempt({ shown = LINES_SHOWN, run, node = this.#node, maySkip = false }, heading, command) {
     const started = Date.now()
     const { status, output, reports } = await execute(command, { cwd: this.#cwd, node })
     for (const file of reports.flatMap(({ files }) => files)) this.executedFiles.add(file)
-    const { passed, failed } = countsOf(output, status)
+    const { passed, failed } = countsOf(output, status, maySkip)
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
     this.#print(`\n=== ${heading}: ${command} (Node.js ${node})`)
     this.#print(lines.slice(failed === 0 ? -shown : 0).join('\n'))
     this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
     if (failed === 0) return { passed, failed, seconds, titles: [], files: [], mayRetry: false }
-    const { titles, ...rest } = reports.length > 0 ? failuresOfVitest(reports) : failuresOfScript(output, failed)
+    const { titles, ...rest } =
+      reports.length > 0 ? failuresOfVitest(reports, maySkip) : failuresOfScript(output, failed)
     return { passed, failed, seconds, titles: titles.length > 0 ? [...new Set(titles)] : [run], ...rest }
   }
 }
 
-/** @param {import('./reporter.mjs').Report[]} reports */
-function failuresOfVitest(reports) {
-  const failures = reports.flatMap((report) => report.failures)
+/**
+ * @param {import('./reporter.mjs').Report[]} reports
+ * @param {boolean} maySkip
+ */
+function failuresOfVitest(reports, maySkip) {
+  const failures = reports.flatMap((report) => report.failures).filter(({ isSkipped }) => !(maySkip && isSkipped))
   // The global set-up installs and builds programs. When it fails, no assertion has run yet.
   const hasSetupFailed = reports.some((report) => report.files.length === 0)
   return {
@@ -116,12 +120,13 @@ function failuresOfScript(output, failedCount) {
 const withFiles = (command, files) =>
   [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
 
-function countsOf(output, status) {
+function countsOf(output, status, maySkip) {
   const total = { passed: 0, failed: 0 }
   for (const [, line] of output.matchAll(/^\s*Tests\s+(.*)$/gm)) {
     total.passed += Number(/(\d+) passed/.exec(line)?.[1] ?? 0)
+    total.failed += Number(/(\d+) failed/.exec(line)?.[1] ?? 0)
     // A skipped test verifies nothing, so it counts as failed.
-    total.failed += Number(/(\d+) failed/.exec(line)?.[1] ?? 0) + Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
+    if (!maySkip) total.failed += Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
   }
   for (const [, passed, failed] of output.matchAll(/^(\d+) passed, (\d+) failed$/gm)) {
     total.passed += Number(passed)

@@ -11,6 +11,7 @@ import { OLDEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {boolean} [hasFullRun] Whether the nightly stage repeats it with `HEARSAY_TEST_RUNS=full`.
+ * @property {boolean} [maySkip] Whether its tests may skip themselves, because another suite runs all of them.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
 
@@ -52,6 +53,9 @@ const check = [
 /** The interop tests that start etcd. */
 const withEtcd = ['doctor-stores', 'harmless', 'ring-store-failures', 'ring-stores', 'server-files', 'store-settings']
 
+/** A shell expression for the test files that name a loopback address or use sockets directly. */
+const socketTests = `$(git grep -lE '127[.]0[.]|node:(net|dgram)' -- 'apps/*.test.ts' 'packages/*.test.ts')`
+
 /** Suites with real programs. Long ones come first, so that the lanes finish together. */
 const interop = [
   ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
@@ -62,6 +66,11 @@ const interop = [
     { name: 'real processes', run: 'npx vitest run --root tests/deployment', hasFullRun: true },
     { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
     { name: 'programs of released commits', run: 'npm run test:released', hasFullRun: true },
+    {
+      name: 'socket tests on a Mac-like network',
+      run: `node tests/platforms/mac-like.mjs npm test -- --maxWorkers=2 ${socketTests}`,
+      maySkip: true,
+    },
     { name: 'browser', run: 'node tests/browser/main.mjs' },
     { name: 'layout of the manual', run: 'node tests/browser/manual.mjs' },
     { name: 'rooms in a browser', run: 'npx vitest run --root tests/browser/rooms', hasFullRun: true },
@@ -99,6 +108,7 @@ const nightly = [
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
   ]),
   ...inLane('batch', [
+    { name: 'Node.js for Windows under Wine', run: 'node tests/platforms/wine.mjs', shown: 40 },
     { name: 'ways to install', run: 'node tests/packages/installs.mjs', shown: 70 },
     ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
       explore(`${args} --workers 1`),

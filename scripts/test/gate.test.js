@@ -28,7 +28,7 @@ const PRELUDE = `
 `
 
 /** Runs the gate on one suite of these files. Resolves with the summary and with how often the suite ran. */
-async function gate(files, { lane = 'waiting', globalSetup = [] } = {}) {
+async function gate(files, { lane = 'waiting', globalSetup = [], maySkip } = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-gate-test-'))
   try {
     symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'), 'junction')
@@ -43,7 +43,7 @@ async function gate(files, { lane = 'waiting', globalSetup = [] } = {}) {
       writeFileSync(join(cwd, name), name.endsWith('.test.js') ? PRELUDE + code : code)
     const lines = []
     const runner = new SuiteRunner({ cwd, print: (line) => lines.push(line) })
-    await runner.run({ name: 'suite', run: 'npm test', lane })
+    await runner.run({ name: 'suite', run: 'npm test', lane, maySkip })
     await runner.retry()
     lines.length = 0
     const hasPassed = runner.summarize()
@@ -136,6 +136,11 @@ describe.concurrent('the gate', () => {
     expect(rest).toEqual({ hasPassed: false, runs: 1 })
     expect(lines.slice(0, 2)).toEqual(['0 flaky', expect.stringMatching(/^failed: suite: a\.test\.js/)])
     expect(lines.at(-1)).toMatch(/^0 passed, [1-9] failed$/)
+  })
+
+  it('neither counts nor names a skipped test of a suite that may skip', async () => {
+    const { lines } = await gate({ 'a.test.js': `it.skip('a', () => {}); ${twoHolders}` }, { maySkip: true })
+    expect(lines).toEqual(['0 flaky', 'failed: suite: a.test.js > has one holder', '0 passed, 1 failed'])
   })
 
   it('does not retry suites in the computing lane', async () => {
