@@ -71,6 +71,7 @@ const interop = [
       run: `node tests/platforms/mac-like.mjs npm test -- --maxWorkers=2 ${socketTests}`,
       maySkip: true,
     },
+    { name: 'lazy loading on Node.js 22.2', run: 'node tests/platforms/without-get-builtin-module.mjs' },
     { name: 'browser', run: 'node tests/browser/main.mjs' },
     { name: 'layout of the manual', run: 'node tests/browser/manual.mjs' },
     { name: 'rooms in a browser', run: 'npx vitest run --root tests/browser/rooms', hasFullRun: true },

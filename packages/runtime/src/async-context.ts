@@ -7,7 +7,10 @@ interface Scope {
   runInAsyncScope<A, B, T>(run: (a: A, b: B) => T, self?: undefined, a?: A, b?: B): T
 }
 
-/** `node:async_hooks`, loaded without an import so that this package also works outside Node.js. */
+/**
+ * `node:async_hooks`, loaded without an import so that this package also works outside Node.js. There, and on
+ * Node.js 22.2, it is missing, and work stays in its caller's context.
+ */
 const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks')
 
 /** The descriptions of the symbols under which an `AsyncResource` keeps its context: before Node.js 24, and since. */
@@ -53,6 +56,7 @@ export type Detached = <A, B, T>(run: (a: A, b: B) => T, a: A, b: B) => T
 
 /** Returns a variant of {@link detached} whose context contains only `store` in `storage`. */
 export function detachedWith<S>(storage: { run<T>(store: S, run: () => T): T }, store: S): Detached {
+  if (hooks === undefined) return (run, a, b) => storage.run(store, () => run(a, b))
   const scope = detached(() => storage.run(store, newScope))
   return (run, a, b) =>
     (areScopesMutable ? scope.runInAsyncScope(newScope) : scope).runInAsyncScope(run, undefined, a, b)
