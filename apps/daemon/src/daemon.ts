@@ -264,7 +264,8 @@ function tokenGenerator(id: string, values: Config['values']) {
 const transportErrors: Readonly<Record<string, string>> = {
   ADDRESS_IN_USE: 'the port is in use; choose another one with -memberlist.bind-port (0 picks a free one)',
   ADDRESS_NOT_AVAILABLE: 'this machine has no such address; choose another one with -memberlist.bind-addr',
-  PERMISSION_DENIED: 'permission denied; choose a port above 1023 with -memberlist.bind-port',
+  PERMISSION_DENIED:
+    'permission denied: the port is below 1024, or the system has reserved it; choose another one with -memberlist.bind-port',
   NO_ADVERTISABLE_ADDRESS:
     'this machine has no address in this IP family that other members could reach; listen on IPv4 and IPv6 with -memberlist.bind-addr=::',
 }

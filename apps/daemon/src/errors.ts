@@ -38,7 +38,10 @@ const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sent
     'HTTP_ADDRESS_IN_USE',
     'the port is in use; choose another one with -server.http-listen-port (0 picks a free one)',
   ],
-  EACCES: ['HTTP_PERMISSION_DENIED', 'permission denied; choose a port above 1023 with -server.http-listen-port'],
+  EACCES: [
+    'HTTP_PERMISSION_DENIED',
+    'permission denied: the port is below 1024, or the system has reserved it; choose another one with -server.http-listen-port',
+  ],
   EADDRNOTAVAIL: [
     'HTTP_ADDRESS_NOT_AVAILABLE',
     'this machine has no such address; choose another one with -server.http-listen-address',
