@@ -160,13 +160,17 @@ it("a handler's unexpected error is logged with its stack in the handler's proce
 
 it('a handler that rejects because its signal aborted is not counted as failed', async () => {
   const [a, b] = await cluster('a', 'b')
-  let stopped = 0
-  const slow = (_: unknown, { signal }: { readonly signal: AbortSignal }) =>
-    new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason))).finally(() => stopped++)
-  for (const node of [a!, b!]) node.handle('slow', slow)
-  for (const name of ['a', 'b'])
-    await expect(a!.request(name, 'slow', 1, { timeoutMs: 20 })).rejects.toMatchObject({ code: 'TIMEOUT' })
-  await soon(() => expect(stopped).toBe(2))
+  for (const node of [a!, b!]) {
+    let handlerSignal: AbortSignal | undefined
+    node.handle('slow', (_, { signal }) => {
+      handlerSignal = signal
+      return new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
+    })
+    // A request that times out while it is still queued is never sent, and so has no handler to abort.
+    for (let timeoutMs = 20; handlerSignal === undefined; timeoutMs *= 2)
+      await expect(a!.request(node.name, 'slow', 1, { timeoutMs })).rejects.toMatchObject({ code: 'TIMEOUT' })
+    await soon(() => expect(handlerSignal?.aborted).toBe(true))
+  }
   await new Promise(setImmediate)
   for (const node of [a!, b!]) expect(node.metrics().messaging.drops.get('HANDLER_FAILED')).toBeUndefined()
 })

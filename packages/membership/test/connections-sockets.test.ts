@@ -1,5 +1,6 @@
 // Connections over real sockets: both transports, with TLS, and in a cluster with a label and keys.
-import { connect } from 'node:net'
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
 import { type TcpOptions, type Transport, tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -99,10 +100,15 @@ it.each([
     connections.push(...some.map((connection) => connection!))
   }
   const port = Number(a.address.split(':')[1])
-  const strangers = Array.from({ length: 1100 }, () => connect({ host: '127.0.0.1', port }).on('error', () => {}))
-  await Promise.all(strangers.map((socket) => new Promise((resolve) => socket.once('connect', resolve))))
+  const strangers: Socket[] = []
+  // One at a time, because the accept queue of macOS holds only 128 connections.
+  while (strangers.length < 1100) {
+    const socket = connect({ host: '127.0.0.1', port }).on('error', () => {})
+    strangers.push(socket.resume())
+    await once(socket, 'connect')
+  }
   // The oldest foreign connection is evicted.
-  await new Promise((resolve) => strangers[0]!.resume().once('close', resolve))
+  await expect.poll(() => strangers[0]!.closed).toBe(true)
   const answers = await Promise.all(connections.map((connection, index) => exchange(connection, Uint8Array.of(index))))
   expect(answers.map(([byte]) => byte)).toEqual(connections.map((_, index) => index & 255))
   expect(opened).toHaveLength(1100)

@@ -183,8 +183,9 @@ describe('messages', () => {
     members.add('b')
     await a.send('b', text('first'))
     members.links[0]!.far.stalled = true
+    const writesBefore = members.links[0]!.written.length
     const lost = a.send('b', text('lost'))
-    await new Promise((resolve) => setTimeout(resolve, 5))
+    await expect.poll(() => members.links[0]!.written.length).toBeGreaterThan(writesBefore)
     members.links[0]!.far.destroy()
     await expect(lost).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
     await a.send('b', text('second'))

@@ -320,10 +320,13 @@ describe('streams', () => {
   })
 
   it('are not subject to the packet timeouts', async () => {
-    const { bound, seen } = await start({ firstByteTimeoutMs: 30, receiveIdleTimeoutMs: 30, receiveTotalTimeoutMs: 30 })
+    const { bound, seen } = await start()
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    open.push(() => vi.useRealTimers())
     const { socket } = raw(bound)
     socket.write('\x02a')
-    await new Promise((resolve) => setTimeout(resolve, 120))
+    await until(() => expect(seen.streams).toHaveLength(1))
+    vi.advanceTimersByTime(3_600_000)
     socket.end('b')
     await until(() => expect(text(seen.streams[0]!)).toBe('ab'))
   })
