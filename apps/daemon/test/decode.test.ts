@@ -233,7 +233,8 @@ describe('invalid arguments to hearsay decode', () => {
   it('include a file that is too large or endless', async () => {
     const large = file('large', '')
     truncateSync(large, MAX_INPUT_BYTES + 1)
-    for (const path of [large, '/dev/zero'])
+    const endless = process.platform === 'win32' ? [] : ['/dev/zero']
+    for (const path of [large, ...endless])
       expect(await decode(['--file', path])).toEqual({
         status: 2,
         out: '',

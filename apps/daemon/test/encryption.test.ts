@@ -136,7 +136,9 @@ describe('encryption flag errors', () => {
     ['-memberlist.encryption-key-file=', 'is empty; omit the flag if there is no file'],
     ['-memberlist.encryption-key-file=/nowhere/at/all', 'there is no file /nowhere/at/all'],
     [`-memberlist.encryption-key-file=${scratch}`, `${scratch} is not a regular file`],
-    ['-memberlist.encryption-key-file=/dev/zero', '/dev/zero is not a regular file'],
+    ...(process.platform === 'win32'
+      ? []
+      : [['-memberlist.encryption-key-file=/dev/zero', '/dev/zero is not a regular file']]),
     [`-memberlist.encryption-key-file=${base64(one)}`, 'the name looks like a key'],
     ['-memberlist.allowed-cidr=', 'is empty; omit the flag to allow any network'],
     ['-memberlist.allowed-cidr=10.0.0.1', '10.0.0.1/32'],
@@ -200,7 +202,9 @@ describe('a key file', () => {
 
   it('that cannot be read is reported with the error code of the system', () => {
     const path = join(file('plain', ''), 'keys')
-    expect(readKeyFile(path).problems).toEqual([`cannot read ${path} (ENOTDIR)`])
+    // Windows reports a path below a file as missing.
+    const problem = process.platform === 'win32' ? `there is no file ${path}` : `cannot read ${path} (ENOTDIR)`
+    expect(readKeyFile(path).problems).toEqual([problem])
   })
 })
 

@@ -157,7 +157,7 @@ describe('the runtime configuration', () => {
       '',
       'multi_kv_config: {primary: memberlist}',
     ].map(fileWith)
-    const yaml = `runtime_config: {file: "${files.join()}"}`
+    const yaml = `runtime_config: {file: ${JSON.stringify(files.join())}}`
     expect(configOf(yaml).runtimeConfigFiles).toEqual([])
     const { runtimeConfigFiles = [] } = configOf(yaml, [
       '-ring.store=multi',

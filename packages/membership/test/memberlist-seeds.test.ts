@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import type { MemberlistOptions } from '../src/options.ts'
-import { MAX_REMEMBERED_SEEDS } from '../src/protocol/tuning.ts'
+import { lan, MAX_REMEMBERED_SEEDS } from '../src/protocol/tuning.ts'
 import { brisk, World } from './virtual-world.ts'
 
 const tuning = { ...brisk, rejoin: { intervalMs: 1000, forgetAfterMs: 2000 } }
@@ -104,7 +104,13 @@ describe('a member that is alone', () => {
 })
 
 describe('a member that is not alone', () => {
-  const calm = { ...brisk, rejoin: { intervalMs: 30_000, forgetAfterMs: 60_000 } }
+  // Minutes pass in these tests, and every timer costs a turn of the real event loop.
+  const calm = {
+    ...brisk,
+    probe: lan.probe,
+    gossip: { ...brisk.gossip, intervalMs: lan.gossip.intervalMs },
+    rejoin: { intervalMs: 30_000, forgetAfterMs: 60_000 },
+  }
 
   it('resolves a seed name every 30 s, and finds new members there within 35 s', async () => {
     const { world, network, a, asked } = await alone({ tuning: calm })

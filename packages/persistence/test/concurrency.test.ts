@@ -53,7 +53,8 @@ describe('data directories that are opened concurrently', () => {
 
   it('fail to open if a parent is a file', async () => {
     await writeFile(join(root, 'file'), '')
-    await expect(dataDirAt(join(root, 'file', 'a')).open()).rejects.toMatchObject({ code: 'ENOTDIR' })
+    const code = process.platform === 'win32' ? 'EEXIST' : 'ENOTDIR'
+    await expect(dataDirAt(join(root, 'file', 'a')).open()).rejects.toMatchObject({ code })
   })
 })
 
