@@ -35,7 +35,9 @@ async function bundleCommands(): Promise<void> {
     banner: { js: REQUIRE_BANNER },
     metafile: true,
   })
-  const folders = Object.keys(metafile.inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
+  const folders = Object.keys(metafile.inputs).flatMap(
+    (path) => /^.*node_modules\/(?!@hearsay\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? [],
+  )
   writeFileSync('dist/THIRD-PARTY-LICENSES.txt', [...new Set(folders)].map(licenseOf).sort().join('\n\n'))
 }
 
