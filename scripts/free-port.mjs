@@ -30,7 +30,8 @@ async function isFree(port, host) {
   try {
     await once(server.listen(port, host), 'listening')
   } catch (error) {
-    if (error.code === 'EADDRINUSE') return false
+    // Windows denies the ports that it has reserved.
+    if (error.code === 'EADDRINUSE' || (error.code === 'EACCES' && process.platform === 'win32')) return false
     throw error
   }
   server.close()

@@ -54,7 +54,7 @@ if (command === 'demo' && process.env.npm_config_once === 'true') args.push('--o
 await main()
 
 async function main() {
-  requireNode(20, 19)
+  requireNode()
   if (command === 'install') return install()
   const program = programs[command]
   const suite = suites[command]
@@ -71,12 +71,11 @@ async function main() {
   }
 }
 
-function requireNode(major, minor) {
-  const [haveMajor, haveMinor] = process.versions.node.split('.').map(Number)
-  if (haveMajor < major || (haveMajor === major && haveMinor < minor))
-    fail(
-      `hearsay needs Node ${major}.${minor} or newer; this is ${process.versions.node}. Install a newer Node and try again.`,
-    )
+function requireNode() {
+  const { node } = process.versions
+  const [major, minor] = node.split('.').map(Number)
+  if (major > 22 || (major === 22 && minor >= 2) || (major === 20 && minor >= 19)) return
+  fail(`hearsay needs Node.js 20.19, or 22.2 or newer; this is ${node}. Install a newer version and try again.`)
 }
 
 function requireGo() {
