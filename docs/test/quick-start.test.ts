@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -61,12 +62,16 @@ it('the README’s replicas share members, a counter and a ring when the second 
   await expect.poll(() => call('3001', '/favicon.ico'), patiently).toMatchObject({ views: 1 })
   expect(await call('3001')).toEqual({ ...reply, views: 2 })
 
+  // A browser opens a spare connection and sends nothing on it, and `server.close()` alone would wait for it.
+  const spare = connect(ports.get('3001')!, '127.0.0.1').on('error', () => {})
+  await once(spare, 'connect')
+
   const witness = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [`127.0.0.1:${ports.get('7947')}`] })
   onTestFinished(() => witness.close())
   await witness.announce()
   const left: string[] = []
   witness.on('member', ({ type, member }) => type === 'leave' && left.push(member.address))
   second.kill('SIGINT')
-  expect(await once(second, 'exit')).toEqual([0, null])
+  expect(await once(second, 'exit', { signal: AbortSignal.timeout(20_000) })).toEqual([0, null])
   await expect.poll(() => left, patiently).toEqual([`127.0.0.1:${ports.get('7947')}`])
 }, 250_000)

@@ -52,6 +52,7 @@ io.on('connection', (socket) => {
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {
+    setTimeout(() => server.closeAllConnections(), 1000).unref() // browsers keep spare connections open
     await io.close()
     await node.leave()
   })
