@@ -425,6 +425,7 @@ describe('a CLI error', () => {
     [['keygen', '--bytes', '33'], /16, 24, 32/],
     [['members', '--token-file', '/nowhere/at/all'], /--token-file/],
     [['run', '-nonsense'], /-nonsense/],
+    [['run', '-memberlist', '.bind-port=0'], /PowerShell.*write --memberlist\.bind-port/],
     [['run', '-server.http-listen-port=8080', '-nonsense'], /-nonsense.*\n-server\.http-listen-port: .*hearsayd/],
   ])('for %j is one line, with exit status 2', async (argv, message) => {
     const { status, err, out } = await run(argv)

@@ -299,7 +299,10 @@ export function readArguments(
       const meant = suggestedFlag(table, name)
       const message = ofOthers(name, meant !== undefined)
       const hint = meant ? `did you mean -${meant}?` : '-help lists all of them'
-      if (message !== undefined) elsewhere.push({ setting: flag, problem: { flag, message } })
+      const joined = name + (argv[index + 1]?.match(/^\.[^=]+/)?.[0] ?? '')
+      if (Object.hasOwn(table, joined))
+        problems.push({ flag, message: `no such flag; PowerShell splits -${joined} at the dot, so write --${joined}` })
+      else if (message !== undefined) elsewhere.push({ setting: flag, problem: { flag, message } })
       else problems.push({ flag, message: `no such flag; ${hint}` })
       // The next argument is most likely the value of this flag, and not another mistake.
       if (attached === undefined && argv[index + 1] !== undefined && !argv[index + 1]!.startsWith('-')) index++
