@@ -1,6 +1,14 @@
 /** The options of `shardedState`, with their checks and defaults. */
 import { isAsyncFunction } from 'node:util/types'
-import { given, type Logger, loggerOf, OptionProblems, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import {
+  given,
+  type Logger,
+  loggerOf,
+  OptionProblems,
+  type ProblemLogger,
+  shown,
+  ThrottledLogger,
+} from '@hearsay/runtime'
 import {
   type Checks,
   callable,
@@ -47,6 +55,11 @@ export interface ShardedStateOptions<
   readonly durable?: boolean | undefined
   /** The methods that callers can invoke on a key. Arguments and results are plain data. */
   readonly methods: M
+  /**
+   * With `durable`, the methods that may be answered from memory. Every other call that changes nothing is checked
+   * against the row. Default: those that return a value and have not changed a state on their host.
+   */
+  readonly reads?: readonly string[] | undefined
   /** Converts the state to plain data or bytes for a handover. Default: the state is plain data. */
   readonly snapshot?: ((state: State) => Snapshot) | undefined
   /**
@@ -96,7 +109,7 @@ export interface ShardedClientOptions
 
 type AnyOptions = ShardedStateOptions<object, Methods<object>, unknown>
 
-export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' | 'restore' | 'onConflict'> {
+export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' | 'restore' | 'onConflict' | 'reads'> {
   readonly name: string
   readonly methods: ReadonlyMap<string, (state: object, ...args: unknown[]) => unknown>
   readonly host: boolean
@@ -139,6 +152,7 @@ const isMethods = (value: unknown): boolean => {
 const clientChecks: Checks<AnyOptions> = {
   load: callable,
   methods: must("an object of functions, none of them named 'then'", isMethods),
+  reads: must('an array of method names', Array.isArray),
   ...each(['save', 'onConflict'], callable),
   ...each(
     ['snapshot', 'restore'],
@@ -164,6 +178,13 @@ const hostChecks: Checks<AnyOptions> = {
   methods: required(clientChecks.methods),
 }
 
+function checkReads(problems: OptionProblems, { reads = [], methods, durable }: AnyOptions): void {
+  problems.require(durable !== undefined, 'durable', 'is required with reads')
+  const names = Object.keys(methods ?? {})
+  for (const name of reads)
+    problems.require(names.includes(name), 'reads', `lists ${shown(name)}, which is not in methods`)
+}
+
 /** Throws CONFIG_INVALID, listing every problem. */
 export function settingsOf(node: unknown, name: string, options: AnyOptions): Settings {
   const problems = new OptionProblems()
@@ -179,6 +200,7 @@ export function settingsOf(node: unknown, name: string, options: AnyOptions): Se
         `is required with ${option}`,
       )
     problems.require(!options.snapshot || options.restore !== undefined, 'restore', 'is required with snapshot')
+    if (Array.isArray(options.reads) && options.host !== false) checkReads(problems, options)
   }
   throwIfAny(problems, (message) => new ShardingError('CONFIG_INVALID', `shardedState: ${message}`))
   const { logger = loggerOfNode(node), methods = {}, system = nodeSystem, ...rest } = options

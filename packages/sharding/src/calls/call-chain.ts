@@ -1,5 +1,6 @@
 /** Tracks which method is making a call, so that a call cycle back to the same key fails instead of deadlocking. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { onStoredRow, type RowVersionGuard } from '../copies/row-versions.ts'
 import { ShardingError } from '../errors.ts'
 
 let lastFrameId = 0
@@ -25,6 +26,9 @@ export class Frame {
   isDiscarding = false
   /** For a `save`, the invocations whose calls are queued behind it. */
   blocked: readonly string[] = []
+  /** Whether the callback has used the ready-made storage. */
+  hasStoredRow = false
+  rowVersion: RowVersionGuard | undefined
 
   constructor(source: CallSource, invocation: Frame['invocation']) {
     this.source = source
@@ -56,6 +60,13 @@ export function runningFrame(): Frame | undefined {
   const frame = frames.getStore()
   return frame?.isFinished ? undefined : frame
 }
+
+onStoredRow((row) => {
+  const frame = runningFrame()
+  if (frame === undefined) return
+  frame.hasStoredRow = true
+  frame.rowVersion?.stored(row)
+})
 
 /** The result of {@link methodContext}. */
 export interface MethodContext {

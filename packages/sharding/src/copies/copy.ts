@@ -67,6 +67,8 @@ export class Copy {
   hasUnreadSave = false
   /** Whether a failed save has left the row uncertain, so that even a state that equals the base has to be saved. */
   isUnconfirmed = false
+  /** Whether the state is known to belong to the ready-made storage. */
+  hasRowVersion = false
 
   private constructor(key: string, [origin, ageMs, callCount]: Lineage, settings: Settings) {
     this.#key = key
@@ -100,6 +102,7 @@ export class Copy {
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.wasSaved = history?.wasSaved === true
     copy.hasUnreadSave = history?.hasUnreadSave === true
+    copy.hasRowVersion = history?.hasRowVersion === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
     copy.#hasTimedOut = copy.hasUnsettledSave
@@ -134,6 +137,7 @@ export class Copy {
       wasSaved: this.wasSaved || undefined,
       hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
+      hasRowVersion: this.hasRowVersion || undefined,
     }
     return [key, this.#bytes!, lineage, history]
   }

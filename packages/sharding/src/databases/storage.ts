@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto'
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import { type OptionProblems, shown } from '@hearsay/runtime'
-import { type Check, callable, checkOptions, required, throwIfAny } from '@hearsay/runtime/internal'
-import { decodeSnapshot, encodeSnapshot } from '../copies/snapshots.ts'
+import { type Check, callable, checkOptions, codeOf, messageOf, required, throwIfAny } from '@hearsay/runtime/internal'
+import { announceRow, markReadyMade, type RowVersion } from '../copies/row-versions.ts'
+import { decodeSnapshot, encodeSnapshot, UnsupportedValueError } from '../copies/snapshots.ts'
 import { ShardingError } from '../errors.ts'
 
 /** Options of {@link postgresStorage} and {@link sqliteStorage}. */
@@ -12,14 +13,6 @@ export interface StorageOptions<State extends object> {
   readonly table: string
   /** Returns the state of a key that has no row, as a plain object. It is stored once a method has changed it. */
   readonly initial: (key: string) => State | Promise<State>
-}
-
-/** The properties that a storage adds to each state. They move with the key, and only `save` may change them. */
-export interface RowVersion {
-  /** Number of saves of the key. */
-  readonly _version: number
-  /** Random id of the latest save, or empty before the first. Unlike a version, it does not recur after a restore. */
-  readonly _etag: string
 }
 
 /** The `load` and `save` options of {@link shardedState}. */
@@ -38,10 +31,14 @@ export interface Table {
   readonly name: string
   /** Returns the placeholder of a parameter, counted from 1. Each occurs once in a statement, and in order. */
   readonly parameter: (position: number) => string
+  /** The select list for the version, the etag and the state, in that order. */
+  readonly columns: string
   readonly read: Query
   /** Resolves after the commit, with the number of rows written. */
   write(sql: string, values: unknown[]): Promise<number>
   isMissing(error: unknown): boolean
+  /** Whether an error shows that the table has other columns or constraints than `create` gives it. */
+  isIncompatible(error: unknown): boolean
   create(): Promise<unknown>
 }
 
@@ -49,15 +46,19 @@ export interface Table {
 interface Row {
   readonly version: number | bigint | string
   readonly etag: string
-  readonly state: Uint8Array | ArrayBuffer
+  /** A string is hexadecimal. */
+  readonly state: Uint8Array | ArrayBuffer | string
 }
+
+const TABLE_REMEDY = 'Set `table` to an unused name, or write your own load and save for this table'
+const STATE_REMEDY = 'The storage does not use snapshot and restore: wrap its load and save to convert the state'
 
 export function tableStorage<State extends object>(
   table: Table,
   initial: StorageOptions<State>['initial'],
 ): StateStorage<State> {
   const { name, parameter: $ } = table
-  const select = `SELECT version, etag, state FROM ${name} WHERE key = ${$(1)}`
+  const select = `SELECT ${table.columns} FROM ${name} WHERE key = ${$(1)}`
   const insert = `INSERT INTO ${name} (version, etag, state, key) VALUES (${$(1)}, ${$(2)}, ${$(3)}, ${$(4)})
     ON CONFLICT (key) DO NOTHING`
   const update = `UPDATE ${name} SET version = ${$(1)}, etag = ${$(2)}, state = ${$(3)}
@@ -67,14 +68,34 @@ export function tableStorage<State extends object>(
 
   async function read(key: string): Promise<Row | undefined> {
     const rows = await table.read(select, [key]).catch(async (error: unknown) => {
-      if (!table.isMissing(error)) throw error
+      if (!table.isMissing(error)) rethrow(error)
       creation ??= table.create().finally(() => {
         creation = undefined
       })
       await creation
       return table.read(select, [key])
     })
-    return rows[0] as Row | undefined
+    if (rows[0] === undefined) return undefined
+    // By position, because a client may rename columns.
+    const [version, etag, state] = Object.values(rows[0] as object)
+    if (typeof etag === 'string') return { version, etag, state }
+    throw new TypeError(
+      `the etag in ${name} was read as ${shown(etag)}. The storage needs a text column, and a client without custom type parsers for text`,
+    )
+  }
+
+  function decode({ state }: Row): unknown {
+    try {
+      return decodeSnapshot(new Uint8Array(typeof state === 'string' ? Buffer.from(state, 'hex') : state))
+    } catch (cause) {
+      throw new TypeError(`the table ${name} has a row that the storage did not write. ${TABLE_REMEDY}`, { cause })
+    }
+  }
+
+  function rethrow(cause: unknown): never {
+    if (!table.isIncompatible(cause)) throw cause
+    const message = `the table ${name} has other columns than the storage needs (${messageOf(cause)}). ${TABLE_REMEDY}`
+    throw Object.assign(new Error(message, { cause }), { code: codeOf(cause) })
   }
 
   /**
@@ -86,18 +107,20 @@ export function tableStorage<State extends object>(
       if ((await table.write(sql, values)) > 0) return true
     } catch (error) {
       if ((await read(key).catch(() => undefined))?.etag === etag) return true
-      throw error
+      rethrow(error)
     }
     return (await read(key))?.etag === etag
   }
 
-  return {
+  const storage: StateStorage<State> = {
     async load(key) {
       assertStorableKey(key)
       const row = await read(key)
       // The initial state is copied, so that keys share no object.
-      const bytes = row ? new Uint8Array(row.state) : encodeSnapshot(asRecord(await initial(key)))
-      return { ...(decodeSnapshot(bytes) as State), _version: Number(row?.version ?? 0), _etag: row?.etag ?? '' }
+      const data = row ? decode(row) : decodeSnapshot(encode(asRecord(await initial(key))))
+      const state = { ...(data as State), _version: Number(row?.version ?? 0), _etag: row?.etag ?? '' }
+      announceRow({ key, state })
+      return state
     },
 
     async save(key, state) {
@@ -106,14 +129,16 @@ export function tableStorage<State extends object>(
       if (!Number.isSafeInteger(_version) || typeof _etag !== 'string')
         throw new TypeError('the state has lost its _version or _etag. Methods, snapshot and restore must keep both')
       const next: RowVersion = { _version: _version + 1, _etag: randomUUID() }
-      const values = [next._version, next._etag, Buffer.from(encodeSnapshot(data)), key]
+      const values = [next._version, next._etag, Buffer.from(encode(data)), key]
       const isSaved = await (_version === 0
         ? write(key, next._etag, insert, values)
         : write(key, next._etag, update, [...values, _version, _etag]))
-      if (isSaved) Object.assign(state, next)
+      if (isSaved) announceRow({ key, state: Object.assign(state, next) })
       return isSaved
     },
   }
+  for (const callback of [storage.load, storage.save]) markReadyMade(callback)
+  return storage
 }
 
 /** Databases reject or cut text at a NUL, and replace a lone surrogate, which would give two keys one row. */
@@ -129,7 +154,17 @@ function asRecord<State>(state: State): State {
   // The length of the prototype chain recognizes plain objects of any realm.
   const isObject = typeof state === 'object' && state !== null
   if (isObject && Object.getPrototypeOf(Object.getPrototypeOf(state) ?? state) === null) return state
-  throw new TypeError(`a stored state must be a plain object, such as { items: [] }, not ${shown(state)}`)
+  throw new TypeError(
+    `a stored state must be a plain object, such as { items: [] }, not ${shown(state)}. ${STATE_REMEDY}`,
+  )
+}
+
+function encode(data: object): Uint8Array {
+  try {
+    return encodeSnapshot(data)
+  } catch (error) {
+    throw error instanceof UnsupportedValueError ? new TypeError(`${error.problem}. ${STATE_REMEDY}`) : error
+  }
 }
 
 export const quoted = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`

@@ -4,6 +4,7 @@ import { Fifo } from '@hearsay/runtime'
 import { detached, inCurrentContext, isThenable, messageOf } from '@hearsay/runtime/internal'
 import { type CallSource, Frame, frames, prefixOf } from '../calls/call-chain.ts'
 import type { Copy } from '../copies/copy.ts'
+import { RowVersionGuard } from '../copies/row-versions.ts'
 import { isOutline } from '../copies/snapshots.ts'
 import { holderError } from '../errors.ts'
 import type { CallReply, Refusal } from '../protocol.ts'
@@ -11,14 +12,16 @@ import type { Checkpoints } from '../storage/checkpoints.ts'
 import { assertCurrent, commit, dropIfDoubtful } from '../storage/durable.ts'
 import { KeyStore, RefusedError, type StoreHost } from '../storage/key-store.ts'
 import { inTime, TimeoutError } from '../time-limit.ts'
+import type { MethodKinds } from './method-kinds.ts'
 
 export interface EntryHost extends StoreHost {
   readonly counters: { calls: number }
   readonly checkpoints: Checkpoints
   /** The duration of each method whose latest call was long enough to delay a save beyond its deadline. */
   readonly slowMethods: Map<unknown, number>
-  /** The methods that are known to have changed a durable state. */
-  readonly writingMethods: Set<unknown>
+  readonly methodKinds: MethodKinds
+  /** If the application has wrapped both `load` and `save`, this is known only after the first call of either. */
+  hasReadyMadeStorage: boolean
   /** Number of unsettled calls that callbacks have made. */
   nestedCallCount: number
 }
@@ -219,16 +222,24 @@ export class Entry implements CallSource {
     return new Promise((resolve, reject) => this.#enqueue(() => run().then(resolve, reject)))
   }
 
-  async callBack<T>(callback: () => T | PromiseLike<T>): Promise<T> {
+  async callBack<T>(callback: () => T | PromiseLike<T>, edited?: Copy): Promise<T> {
     const outer = this.#frame
     const frame = new Frame(this, outer?.invocation)
+    if (edited) this.#guardRowVersion(frame, edited)
     this.#frame = frame
     try {
       return await inTime(frames.run(frame, callback), this.#host.settings)
     } finally {
       frame.isFinished = true
+      frame.rowVersion?.restore()
+      this.#host.hasReadyMadeStorage ||= frame.hasStoredRow
       this.#frame = outer
     }
+  }
+
+  #guardRowVersion(frame: Frame, copy: Copy): void {
+    copy.hasRowVersion ||= this.#host.hasReadyMadeStorage
+    if (copy.hasRowVersion) frame.rowVersion = new RowVersionGuard(this.key, copy.restore())
   }
 
   /** Starts the next operation: the save of a batch, a task, the handover, or a queued call. */
@@ -251,10 +262,10 @@ export class Entry implements CallSource {
 
   #joinsBatch({ closesAtMs }: Batch): boolean {
     const { invocation, number } = this.#waiting!.first!
-    const { partitions, writingMethods } = this.#host
+    const { partitions, methodKinds } = this.#host
     // A read that may see a stale copy waits for the next load. Checking the copy after the read could only reject the
     // call.
-    const needsLoad = number > this.#loadedFor && !writingMethods.has(invocation.method) && partitions.mayLackHost
+    const needsLoad = number > this.#loadedFor && !methodKinds.isWriting(invocation.method) && partitions.mayLackHost
     return this.usedAtMs < closesAtMs && invocation.method !== undefined && !needsLoad
   }
 
@@ -312,24 +323,25 @@ export class Entry implements CallSource {
     }
     if (this.#wouldDelaySave(invocation))
       await this.store.checkpoint().catch((error: unknown) => this.#host.checkpoints.failed(this, error))
-    if (durable && !this.#batch) dropIfDoubtful(this.store, this.#host, this.#host.writingMethods.has(method))
+    if (durable && !this.#batch) dropIfDoubtful(this.store, this.#host, this.#host.methodKinds.isWriting(method))
     const loadedFor = this.store.copy ? this.#loadedFor : this.#callCount
     const state = await this.#open()
     this.#loadedFor = loadedFor
     const hadChanges = this.#begin(frame)
     let send: () => void
-    let isWrite = false
+    let result: CallReply | undefined
     try {
       const reply = await this.#replyOf(frames.run(frame, method, state, ...args), invocation)
       if (durable && frame.isDiscarding && this.store.copy?.isDirty()) throw notSaved(DISCARDED)
       send = () => resolve(reply)
-      isWrite = (Array.isArray(reply) && reply.length === 0) || this.#host.writingMethods.has(method)
+      result = reply
     } catch (error) {
       send = () => reject(error)
     }
     this.#end(frame, hadChanges)
     if (!durable || frame.isDiscarding) return send() // mutant: await-commit
     this.#batch ??= { replies: [], needsCheck: false, closesAtMs: this.usedAtMs + BATCH_MS }
+    const isWrite = this.#host.methodKinds.isWrite(method, result)
     this.#batch.needsCheck ||= number > loadedFor && (isWrite || this.#host.partitions.mayLackHost)
     this.#batch.replies.push({ method, send, reject })
     // Closes the batch after a nested call. The next method could deadlock by calling the key that awaits this reply.
@@ -385,6 +397,7 @@ export class Entry implements CallSource {
     const copy = this.store.copy!
     const hadChanges = copy.changedAtMs !== undefined
     this.#frame = frame
+    this.#guardRowVersion(frame, copy)
     copy.callCount++
     copy.changedAtMs ??= this.#host.settings.system.now()
     return hadChanges
@@ -393,6 +406,7 @@ export class Entry implements CallSource {
   #end(frame: Frame, hadChanges: boolean): void {
     const { system, save, durable } = this.#host.settings
     frame.isFinished = true
+    frame.rowVersion?.restore()
     this.usedAtMs = system.now()
     this.#shard.used(this)
     if (!frame.isDiscarding) return
@@ -405,10 +419,13 @@ export class Entry implements CallSource {
   async #replyOf(pending: unknown, { method }: Invocation): Promise<CallReply> {
     const { settings, slowMethods } = this.#host
     const startMs = settings.system.now()
+    // Restored before the state is copied for a result or after a timeout.
+    const rowVersion = this.#frame?.rowVersion
     let result = pending
     try {
       if (isThenable(pending)) result = await inTime(pending, settings)
     } catch (error) {
+      rowVersion?.restore()
       this.#keepMovable()
       throw this.#methodFailed(error)
     } finally {
@@ -417,6 +434,7 @@ export class Entry implements CallSource {
         slowMethods.set(method, durationMs)
       else slowMethods.delete(method)
     }
+    rowVersion?.restore()
     this.#keepMovable()
     if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
     // Encodes the result now, because it may reference the state, which the next method could modify before the reply
@@ -469,10 +487,9 @@ export class Entry implements CallSource {
   async #commit(): Promise<void> {
     const { replies, needsCheck } = this.#batch!
     try {
-      const { writingMethods } = this.#host
       const { method } = replies[0]!
       if (await commit(this.store, this.#host)) {
-        if (replies.every((each) => each.method === method)) writingMethods.add(method)
+        if (replies.every((each) => each.method === method)) this.#host.methodKinds.changedState(method)
       } else if (needsCheck) await assertCurrent(this.store, this.#host)
       for (const { send } of replies) send()
     } catch (error) {

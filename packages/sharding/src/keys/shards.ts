@@ -1,6 +1,7 @@
 /** The shards of this member, and their keys. */
 import type { HearsayNode } from '@hearsay/node'
 import { OrderedMap } from '@hearsay/runtime'
+import { isReadyMade } from '../copies/row-versions.ts'
 import type { Settings } from '../options.ts'
 import { PartitionWatch } from '../placement/partition-watch.ts'
 import type { Placement } from '../placement/placement.ts'
@@ -10,6 +11,7 @@ import { Reports } from '../reports.ts'
 import { Checkpoints } from '../storage/checkpoints.ts'
 import { Stamps } from '../storage/stamps.ts'
 import { Entry, type EntryHost, type EntryShard } from './entry.ts'
+import { MethodKinds } from './method-kinds.ts'
 
 export class Shard implements EntryShard {
   readonly index: number
@@ -117,7 +119,8 @@ export class Shards implements EntryHost {
   readsBack: boolean | undefined
   altersValues = false
   readonly slowMethods = new Map<unknown, number>()
-  readonly writingMethods = new Set<unknown>()
+  readonly methodKinds: MethodKinds
+  hasReadyMadeStorage: boolean
   readonly #name: string
   /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
   isHosting = false
@@ -131,6 +134,8 @@ export class Shards implements EntryHost {
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal, released: () => void) {
     this.#name = node.name
     this.settings = settings
+    this.methodKinds = new MethodKinds(settings)
+    this.hasReadyMadeStorage = isReadyMade(settings.load) || isReadyMade(settings.save)
     this.placement = placement
     this.closed = closed
     this.reports = new Reports(settings)

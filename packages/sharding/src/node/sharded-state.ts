@@ -65,6 +65,14 @@ interface NodeInternals {
   addProblemSource?(source: () => readonly Problem[]): void
 }
 
+/**
+ * Requires each literal name in `reads` to be a method; other strings are checked at run time. `M` has no keys in the
+ * compiler's first pass, before it has inferred the parameters of the methods.
+ */
+type CheckedReads<M, Read extends string> = { readonly reads?: readonly Read[] | undefined } & (string extends Read
+  ? unknown
+  : { readonly reads?: readonly ([keyof M] extends [never] ? string : NoInfer<keyof M>)[] | undefined })
+
 /** Calls a sharded state that other members host. `M` is the type of their `methods`. */
 export function shardedState<M extends object = Record<string, (state: never, ...args: unknown[]) => unknown>>(
   node: HearsayNode,
@@ -81,10 +89,13 @@ export function shardedState<
   M extends object,
   Snapshot = State,
   Given extends keyof ShardedStateOptions<object> = 'save',
+  Read extends string = string,
 >(
   node: HearsayNode,
   name: CheckedName<State, M, Given>,
-  options: ShardedStateOptions<State, M & Methods<State>, Snapshot> & { readonly [Name in Given]?: unknown },
+  options: ShardedStateOptions<State, M & Methods<State>, Snapshot> & {
+    readonly [Name in Given]?: unknown
+  } & CheckedReads<M, Read>,
 ): Promise<ShardedState<M>>
 export async function shardedState(node: HearsayNode, name: string, options: object): Promise<ShardedState<object>> {
   // A key cannot be served while hosts disagree about the ring, which after a missed gossip lasts until a push/pull.

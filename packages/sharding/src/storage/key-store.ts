@@ -12,11 +12,12 @@ import type { PartitionWatch } from '../placement/partition-watch.ts'
 import type { Rivals } from '../placement/rivals.ts'
 import { Doubt } from '../protocol.ts'
 import type { Reports } from '../reports.ts'
-import { TimeoutError } from '../time-limit.ts'
+import { inTime, TimeoutError } from '../time-limit.ts'
 import { type Reading, readRow } from './row-reading.ts'
+import { hasTakenData, type Path, partlyTakenBuffer, setFlags, unstoredFlags } from './save-effects.ts'
 import { assertWritten } from './save-result.ts'
 import { isTime, type Stamps } from './stamps.ts'
-import { type Failures, judge } from './verdict.ts'
+import { type Failures, isUnversioned, judge, withFailure } from './verdict.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
 const LATE_COMMIT_MS = 60_000
@@ -48,8 +49,8 @@ export interface StoreHost {
 
 interface StoreEntry {
   readonly key: string
-  /** Runs a callback of the application, within `methodTimeoutMs`. */
-  callBack<T>(callback: () => T | PromiseLike<T>): Promise<T>
+  /** Runs a callback of the application, within `methodTimeoutMs`. `edited` keeps its row version. */
+  callBack<T>(callback: () => T | PromiseLike<T>, edited?: Copy): Promise<T>
 }
 
 export class RefusedError extends Error {
@@ -70,6 +71,10 @@ export class KeyStore {
   #held: object[] | undefined
   #watchedUntilMs = 0
   #failures: Failures | undefined
+  /** Whether the verdict of the last check was `disputed`. */
+  #isDisputed = false
+  /** The flags without which `save` may write nothing, while a late commit has to be repaired. */
+  #repairFlags: readonly Path[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
 
@@ -113,7 +118,8 @@ export class KeyStore {
   install(copy: Copy, epoch: number): void {
     this.copy = copy
     this.#epoch = epoch
-    this.#failures = undefined
+    this.#failures = this.#repairFlags = undefined
+    this.#isDisputed = false
     if (this.isWatching) this.#watch()
   }
 
@@ -182,15 +188,16 @@ export class KeyStore {
     return copy
   }
 
-  /** Calls `save` once, and records its success. */
-  async write(): Promise<void> {
+  /** Calls `save` once, and records its success. `onFailure` may still supply its result. */
+  async write(onFailure?: (error: unknown) => Promise<unknown>): Promise<void> {
     const host = this.#host
     const { save, system, durable } = host.settings
     const copy = this.copy!
     const state = copy.restore()
     const startMs = system.now()
     try {
-      const result = await this.#entry.callBack(() => save!(this.#entry.key, state))
+      const saving = this.#entry.callBack(() => save!(this.#entry.key, state))
+      const result = await (onFailure ? saving.catch(onFailure) : saving)
       if (result === false) throw new RefusedError()
       if (durable && result !== state) assertWritten(result)
     } catch (error) {
@@ -210,10 +217,16 @@ export class KeyStore {
     const mayBeOutdated = isDirty
       ? this.doubt() > Doubt.none
       : this.hasFailedMethod && !isPartial(this.copy!.snapshot())
-    if (this.isWatching || mayBeOutdated)
+    // A load may renew an ETag outside the state. So without a version, a refused save is retried before any load.
+    const retriesFirst = this.isWatching && isDirty && !this.isNeeded && isUnversioned(this.copy!, this.#host)
+    if ((this.isWatching && !retriesFirst) || this.#isDisputed || mayBeOutdated)
       await this.#check().catch((error: unknown) => this.#checkFailed(error, isDirty))
+    if (this.#isDisputed && this.copy!.isDirty()) {
+      this.#failures = withFailure(this.#failures, true, this.#host)
+      throw new RefusedError('save() returned false, and the row has other data')
+    }
     try {
-      await this.#save()
+      await (this.#repairFlags?.length ? this.#repair(this.#repairFlags) : this.#save())
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error
       await this.#check()
@@ -232,9 +245,19 @@ export class KeyStore {
     if (error instanceof TimeoutError) throw error
   }
 
+  async #repair(flags: readonly Path[]): Promise<void> {
+    if (this.copy!.isDirty()) {
+      const resetFlags = setFlags(this.copy!, flags)
+      await this.#save().finally(resetFlags)
+    }
+    this.#repairFlags = undefined
+    // A flag that `save` has not cleared was no dirty flag, and the row may need its real value.
+    await this.#save()
+  }
+
   /** Saves the copy if it has changed. */
   async #save(): Promise<void> {
-    const { settings, rivals, stamps, readsBack, isDraining } = this.#host
+    const { settings, reports, rivals, stamps, readsBack, isDraining } = this.#host
     const copy = this.copy!
     if (!copy.isDirty()) return
     const state = copy.restore()
@@ -242,8 +265,15 @@ export class KeyStore {
     const undo = copy.undoable(snapshot)
     const recordSuccess = rivals.saving(this.#entry.key, copy)
     try {
-      await this.write()
+      await this.write((error) => {
+        // Repeating a slow save that has taken data would write that data twice, and going on without it could lose it.
+        if (!(error instanceof TimeoutError && hasTakenData(copy, snapshot, stamps))) throw error
+        reports.callback('save', this.#entry.key, error)
+        return inTime(error.pending, { ...settings, methodTimeoutMs: MAX_UNSETTLED_MS }).catch((late: unknown) => Promise.reject(late instanceof TimeoutError ? error : late))
+      })
     } catch (error) {
+      const buffer = partlyTakenBuffer(copy, snapshot)
+      if (buffer) reports.partialSave(this.#entry.key, buffer.join('.'))
       this.#rememberFailure(copy, snapshot, error instanceof RefusedError, startMs)
       // A save that is still running keeps the object, and must not see later changes.
       if (!(error instanceof TimeoutError && copy.detach(snapshot))) undo()
@@ -262,7 +292,7 @@ export class KeyStore {
   }
 
   #rememberFailure(copy: Copy, snapshot: Uint8Array, isRefused: boolean, startMs: number): void {
-    const { settings, savedAtMs, stamps } = this.#host
+    const { settings, stamps } = this.#host
     const now = settings.system.now()
     const written = copy.fields(snapshot)
     // A conditional save from an earlier version can no longer commit.
@@ -275,8 +305,7 @@ export class KeyStore {
     const changes = differences(written, copy.fields()).filter(({ after }) => !isScalar(after) && !isEmpty(after))
     if (changes.length > 0) copy.addAttempt(withFields(snapshot, changes, this.#entry.key, settings), isRefused, 0)
     copy.isUnconfirmed ||= !isRefused
-    const { firstAtMs = now, lastAtMs = now, count = 0 } = this.#failures ?? {}
-    this.#failures = { firstAtMs, lastAtMs: now, count: count + Number(isRefused && savedAtMs > lastAtMs), isRefused }
+    this.#failures = withFailure(this.#failures, isRefused, this.#host)
     if (isRefused) this.#host.refusedAtMs = now
     this.#watch()
   }
@@ -314,7 +343,8 @@ export class KeyStore {
     // A pause or a second holder that became known during the check changes what the row means.
     if (this.doubt() > doubt) return this.#check()
     copy.doubt = Doubt.none
-    if (verdict === 'different') return
+    this.#isDisputed = verdict === 'disputed'
+    if (verdict === 'different' || verdict === 'disputed') return
     if (verdict === 'stale') {
       if (doubt === Doubt.absence && reading.isComplete && !stamps.isVersioned) reports.overwritten(key)
       this.install(row, epoch)
@@ -335,6 +365,7 @@ export class KeyStore {
   #accept(copy: Copy, { row, attempt, isComplete, versions, stamps }: Reading): void {
     const hasNewVersion = versions.length > 0 && stamps.length > 0
     if (attempt) {
+      this.#repairFlags = unstoredFlags(row, attempt[0])
       // Only a new version proves a commit, since `load` may find the data of a failed save in a cache.
       copy.isUnconfirmed = !isComplete || (this.isWatching && !hasNewVersion)
       if (versions.length === 0 || hasNewVersion) copy.base = attempt[0]
@@ -358,7 +389,7 @@ export class KeyStore {
     if (onConflict === undefined) return reports.conflict(key)
     try {
       kept.changedAtMs ??= settings.system.now()
-      await this.#entry.callBack(() => onConflict(key, kept.restore(), discarded.restore()))
+      await this.#entry.callBack(() => onConflict(key, kept.restore(), discarded.restore()), kept)
     } catch (error) {
       reports.callback('onConflict', key, error)
       reports.conflict(key)
