@@ -4,7 +4,7 @@
 // declares.
 
 import { hash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { transformSync, version } from 'esbuild'
@@ -28,7 +28,14 @@ function compile(sourcefile) {
   if (existsSync(cached)) return readFileSync(cached, 'utf8')
   const { code } = transformSync(source, options)
   // Renamed into place, so that no other worker reads a partial file.
-  writeFileSync(`${cached}.${process.pid}`, code)
-  renameSync(`${cached}.${process.pid}`, cached)
+  const draft = `${cached}.${process.pid}`
+  writeFileSync(draft, code)
+  try {
+    renameSync(draft, cached)
+  } catch (error) {
+    // Another worker has cached the same code, and Windows cannot replace a file that is being read.
+    if (!existsSync(cached)) throw error
+    rmSync(draft)
+  }
   return code
 }
