@@ -18,6 +18,17 @@ type Row = [type: string, ...cells: Cell[]]
 
 const invalid = (message: string): Error => new TypeError(message)
 
+export class UnsupportedValueError extends TypeError {
+  /** The message without its remedy. */
+  readonly problem: string
+
+  constructor(what: string) {
+    const problem = `the state contains ${what}`
+    super(`${problem}. Provide snapshot and restore`)
+    this.problem = problem
+  }
+}
+
 /** Throws for functions, symbols and instances of the application's classes. */
 export function encodeSnapshot(value: unknown): Uint8Array {
   try {
@@ -115,7 +126,7 @@ function tableOf(root: unknown, convert = (value: unknown): unknown => value): R
   const indexes = new Map<object, number>([[[root], 0]])
   const cellOf = (value: unknown): Cell => {
     if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
-    if (typeof value === 'function' || typeof value === 'symbol') throw unsupported(`a ${typeof value}`)
+    if (typeof value === 'function' || typeof value === 'symbol') throw new UnsupportedValueError(`a ${typeof value}`)
     if (Object.is(value, -0)) return ['number', '-0']
     if (typeof value !== 'object') return Number.isFinite(value) ? (value as number) : [typeof value, String(value)]
     if (!indexes.has(value)) indexes.set(value, indexes.size)
@@ -134,12 +145,10 @@ function partsOf(object: object): unknown[] {
   const type = typeof maker === 'function' ? maker.name : undefined
   if (type === 'Map' && isMap(object)) return [type, ...Array.from(object).flat()]
   if (type === 'Set' && isSet(object)) return [type, ...object]
-  if (type !== undefined && type !== 'Object') throw unsupported(`an instance of ${type || 'a class'}`)
+  if (type !== undefined && type !== 'Object') throw new UnsupportedValueError(`an instance of ${type || 'a class'}`)
   // A method that assigns to the property `__proto__` of a dictionary replaces its prototype with data.
   return ['Object', type === 'Object' || prototype, ...Object.entries(object).flat()]
 }
-
-const unsupported = (what: string): Error => invalid(`the state contains ${what}. Provide snapshot and restore`)
 
 function valueOfTable(rows: readonly Row[]): unknown {
   const valueOfCell = (cell: Cell): unknown => {

@@ -1,8 +1,9 @@
 /** Storage in PostgreSQL. Each operation is one statement, so it works behind a pooler in transaction mode. */
 import { createHash } from 'node:crypto'
 import { OptionProblems } from '@hearsay/runtime'
-import { assertOptions, codeOf, hasMethods, must, required } from '@hearsay/runtime/internal'
+import { assertOptions, backoff, codeOf, hasMethods, must, pause, required } from '@hearsay/runtime/internal'
 import { ShardingError } from '../errors.ts'
+import { nodeSystem } from '../system.ts'
 import {
   assertValidOptions,
   isStorableText,
@@ -41,6 +42,14 @@ const INSUFFICIENT_PRIVILEGE = '42501'
 const CREATED_CONCURRENTLY: ReadonlySet<unknown> = new Set(['42P07', '42710', '23505'])
 /** The errors of a prepared statement that the session lacks, or has already. The statement has not run. */
 const SESSION_CHANGED: ReadonlySet<unknown> = new Set(['26000', '42P05'])
+/** The errors of a missing column, a missing primary key, another required column, and columns of other types. */
+const INCOMPATIBLE_TABLE: ReadonlySet<unknown> = new Set(['42703', '42P10', '23502', '42804', '42883', '22P02'])
+/** The errors of a serialization failure and a deadlock. The statement has had no effect. */
+const ROLLED_BACK: ReadonlySet<unknown> = new Set(['40001', '40P01'])
+/** The pauses between all attempts add up to less than half of the default `methodTimeoutMs`. */
+const MAX_ATTEMPTS = 50
+const MIN_BACKOFF_MS = 2
+const MAX_BACKOFF_MS = 100
 
 const tableName = must(`a table name or schema.table, each of 1 to ${MAX_IDENTIFIER_BYTES} bytes`, (value) => {
   if (!isStorableText(value)) return false
@@ -68,11 +77,12 @@ export function postgresStorage<State extends object>(
   )
   assertValidOptions('postgresStorage', problems, options, tableName)
   const { table, initial } = options
-  const query: Query =
+  const query = retrying(
     'unsafe' in pool
       ? async (sql, values) =>
           pool.unsafe(sql, values as never[], { prepare: true }).then((rows) => ({ rows, rowCount: rows.count }))
-      : preparing(pool)
+      : preparing(pool),
+  )
 
   async function create(): Promise<void> {
     try {
@@ -89,13 +99,32 @@ export function postgresStorage<State extends object>(
     {
       name: qualified(table),
       parameter: (position) => `$${position}`,
+      // As text, which the application's parsers for bigint and bytea do not see.
+      columns: "version::text, etag, encode(state, 'hex') AS state",
       read: async (sql, values) => (await query(sql, values)).rows,
       write: async (sql, values) => (await query(sql, values)).rowCount ?? 0,
       isMissing: (error) => codeOf(error) === UNDEFINED_TABLE,
+      isIncompatible: (error) => INCOMPATIBLE_TABLE.has(codeOf(error)),
       create,
     },
     initial,
   )
+}
+
+/** Repeats a statement that was rolled back. At SERIALIZABLE, even the saves of different keys conflict. */
+function retrying(query: Query): Query {
+  return async (sql, values) => {
+    let nextDelayMs: (() => number) | undefined
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await query(sql, values)
+      } catch (error) {
+        if (attempt === MAX_ATTEMPTS || !ROLLED_BACK.has(codeOf(error))) throw error
+      }
+      nextDelayMs ??= backoff(MIN_BACKOFF_MS, MAX_BACKOFF_MS, nodeSystem.random)
+      await pause(nodeSystem, nextDelayMs())
+    }
+  }
 }
 
 /** Prepares statements, which saves planning each one, until an error shows that a pooler does not support that. */

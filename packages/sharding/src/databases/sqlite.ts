@@ -17,6 +17,7 @@ export interface SqliteDatabase {
 }
 
 const COLUMNS = 'key TEXT PRIMARY KEY, version INTEGER NOT NULL, etag TEXT NOT NULL, state BLOB NOT NULL'
+const INCOMPATIBLE_TABLE = /no such column|ON CONFLICT clause|NOT NULL constraint|datatype mismatch|cannot store/
 
 /**
  * Returns a conditional `load` and `save` on a SQLite table, from a database of `node:sqlite` or `libsql`. All hosts
@@ -45,6 +46,7 @@ export function sqliteStorage<State extends object>(
     {
       name,
       parameter: () => '?',
+      columns: 'version, etag, state',
       read: async (sql, values) =>
         transaction(database, 'DEFERRED', () => {
           // Takes the read lock.
@@ -53,6 +55,7 @@ export function sqliteStorage<State extends object>(
         }),
       write: async (sql, values) => transaction(database, 'IMMEDIATE', () => run(`${sql} RETURNING 1`, values).length),
       isMissing: (error) => messageOf(error).includes('no such table'),
+      isIncompatible: (error) => INCOMPATIBLE_TABLE.test(messageOf(error)),
       create: async () =>
         transaction(database, 'IMMEDIATE', () => database.exec(`CREATE TABLE IF NOT EXISTS ${name} (${COLUMNS})`)),
     },

@@ -154,9 +154,8 @@ function asRecord<State>(state: State): State {
   // The length of the prototype chain recognizes plain objects of any realm.
   const isObject = typeof state === 'object' && state !== null
   if (isObject && Object.getPrototypeOf(Object.getPrototypeOf(state) ?? state) === null) return state
-  throw new TypeError(
-    `a stored state must be a plain object, such as { items: [] }, not ${shown(state)}. ${STATE_REMEDY}`,
-  )
+  const found = isObject ? `an instance of ${state.constructor?.name || 'a class'}` : shown(state)
+  throw new TypeError(`a stored state must be a plain object, such as { items: [] }, not ${found}. ${STATE_REMEDY}`)
 }
 
 function encode(data: object): Uint8Array {
