@@ -1181,6 +1181,9 @@ importers:
       rxjs:
         specifier: 'catalog:'
         version: 7.8.2
+      yjs:
+        specifier: 'catalog:'
+        version: 13.6.33
     devDependencies:
       '@types/pg':
         specifier: 'catalog:'

@@ -16,12 +16,18 @@ import Libsql from 'libsql'
 import pg from 'pg'
 import postgres from 'postgres'
 import { beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
+import * as Y from 'yjs'
+import { importReleased } from '../../released/sources.ts'
+import { startNetwork } from '../src/cut-network.ts'
 import { type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
 import { HOST, temporaryFolder } from '../src/processes.ts'
 import { USER } from '../src/servers/postgres.ts'
 
+const current = { postgresStorage, sqliteStorage, shardedState }
+const released = await importReleased<typeof current>('8a3fc914', 'sharding')
+
 interface Client {
-  storage<State extends object>(options: StorageOptions<State>): StateStorage<State>
+  storage<State extends object>(options: StorageOptions<State>, from?: typeof current): StateStorage<State>
   run(sql: string): unknown
 }
 
@@ -35,21 +41,28 @@ beforeAll(async () => {
   file = join(temporaryFolder(), 'states.db')
 })
 
-function pgClient(port: number): Client {
-  const pool = database.open({ port })
-  return { storage: (options) => postgresStorage(pool, options), run: (sql) => pool.query(sql) }
+function pgClient(config: pg.PoolConfig = {}): Client {
+  const pool = database.open(config)
+  return { storage: (options, from = current) => from.postgresStorage(pool, options), run: (sql) => pool.query(sql) }
 }
 
-function postgresJsClient(port: number, prepare: boolean): Client {
-  const sql = postgres({ host: HOST, port, prepare, user: USER, database: database.name, onnotice() {} })
+function postgresJsClient(config: object = {}): Client {
+  const sql = postgres({
+    host: HOST,
+    port: database.port,
+    user: USER,
+    database: database.name,
+    onnotice() {},
+    ...config,
+  })
   onTestFinished(() => sql.end())
-  return { storage: (options) => postgresStorage(sql, options), run: (text) => sql.unsafe(text) }
+  return { storage: (options, from = current) => from.postgresStorage(sql, options), run: (text) => sql.unsafe(text) }
 }
 
 function sqliteClient(sqlite: Sqlite): Client {
   onTestFinished(() => void sqlite.close())
   sqlite.exec('PRAGMA busy_timeout = 0; PRAGMA synchronous = OFF')
-  return { storage: (options) => sqliteStorage(sqlite, options), run: (sql) => sqlite.exec(sql) }
+  return { storage: (options, from = current) => from.sqliteStorage(sqlite, options), run: (sql) => sqlite.exec(sql) }
 }
 
 const sqliteDrivers: Record<string, () => Client> = {
@@ -57,13 +70,14 @@ const sqliteDrivers: Record<string, () => Client> = {
   // Node.js 20 lacks it.
   ...(nodeSqlite && { 'node:sqlite': () => sqliteClient(new nodeSqlite.DatabaseSync(file)) }),
 }
-const drivers: Record<string, () => Client> = {
-  pg: () => pgClient(database.port),
-  'pg behind PgBouncer': () => pgClient(database.poolerPort),
-  postgres: () => postgresJsClient(database.port, true),
-  'postgres behind PgBouncer': () => postgresJsClient(database.poolerPort, false),
-  ...sqliteDrivers,
+const postgresDrivers: Record<string, (config?: { database: string }) => Client> = {
+  pg: pgClient,
+  'pg behind PgBouncer': (config) => pgClient({ ...config, port: database.poolerPort }),
+  postgres: postgresJsClient,
+  'postgres behind PgBouncer': (config) =>
+    postgresJsClient({ ...config, port: database.poolerPort, prepare: false, max_pipeline: 0 }),
 }
+const drivers = { ...postgresDrivers, ...sqliteDrivers }
 
 interface Account {
   balance: number
@@ -75,6 +89,13 @@ const methods = { deposit: (account: Account, amount: number) => (account.balanc
 
 const set = async ({ load, save }: StateStorage<Account>, key: string, balance: number): Promise<boolean> =>
   save(key, { ...(await load(key)), balance })
+
+const keysOf = (length: number): string[] => Array.from({ length }, (_, index) => `key-${index}`)
+
+/** Returns the SQL of a trigger that runs `body` before each update of a row. */
+const beforeUpdate = (table: string, body: string): string => `
+  CREATE FUNCTION on_${table}() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ${body}; RETURN NEW; END $$;
+  CREATE TRIGGER test BEFORE UPDATE ON ${table} FOR EACH ROW EXECUTE FUNCTION on_${table}()`
 
 async function startNode(transport = memoryNetwork(), join: string[] = []): Promise<HearsayNode> {
   const node = await createNode({ transport, join, logger: false })
@@ -94,17 +115,22 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     }
   })
 
-  it('keeps the types of plain data', async () => {
+  it.each([
+    ['a row', current, current],
+    ['a row written by 8a3fc914', released, current],
+    ['a row read by 8a3fc914', current, released],
+  ])('keeps the types of plain data in %s', async (_row, writer, reader) => {
     const data = {
       texts: ['', '1', "it's \0 🙂", '2020-01-02T03:04:05.006Z'],
       numbers: [0.1, -1, Number.NaN, Number.POSITIVE_INFINITY, Number.MAX_SAFE_INTEGER],
       nested: { at: new Date(1234), bytes: Uint8Array.of(0, 255), none: null, flag: false },
       version: 'of the application',
     }
-    const { load, save } = connect().storage({ ...newTable(), initial: () => ({}) })
+    const [client, options] = [connect(), { ...newTable(), initial: () => ({}) }]
+    const { load, save } = client.storage(options, writer)
     for (const each of [data, { ...data, large: 2n ** 60n }]) {
       await save('a', { ...(await load('a')), ...each })
-      const { _version, _etag, ...loaded } = await load('a')
+      const { _version, _etag, ...loaded } = await client.storage(options, reader).load('a')
       expect(loaded).toStrictEqual(each)
     }
   })
@@ -135,17 +161,41 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     expect(await storage.load('a')).toMatchObject({ balance: 3, _version: copy._version })
   })
 
-  it('rejects instead of returning the initial state if the table has other columns', async () => {
+  it.each([
+    '(id text)',
+    '(key text, version bigint, etag text, state bytea)',
+    '(key integer PRIMARY KEY, version bigint, etag text, state bytea)',
+    '(key text PRIMARY KEY, version bigint, etag text, state bytea, owner text NOT NULL)',
+    "AS SELECT 'a' AS key, 1 AS version, 'e' AS etag, '{}' AS state",
+    "AS SELECT 'a' AS key, 1 AS version, 'e' AS etag, CAST('{}' AS bytea) AS state",
+  ])('names the table and the remedy if it was created %s', async (definition) => {
     const [client, options] = [connect(), newTable()]
-    await client.run(`CREATE TABLE ${options.table} (id text)`)
-    await expect(client.storage(options).load('a')).rejects.toThrow('column')
+    await client.run(`CREATE TABLE ${options.table} ${definition}`)
+    await expect(set(client.storage(options), 'a', 1)).rejects.toThrow(new RegExp(`${options.table}.*unused name`))
   })
 
-  it('stores exactly the acknowledged deposits of two durable holders of one key', async () => {
+  it('keeps saving after a method has put back a document with an old _version', async () => {
+    const storage = connect().storage(newTable())
+    const accounts = await shardedState(await startNode(), 'accounts', {
+      ...storage,
+      methods: { get: (account) => account, put: (account, edited: Account) => void Object.assign(account, edited) },
+    })
+    const document = await accounts.for('a').get()
+    for (const balance of [1, 2, 3]) {
+      await accounts.for('a').put({ ...document, balance })
+      await accounts.unload('a')
+      expect(await storage.load('a')).toMatchObject({ balance, _version: balance })
+    }
+  })
+
+  it.each([
+    ['this version', current],
+    ['8a3fc914', released],
+  ])('stores exactly the acknowledged deposits beside a durable holder of %s', async (_version, other) => {
     const options = newTable()
-    const start = async () =>
-      shardedState(await startNode(), 'accounts', { ...connect().storage(options), durable: true, methods })
-    const sides = [await start(), await start()]
+    const start = async (from: typeof current) =>
+      from.shardedState(await startNode(), 'accounts', { ...connect().storage(options, from), durable: true, methods })
+    const sides = [await start(current), await start(other)]
     let acknowledged = 0
     for (let round = 0; round < 5; round++)
       for (const { status } of await Promise.allSettled(sides.map((side) => side.for('a').deposit(1))))
@@ -183,7 +233,109 @@ describe.each(Object.entries(sqliteDrivers))('sqliteStorage on %s', (_name, conn
   })
 })
 
+describe.each(['SERIALIZABLE', 'REPEATABLE READ'])('postgresStorage at %s', (level) => {
+  let strict: TestDatabase
+  beforeAll(async () => {
+    strict = await createDatabase()
+    await strict.admin.query(`ALTER DATABASE ${strict.name} SET default_transaction_isolation = '${level}'`)
+  })
+
+  describe.each(Object.entries(postgresDrivers))('on %s', (_name, connect) => {
+    it('saves all concurrent durable calls', async () => {
+      const [client, options] = [connect({ database: strict.name }), newTable()]
+      const storage = client.storage(options)
+      // A small table is scanned, so any two updates that overlap conflict. The trigger makes them overlap.
+      await set(storage, 'first', 1)
+      await strict.admin.query(`ANALYZE ${options.table}; ${beforeUpdate(options.table, 'PERFORM pg_sleep(0.002)')}`)
+      const accounts = await shardedState(await startNode(), 'accounts', { ...storage, durable: true, methods })
+      for (const balance of [1, 2, 3]) {
+        await Promise.all(keysOf(20).map((key) => accounts.for(key).deposit(1)))
+        for (const row of await Promise.all(keysOf(20).map(storage.load))) expect(row.balance).toBe(balance)
+      }
+    })
+
+    it('refuses a save that has waited for another writer of its row', async () => {
+      const options = newTable()
+      const storage = connect({ database: strict.name }).storage(options)
+      await set(storage, 'a', 1)
+      const other = await strict.admin.connect()
+      onTestFinished(() => other.release())
+      await other.query(`BEGIN; UPDATE ${options.table} SET version = 2`)
+      const saving = set(storage, 'a', 2).catch((error: unknown) => error)
+      await expect.poll(() => strict.column('SELECT 1 FROM pg_locks WHERE NOT granted')).toEqual([1])
+      await other.query('COMMIT')
+      expect(await saving).toBe(false)
+    })
+  })
+})
+
 describe('postgresStorage', () => {
+  it.each([
+    ['pg', () => pgClient({ options: '-c deadlock_timeout=10' })],
+    ['postgres', () => postgresJsClient({ connection: { deadlock_timeout: 10 } })],
+  ])('repeats a save of %s that was the victim of a deadlock', async (_name, connect) => {
+    const options = newTable()
+    const storage = connect().storage(options)
+    await set(storage, 'a', 1)
+    const other = await database.admin.connect()
+    onTestFinished(() => other.release(true))
+    // The save has its row, and requests the advisory lock once the holder of that lock waits for the row.
+    await other.query(
+      beforeUpdate(
+        options.table,
+        `WHILE NOT pg_try_advisory_xact_lock(1) LOOP
+      PERFORM pg_sleep(0.01); PERFORM pg_advisory_xact_lock(1) FROM pg_locks WHERE NOT granted; END LOOP`,
+      ),
+    )
+    await other.query("BEGIN; SET LOCAL deadlock_timeout = '1min'; SELECT pg_advisory_xact_lock(1)")
+    const saving = set(storage, 'a', 2).catch((error: unknown) => error)
+    await expect.poll(() => database.column("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'")).toEqual([1])
+    await other.query(`SELECT FROM ${options.table} FOR UPDATE; COMMIT`)
+    expect(await saving).toBe(true)
+  })
+
+  it('gives up on a statement that is always rolled back', async () => {
+    const options = newTable()
+    const storage = pgClient().storage(options)
+    await set(storage, 'a', 1)
+    await database.admin.query(beforeUpdate(options.table, 'RAISE serialization_failure'))
+    await expect(set(storage, 'a', 2)).rejects.toMatchObject({ code: '40001' })
+  })
+
+  const { BYTEA, INT8, TEXT } = pg.types.builtins
+  const boxing = (...oids: number[]): Client =>
+    pgClient({ types: { getTypeParser: (oid: number) => (text: unknown) => (oids.includes(oid) ? { text } : text) } })
+
+  it.each<[string, () => Client]>([
+    ['pg without parsers', () => boxing()],
+    ['pg with parsers for bytea and bigint', () => boxing(BYTEA, INT8)],
+    ['pg in binary mode', () => pgClient({ binary: true } as pg.PoolConfig)],
+    [
+      'postgres with parsers for bytea and bigint',
+      () => postgresJsClient({ types: { boxed: { from: [BYTEA, INT8], parse: (text: string) => ({ text }) } } }),
+    ],
+    ['postgres with renamed columns', () => postgresJsClient({ transform: postgres.pascal })],
+  ])('loads and saves through %s', async (_name, connect) => {
+    const storage = connect().storage(newTable())
+    expect([await set(storage, 'a', 1), await set(storage, 'a', 2)]).toEqual([true, true])
+    expect(await storage.load('a')).toMatchObject({ balance: 2, _version: 2 })
+  })
+
+  it('names the remedy if a parser changes text', async () => {
+    const storage = boxing(TEXT).storage(newTable())
+    await set(storage, 'a', 1)
+    await expect(storage.load('a')).rejects.toThrow('a client without custom type parsers')
+  })
+
+  it('names the remedy for a Yjs document, as the state or inside it', async () => {
+    for (const state of [new Y.Doc(), { doc: new Y.Doc() }]) {
+      const { load, save } = postgresStorage(database.admin, { ...newTable(), initial: () => state })
+      const remedy = /Doc.*does not use snapshot and restore: wrap its load and save/s
+      await expect(load('a')).rejects.toThrow(remedy)
+      await expect(save('a', Object.assign(state, { _version: 0, _etag: '' }))).rejects.toThrow(remedy)
+    }
+  })
+
   it.each(['fails', 'is sent again'])('recognizes its own write that has committed and then %s', async (fault) => {
     async function query(statement: pg.QueryConfig): Promise<pg.QueryResult> {
       const result = await database.admin.query(statement)
@@ -304,6 +456,19 @@ describe('the sharding guide on PostgreSQL', () => {
       shardedState,
       ...scope,
     })
+  const processFor = (port: number) => ({
+    env: { DATABASE_URL: `postgres://${USER}@${HOST}:${port}/${database.name}` },
+  })
+  const pools = {
+    pg: `${blockWith('new pg.Pool').split('const node')[0]} return pool`,
+    postgres: `${blockWith('max_pipeline')} return sql`,
+  }
+  async function accountsOn(poolCode: string, port: number) {
+    const pool = await run(poolCode, { pg, postgres, process: processFor(port), console: { error() {} } })
+    onTestFinished(() => pool.end())
+    const storage = postgresStorage(pool, newTable())
+    return shardedState(await startNode(), 'accounts', { ...storage, durable: true, methods })
+  }
   const balanceOf = async (id: string): Promise<unknown> =>
     (await database.column(`SELECT balance FROM accounts WHERE id = '${id}'`))[0]
   beforeAll(async () => void (await database.admin.query(blockWith('CREATE TABLE'))))
@@ -311,18 +476,97 @@ describe('the sharding guide on PostgreSQL', () => {
   it('prints 1 in the first sample, and 2 after a restart', async () => {
     const printed: unknown[] = []
     const print = (value: unknown): number => printed.push(value)
-    const env = { DATABASE_URL: `postgres://${USER}@${HOST}:${database.port}/${database.name}` }
     const scope = {
       createNode,
       postgresStorage,
       shardedState,
       pg,
-      process: { env },
+      process: processFor(database.port),
       console: { log: print, error: print },
     }
     await run(blockWith('new pg.Pool'), scope)
     await run(blockWith('new pg.Pool'), scope)
     expect(printed).toEqual([1, 2])
+  })
+
+  it.each(Object.entries(pools))(
+    'serves concurrent calls with its pool of %s behind PgBouncer',
+    async (_name, code) => {
+      const accounts = await accountsOn(code, database.poolerPort)
+      await Promise.all(
+        keysOf(100).map(async (key) => {
+          for (const balance of [1, 2, 3]) expect(await accounts.for(key).deposit(1)).toBe(balance)
+        }),
+      )
+    },
+  )
+
+  it.each(Object.entries(pools))(
+    'recovers with its pool of %s after all connections go silent',
+    async (_name, code) => {
+      const network = await startNetwork(database.port)
+      const accounts = await accountsOn(code.replace(/timeout\w*: \d+/gi, '$& / 5'), network.port)
+      onTestFinished(network.close)
+      const acknowledged = new Map<string, number>()
+      async function failures(): Promise<number> {
+        const calls = keysOf(30).map(async (key) => acknowledged.set(key, await accounts.for(key).deposit(1)))
+        return (await Promise.allSettled(calls)).filter(({ status }) => status === 'rejected').length
+      }
+      await expect.poll(failures).toBe(0)
+      const before = new Map(acknowledged)
+      network.cut()
+      expect(await failures()).toBeGreaterThan(0)
+      await expect.poll(failures, { timeout: 15_000 }).toBe(0)
+      for (const [key, balance] of before) expect(acknowledged.get(key)).toBeGreaterThan(balance)
+    },
+  )
+
+  it.each([true, false])('lists stored keys, and deletes them for good (durable: %s)', async (durable) => {
+    const [options, network] = [newTable(), memoryNetwork()]
+    const host = (node: HearsayNode) =>
+      shardedState(node, 'rooms', { ...postgresStorage(database.admin, options), durable, methods })
+    const first = await startNode(network)
+    const rooms = await host(first)
+    const second = await startNode(network, [first.address])
+    await host(second)
+    async function query(sql: string, values?: string[]): Promise<unknown> {
+      if (values?.[0] === 'busy') await rooms.for('busy').deposit(1)
+      return database.admin.query(sql.replace('rooms', options.table), values)
+    }
+    const { storedKeys, deleteKey } = await run(`${blockWith('deleteKey')} return { storedKeys, deleteKey }`, {
+      rooms,
+      pool: { query },
+    })
+    for (const key of ['kept', 'unloaded', 'loaded', 'busy']) await rooms.for(key).deposit(1)
+    await rooms.unload('unloaded')
+    expect(await storedKeys()).toContain('unloaded')
+    for (const key of ['unloaded', 'loaded', 'busy']) {
+      await deleteKey(key)
+      expect(await rooms.for(key).deposit(0)).toBe(0)
+    }
+    for (const node of [first, second]) await node.leave()
+    expect(await storedKeys()).toEqual(['kept'])
+  })
+
+  it('stores a Yjs document, and merges the edits of two holders', async () => {
+    const code = `${blockWith("table: 'documents'")} return { documents, storage, restore }`
+    const start = async () => run(code, { ...current, node: await startNode(), pool: database.admin, Y })
+    const sides = [await start(), await start()]
+    for (const round of [0, 2]) {
+      for (const [index, { documents }] of sides.entries()) {
+        const edited = new Y.Doc()
+        edited.getArray().push([round + index])
+        await documents.for('a').apply(Y.encodeStateAsUpdate(edited))
+      }
+      for (const { documents } of sides) await documents.unload('a')
+    }
+    const [{ storage, restore }] = sides
+    expect(
+      restore(await storage.load('a'))
+        .doc.getArray()
+        .toArray()
+        .sort(),
+    ).toEqual([0, 1, 2, 3])
   })
 
   it('saves every deposit to a new key with the hand-written save', async () => {
