@@ -39,6 +39,7 @@ export async function openRooms(node, database, rateLimit) {
 
   const rooms = await shardedState(node, 'rooms', {
     durable: true,
+    reads: ['read'],
     maxQueuedCalls: MAX_QUEUED_CALLS,
 
     /** @returns {Promise<Room>} */
