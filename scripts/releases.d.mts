@@ -4,8 +4,9 @@
  * - `addca39`: adds relays, the deletion log, topics, presence and scheduled jobs.
  * - `ac46a89`: adds sharded state, the ownership check of ring requests, and separate files for the deletion log.
  * - `9c2d927`: adds patched snapshots, withheld values, and periodic and durable saves of sharded state.
+ * - `8a3fc914`: adds the tables of `postgresStorage` and `sqliteStorage`.
  */
-export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89' | '9c2d927'
+export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89' | '9c2d927' | '8a3fc914'
 export declare const RELEASED_COMMITS: Readonly<Record<Release, string>>
 export declare const RELEASES: readonly Release[]
 export declare function checkoutRoot(): string

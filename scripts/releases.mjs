@@ -11,6 +11,7 @@ export const RELEASED_COMMITS = {
   addca39: 'addca391f5292fddafea58223893642e70e2e210',
   ac46a89: 'ac46a8926f668ac94b3c8cb0a03a9fa091e163a4',
   '9c2d927': '9c2d92785414e257be9ce0eac5728006998d9b2c',
+  '8a3fc914': '8a3fc9142fe620b14a81d2b4967e48954c49c923',
 }
 
 export const RELEASES = Object.keys(RELEASED_COMMITS)

@@ -8,6 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
 import { KvStore, register } from '../../packages/kv/src/index.ts'
 import { DataDir } from '../../packages/persistence/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased, RELEASES } from './sources.ts'
 
 type Version = Pick<typeof today, 'createNode' | 'register'>
@@ -112,8 +113,9 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
 it.each([
   ['kv', 'ac46a89'],
   ['persistence', 'ac46a89'],
-  ['kv', '9c2d927'],
-  ['persistence', '9c2d927'],
+  ...nightlyOnly(['kv', '9c2d927'], ['persistence', '9c2d927']),
+  ['kv', '8a3fc914'],
+  ['persistence', '8a3fc914'],
 ] as const)('saves the deletion log in its own files when only %s is of %s', async (name, release) => {
   const packages = { DataDir, KvStore, register, ...(await importReleased<object>(release, name)) }
   const path = await directory()
@@ -130,13 +132,15 @@ it.each([
 it.each([
   ['ac46a89', 'today'],
   ['today', 'ac46a89'],
-  ['today', '9c2d927'],
-  ['9c2d927', 'today'],
+  ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
+  ['today', '8a3fc914'],
+  ['8a3fc914', 'today'],
 ] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
   const versions = {
     today,
     ac46a89: await importReleased<Version>('ac46a89', 'node'),
     '9c2d927': await importReleased<Version>('9c2d927', 'node'),
+    '8a3fc914': await importReleased<Version>('8a3fc914', 'node'),
   }
   const dataDir = await directory()
   const start = async (version: keyof typeof versions) => {

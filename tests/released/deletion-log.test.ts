@@ -127,23 +127,25 @@ describe.each([
   ['today', 'ac46a89'],
   ['today', '9c2d927'],
   ['9c2d927', 'today'],
+  ['today', '8a3fc914'],
+  ['8a3fc914', 'today'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
   it.each(['snapshot', 'full state'])(
     'removes deleted keys from a stale store after it arrives in a %s',
     async (way) => {
       const release = (writer === 'today' ? reader : writer) as Release
       const { world, released, options, tell, old: stale } = await stores(release)
-      const versions = { today: { KvStore, register }, addca39: released, ac46a89: released, '9c2d927': released }
-      const deleter = new versions[writer].KvStore(options('deleter'))
+      const [writing, reading] = writer === 'today' ? [{ KvStore, register }, released] : [released, { KvStore }]
+      const deleter = new writing.KvStore(options('deleter'))
       await tell(stale, deleter)
       await deleter.delete('deleted')
-      await deleter.update('cleared', versions[writer].register, (state) => state.clear())
+      await deleter.update('cleared', writing.register, (state) => state.clear())
       await advance(world, ABSENCE_MS)
       // The tombstones are gone, so only the log knows of the deletions.
       expect(deleter.keys()).toEqual(['kept'])
       const warnings: unknown[] = []
       const logger = { warn: (message: string) => void warnings.push(message) }
-      const successor = new versions[reader].KvStore({ ...options('successor'), logger })
+      const successor = new reading.KvStore({ ...options('successor'), logger })
       if (way === 'snapshot') successor.restore(deleter.snapshot())
       else await tell(deleter, successor)
       expect(liveKeys(stale)).toEqual(['kept', 'deleted', 'cleared'])

@@ -3,6 +3,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { MixedCluster } from './mixed-cluster.ts'
 import { importReleased, type Release } from './sources.ts'
 
@@ -43,8 +44,9 @@ it('a member of addca39 ignores the handover of a leaving sender, which a curren
 it.each([
   ['today', 'ac46a89'],
   ['ac46a89', 'today'],
-  ['today', '9c2d927'],
-  ['9c2d927', 'today'],
+  ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
+  ['today', '8a3fc914'],
+  ['8a3fc914', 'today'],
 ] as const)('the handover of a leaving sender of %s is passed on by a witness of %s', async (ofSender, ofWitness) => {
   const cluster = new MixedCluster()
   const witness = await cluster.start('witness', ofWitness)
@@ -60,7 +62,7 @@ it.each([
   expect(gaps).toEqual(['sender'])
 })
 
-it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
   'announce() waits for the presence entries of a member of %s, and not for one that has none',
   async (release) => {
     const { start, old } = await mixedCluster(release)
@@ -75,7 +77,7 @@ it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
   200_000,
 )
 
-it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
   'a member that restarts at a new address publishes at once to subscribers of %s',
   async (release) => {
     const cluster = new MixedCluster()
@@ -96,8 +98,9 @@ it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
 
 it.each([
   ['ac46a89', 'today'],
-  ['9c2d927', 'today'],
-  ['today', '9c2d927'],
+  ...nightlyOnly(['9c2d927', 'today'], ['today', '9c2d927']),
+  ['8a3fc914', 'today'],
+  ['today', '8a3fc914'],
 ] as const)('a rolling deploy from %s to %s under traffic causes no gap', async (from, to) => {
   const cluster = new MixedCluster()
   const running: HearsayNode[] = []

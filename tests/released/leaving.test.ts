@@ -11,6 +11,7 @@ it.each([
   ['addca39', 'NO_HANDLER'],
   ['ac46a89', 'UNKNOWN_MEMBER'],
   ['9c2d927', 'UNKNOWN_MEMBER'],
+  ['8a3fc914', 'UNKNOWN_MEMBER'],
 ] as const)(
   'a leaving member refuses the requests of %s with the code that its ring retries',
   async (release, refusal) => {
@@ -42,9 +43,11 @@ it.each([
   ['addca39', true],
   ['ac46a89', true],
   ['9c2d927', true],
+  ['8a3fc914', true],
   ['46ded5b', false],
   ['ac46a89', false],
   ['9c2d927', false],
+  ['8a3fc914', false],
 ] as const)(
   'a member that leaves its store to %s warns unless that has the value type (%s)',
   async (release, hasType) => {

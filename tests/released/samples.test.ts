@@ -35,6 +35,7 @@ declare const world: import('@hearsay/simulator').World
 declare const network: ReturnType<typeof import('@hearsay/transport').memoryNetwork>
 declare const TicketOffice: typeof import('../examples/failover/src/ticket-office.js').TicketOffice
 declare const ring: ReturnType<typeof node.ring>
+declare const pool: import('pg').Pool
 declare const createServer: typeof import('node:http').createServer
 declare const rateLimit: typeof import('express-rate-limit').rateLimit
 declare const describe: typeof import('node:test').describe
@@ -45,7 +46,7 @@ declare const accountId: string, charge: any, limit: number, limiter: any, path:
 `
 
 /** Errors that say only that JavaScript has no type annotations. */
-const IMPLICIT_ANY = /: error TS70(05|06|08|19|31|34|53):/
+const IMPLICIT_ANY = /: error TS70(05|06|08|17|19|31|34|53):/
 
 /**
  * Lines of JavaScript that fail a strict check because of the types of Node.js or of a client library, with any version
@@ -98,6 +99,24 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'packages-socket.io-adapter-README.md-2.js(6,',
   ],
   '9c2d927': [
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    'nightly-job.js(46,',
+    'docs-getting-started.md-2.js(7,',
+    'socket.io-chat/src/server.js(17,',
+    'socket.io-chat/src/server.js(18,',
+    'README.md-1.js(23,',
+    'README.md-1.js(24,',
+    'packages-lease-README.md-5.js(4,',
+    'packages-lease-README.md-6.js(6,',
+    'packages-lease-README.md-8.js(4,',
+    'packages-socket.io-adapter-README.md-1.js(8,',
+    'packages-socket.io-adapter-README.md-2.js(6,',
+  ],
+  '8a3fc914': [
+    // An empty array without a type annotation is `never[]`.
+    'docs-sharding.md-1.js(14,',
     'flag-service.js(39,',
     'flag-service.js(58,',
     'flag-service.js(60,',

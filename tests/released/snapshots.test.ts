@@ -1,5 +1,5 @@
-// Goal: the snapshot features of 9c2d927 open without loss. Method: its real nodes write them on a simulated disk. Each
-// test first finds its feature in the file, by the format that docs/protocol.md specifies.
+// Goal: the snapshot features since 9c2d927 open without loss. Method: released nodes write them on a simulated disk.
+// Each test first finds its feature in the file, by the format that docs/protocol.md specifies.
 import { crc32 } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
@@ -9,10 +9,15 @@ import { Memberlist, mimir } from '../../packages/membership/src/index.ts'
 import { MemoryDisk } from '../../packages/persistence/test/memory-disk.ts'
 import { Ring, ringDesc } from '../../packages/ring/src/index.ts'
 import { Host } from '../../packages/simulator/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { MixedCluster } from './mixed-cluster.ts'
 import { importReleased } from './sources.ts'
 
-const released = await importReleased<typeof today>('9c2d927', 'node')
+const WRITERS = await Promise.all(
+  ([...nightlyOnly('9c2d927'), '8a3fc914'] as const).map(
+    async (release) => [release, await importReleased<typeof today>(release, 'node')] as const,
+  ),
+)
 
 const SNAPSHOT = 'store.snapshot'
 const SAVE_MS = 6000
@@ -84,7 +89,7 @@ class Machine {
 const registersOf = (kv: KvStore): object =>
   Object.fromEntries(kv.keys().map((key) => [key, Object(kv.get(key)).value]))
 
-describe('a large store of 9c2d927', () => {
+describe.each(WRITERS)('a large store of %s', (_, released) => {
   const ballast = 'x'.repeat(100_000)
 
   /** Returns the snapshot after several patches, and after one more, at which the member crashes. */
@@ -105,7 +110,7 @@ describe('a large store of 9c2d927', () => {
     return { machine, before, after }
   }
 
-  it('opens from a patched snapshot, and again in 9c2d927 after a further change', async () => {
+  it('opens from a patched snapshot, and again in that release after a further change', async () => {
     const { machine, after } = await patched()
     expect(valuesOf(after, FIELD.replacedKey)).toEqual(expect.arrayContaining(['changed', 'changed-later']))
     expect(valuesOf(after, FIELD.purgedKey)).toEqual(['purged'])
@@ -135,52 +140,64 @@ describe('a large store of 9c2d927', () => {
   })
 })
 
-it('a value that 9c2d927 has withheld stays readable and unmerged after an upgrade and a rollback', async () => {
-  const machine = new Machine()
-  const { cluster } = machine
-  const peer = await cluster.start('peer', '9c2d927')
-  peer.kv.declare(growOnlySet)
-  const options = { values: [growOnlySet], join: [peer.address] }
-  const first = await machine.start(released, options)
-  await first.kv.mergeIn('set', growOnlySet, ['old'])
-  await first.saved()
-  await cluster.finish(first.node.leave())
-  await peer.kv.delete('set')
-  await cluster.wait(HOUR_MS)
-  await peer.kv.mergeIn('set', growOnlySet, ['new'])
-  const stale = await machine.start(released, options)
-  expect(valuesOf(await stale.saved(), FIELD.codec)).toContain(`hearsay.withheld/${growOnlySet.codecId}`)
-  await cluster.finish(stale.node.leave())
+it.each(WRITERS)(
+  'a value that %s has withheld stays readable and unmerged after an upgrade and a rollback',
+  async (release, released) => {
+    const machine = new Machine()
+    const { cluster } = machine
+    const peer = await cluster.start('peer', release)
+    peer.kv.declare(growOnlySet)
+    const options = { values: [growOnlySet], join: [peer.address] }
+    const first = await machine.start(released, options)
+    await first.kv.mergeIn('set', growOnlySet, ['old'])
+    await first.saved()
+    await cluster.finish(first.node.leave())
+    await peer.kv.delete('set')
+    await cluster.wait(HOUR_MS)
+    await peer.kv.mergeIn('set', growOnlySet, ['new'])
+    const stale = await machine.start(released, options)
+    expect(valuesOf(await stale.saved(), FIELD.codec)).toContain(`hearsay.withheld/${growOnlySet.codecId}`)
+    await cluster.finish(stale.node.leave())
 
-  for (const version of [today, released]) {
-    const { node, kv, saved } = await machine.start(version, options)
-    // Makes this version write the snapshot.
-    await kv.update('starts', version.counter, (count) => count.add(1))
-    await saved()
-    expect(kv.withheld()).toMatchObject([{ key: 'set', value: ['old'] }])
-    expect([kv.get('set'), peer.kv.get('set')]).toEqual([['new'], ['new']])
-    await cluster.finish(node.leave())
-  }
-})
+    for (const version of [today, released]) {
+      const { node, kv, saved } = await machine.start(version, options)
+      // Makes this version write the snapshot.
+      await kv.update('starts', version.counter, (count) => count.add(1))
+      await saved()
+      expect(kv.withheld()).toMatchObject([{ key: 'set', value: ['old'] }])
+      expect([kv.get('set'), peer.kv.get('set')]).toEqual([['new'], ['new']])
+      await cluster.finish(node.leave())
+    }
+  },
+)
 
-it("a ring that 9c2d927 shared with dskit opens whole, and only the server's entry counts as remembered", async () => {
-  const key = 'collectors/ring'
-  const machine = new Machine()
-  const { cluster } = machine
-  // A plain store with a low incarnation stands in for a dskit member.
-  const address = '10.0.2.1:7946'
-  const server = new Host(cluster.world, cluster.network, address).spawn()
-  const { system } = server.options
-  const store = new KvStore({ types: [ringDesc], system })
-  const member = new Memberlist({ name: 'go', tuning: mimir, initialIncarnation: 1, logger: false, ...server.options })
-  await cluster.finish(member.use(store.delegate()).start())
-  await cluster.finish(new Ring({ key, store, instance: { id: 'theirs', address }, system }).join())
-  const old = await machine.start(released, { profile: 'mimir', join: [address] })
-  await cluster.finish(old.node.ring(key, { instanceId: 'ours' }).join())
-  const snapshot = await old.saved()
-  expect([valuesOf(snapshot, FIELD.ownName), valuesOf(snapshot, FIELD.isShared)]).toEqual([['ours'], [1]])
-  for (const process of [server, old.process]) process.crash()
+it.each(WRITERS)(
+  "a ring that %s shared with dskit opens whole, and only the server's entry counts as remembered",
+  async (_, released) => {
+    const key = 'collectors/ring'
+    const machine = new Machine()
+    const { cluster } = machine
+    // A plain store with a low incarnation stands in for a dskit member.
+    const address = '10.0.2.1:7946'
+    const server = new Host(cluster.world, cluster.network, address).spawn()
+    const { system } = server.options
+    const store = new KvStore({ types: [ringDesc], system })
+    const member = new Memberlist({
+      name: 'go',
+      tuning: mimir,
+      initialIncarnation: 1,
+      logger: false,
+      ...server.options,
+    })
+    await cluster.finish(member.use(store.delegate()).start())
+    await cluster.finish(new Ring({ key, store, instance: { id: 'theirs', address }, system }).join())
+    const old = await machine.start(released, { profile: 'mimir', join: [address] })
+    await cluster.finish(old.node.ring(key, { instanceId: 'ours' }).join())
+    const snapshot = await old.saved()
+    expect([valuesOf(snapshot, FIELD.ownName), valuesOf(snapshot, FIELD.isShared)]).toEqual([['ours'], [1]])
+    for (const process of [server, old.process]) process.crash()
 
-  const { kv, warnings } = await machine.start(today, { profile: 'mimir' })
-  expect([kv.get(key, ringDesc)?.names(), kv.remembered(key), warnings]).toEqual([['ours', 'theirs'], ['theirs'], []])
-})
+    const { kv, warnings } = await machine.start(today, { profile: 'mimir' })
+    expect([kv.get(key, ringDesc)?.names(), kv.remembered(key), warnings]).toEqual([['ours', 'theirs'], ['theirs'], []])
+  },
+)

@@ -2,6 +2,7 @@
 // built from git history.
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../packages/kv/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { MixedCluster } from './mixed-cluster.ts'
 import { importReleased, RELEASES } from './sources.ts'
 
@@ -110,7 +111,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
   })
 })
 
-it.each(['ac46a89', '9c2d927'] as const)(
+it.each(['ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
   'a counter keeps its total after a member of %s has relayed increments that a compaction preserved',
   async (release) => {
     const { counter } = today

@@ -17,7 +17,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89', '9c2d927')] as const)(
+  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914')] as const)(
     'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -53,16 +53,20 @@ describe.concurrent('messaging between real processes', () => {
     using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
     using recent = await startMessenger('recent', { join: a, release: 'addca39' })
     using later = await startMessenger('later', { join: a, release: 'ac46a89' })
-    using latest = await startMessenger('latest', { join: a, release: '9c2d927' })
-    await allSee(7, a, b, old, oldest, recent, later, latest)
+    using newer = await startMessenger('newer', { join: a, release: '9c2d927' })
+    using latest = await startMessenger('latest', { join: a, release: '8a3fc914' })
+    await allSee(8, a, b, old, oldest, recent, later, newer, latest)
     using fresh = await startMessenger('fresh', { join: a })
     const { reached, missed } = await fresh.announce()
-    await Promise.all([a, b, old, recent, later, latest].map((member, at) => member.broadcast(at + 1)))
-    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'later', 'latest', 'old', 'oldest', 'recent'], []])
-    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4, 5, 6]))
-    expect((await oldest.state()).alive).toBe(8)
-    expect((await fresh.broadcastBytes(7)).reached.length).toBe(7)
-    await soon(async () => expect((await oldest.state()).heard).toEqual([7]))
+    await Promise.all([a, b, old, recent, later, newer, latest].map((member, at) => member.broadcast(at + 1)))
+    expect([reached.toSorted(), missed]).toEqual([
+      ['a', 'b', 'later', 'latest', 'newer', 'old', 'oldest', 'recent'],
+      [],
+    ])
+    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4, 5, 6, 7]))
+    expect((await oldest.state()).alive).toBe(9)
+    expect((await fresh.broadcastBytes(8)).reached.length).toBe(8)
+    await soon(async () => expect((await oldest.state()).heard).toEqual([8]))
   })
 
   /** Two nodes in this process, each of which is reached through a link. */
@@ -148,7 +152,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89'), '9c2d927'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89', '9c2d927'), '8a3fc914'] as const)(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

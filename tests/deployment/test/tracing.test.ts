@@ -10,6 +10,7 @@ import { createNode } from '@hearsay/node'
 import { context, propagation } from '@opentelemetry/api'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { startMessenger } from '../src/messengers.ts'
 import { registerSdk } from '../src/traced.ts'
 
@@ -42,7 +43,7 @@ it.for(['esm', 'cjs'] as const)('a trace continues in a process that is bundled 
   ])
 })
 
-it.each(['addca39', 'ac46a89', '9c2d927'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
   'release %s answers a traced caller that sends explicit headers',
   async (release) => {
     using old = await startMessenger('old', { release })

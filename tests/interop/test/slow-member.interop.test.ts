@@ -4,6 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeOptions } from '@hearsay/node'
 import { afterAll, beforeAll, describe, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { RELEASED_COMMITS } from '../../released/sources.ts'
 import { buildProgram, type Program } from '../src/busy/build.ts'
 import { BusyNode } from '../src/busy/busy-node.ts'
@@ -146,7 +147,8 @@ describe.concurrent.each([
   ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
   ['of addca39', RELEASED_COMMITS.addca39],
   ['of ac46a89', RELEASED_COMMITS.ac46a89],
-  ['of 9c2d927', RELEASED_COMMITS['9c2d927']],
+  ...nightlyOnly<[string, string]>(['of 9c2d927', RELEASED_COMMITS['9c2d927']]),
+  ['of 8a3fc914', RELEASED_COMMITS['8a3fc914']],
 ])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)
