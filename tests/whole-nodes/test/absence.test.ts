@@ -1,6 +1,15 @@
 // Goal: data deleted during a member's absence stays deleted, and no write is lost.
 // Method: whole nodes in the simulator, with the default retention of five minutes.
-import { counter, createNode, defineKey, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
+import {
+  counter,
+  createNode,
+  defineKey,
+  type HearsayNode,
+  lastWriterMap,
+  type NodeOptions,
+  orSet,
+  register,
+} from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
@@ -20,9 +29,11 @@ class Cluster {
   readonly warnings: string[] = []
   readonly #hosts = new Map<number, Host>()
   readonly #running = new Map<number, { readonly node: HearsayNode; readonly process: HostProcess }>()
+  readonly #options: NodeOptions
   #clockOffsetMs = 0
 
-  constructor(seed = 1) {
+  constructor(seed = 1, options: NodeOptions = {}) {
+    this.#options = options
     this.world = new World({ seed })
     const random = this.world.random('delays')
     this.network = this.world.network({ delayMs: () => 0.1 + 5 * random() })
@@ -43,7 +54,14 @@ class Cluster {
     const start = async (id: number): Promise<Contents> => {
       const process = this.#host(id).spawn()
       const dataDir = hasDataDir ? '/data' : undefined
-      const node = await createNode({ ...process.options, name: `m${id}`, join: seeds.map(addressOf), dataDir, logger })
+      const node = await createNode({
+        ...this.#options,
+        ...process.options,
+        name: `m${id}`,
+        join: seeds.map(addressOf),
+        dataDir,
+        logger,
+      })
       this.#running.set(id, { node, process })
       return contentsOf(node)
     }
@@ -422,9 +440,14 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
   const keyOf = (node: HearsayNode) => node.kv.key(defineKey('tags', { type: growOnlySet }))
   const lostWrites = ({ warnings }: Cluster) => warnings.filter((code) => code === 'HEARSAY_WRITE_TO_DELETED_KEY')
 
-  async function written(): Promise<Cluster> {
-    const cluster = new Cluster(seed)
-    await cluster.start([1, 2, 3], [1], false)
+  async function written({ hasDataDir = false, crashes = 0, isGossip = false } = {}): Promise<Cluster> {
+    const cluster = new Cluster(seed, isGossip ? { replication: 'gossip' } : {})
+    await cluster.start([1, 2, 3], [1], hasDataDir)
+    // With a dataDir, each crash puts the incarnation further ahead of the clock.
+    for (let count = 0; count < crashes; count++) {
+      await cluster.stop('crash', 3)
+      await cluster.start([3], [1], hasDataDir)
+    }
     await cluster.finish(cluster.nodes.map(keyOf)[0]!.update(() => ['old']))
     await cluster.wait(2000)
     return cluster
@@ -448,6 +471,47 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
       await cluster.wait(1000)
       expect(keys.map((key) => key.get())).toEqual(Array(4).fill(['new']))
       expect(lostWrites(cluster)).toHaveLength(isWritten ? 1 : 0)
+    },
+  )
+
+  it.each([
+    {},
+    { isGossip: true },
+    { hasDataDir: true, crashes: 1 },
+    { hasDataDir: true, isRecreated: false },
+    { afterPurgeMs: 0 },
+  ])('is unaffected by a crashed member that restarts after the purge (%j)', async (options) => {
+    const { hasDataDir = false, isRecreated = true, afterPurgeMs = 3 * MINUTE_MS } = options
+    const cluster = await written({ ...options, hasDataDir })
+    await cluster.wait(6000)
+    await cluster.stop('crash', 3)
+    await cluster.finish(keyOf(cluster.node(1)).delete())
+    await cluster.wait(5 * MINUTE_MS)
+    if (isRecreated) await cluster.finish(keyOf(cluster.node(2)).update(() => ['new']))
+    await cluster.wait(afterPurgeMs)
+    await cluster.start([3], [1], hasDataDir)
+    const keys = cluster.nodes.map(keyOf)
+    await cluster.wait(2 * MINUTE_MS)
+    expect([keys.map((key) => key.get()), lostWrites(cluster)]).toEqual([Array(3).fill(isRecreated ? ['new'] : []), []])
+  })
+
+  it.each([{ isGossip: true }, { hasDataDir: true, crashes: 2 }, { hasDataDir: true, isDeployed: true }])(
+    'stays deleted when a member returns from a partition with its copy (%j)',
+    async (options) => {
+      const cluster = await written(options)
+      cluster.cut([1, 2], [3])
+      await cluster.finish(keyOf(cluster.node(1)).delete())
+      await cluster.wait(2 * MINUTE_MS)
+      if (options.isDeployed) {
+        await cluster.stop('leave', 3)
+        await cluster.start([3], [1])
+      }
+      const keys = cluster.nodes.map(keyOf)
+      await cluster.wait(4 * MINUTE_MS)
+      expect(keys[2]!.get()).toEqual(['old'])
+      cluster.network.heal()
+      await cluster.wait(3 * MINUTE_MS)
+      expect(keys.map((key) => key.get())).toEqual([[], [], []])
     },
   )
 

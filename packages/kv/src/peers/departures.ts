@@ -1,6 +1,7 @@
 /** Remembers the members that are leaving, and those that have recently failed and may still be running. */
 import type { KvHost } from '../contract/delegate.ts'
 import type { KvSystem } from '../contract/system.ts'
+import type { Absence } from '../replication/unknown-deletions.ts'
 
 /** Maximum number of failed members that a store remembers. The oldest is forgotten first. */
 export const MAX_MISSING_MEMBERS = 256
@@ -8,10 +9,10 @@ export const MAX_MISSING_MEMBERS = 256
 const MISSING_MS = 600_000
 
 export class Departures {
-  /** Called when a member returns, with the time since it was declared dead. */
-  onReturn: ((absentMs: number) => void) | undefined
+  /** Called when a member that was declared dead joins again. */
+  onReturn: ((absence: Absence) => void) | undefined
   /** When each member failed. A member that joins afterwards counts as its replacement. */
-  readonly #failed = new Map<string, { readonly atMs: number; isReplaced: boolean }>()
+  readonly #failed = new Map<string, { readonly atMs: number; readonly startedAtMs: number; isReplaced: boolean }>()
   /** The incarnations of the live members that are leaving. */
   readonly #leaving = new Map<string, number | undefined>()
   readonly #host: KvHost
@@ -22,15 +23,21 @@ export class Departures {
     this.#system = system
   }
 
-  memberChanged(type: 'join' | 'fail' | 'leave', member: string): void {
+  /** `startedAtMs` is the start time that the member announces, if any. */
+  memberChanged(type: 'join' | 'fail' | 'leave', member: string, startedAtMs = 0): void {
     const failed = this.#failed
     const failure = failed.get(member)
     failed.delete(member)
     if (type === 'join' && failure?.isReplaced !== false) for (const each of failed.values()) each.isReplaced = true
-    if (type === 'fail') failed.set(member, { atMs: this.#system.now(), isReplaced: false })
+    if (type === 'fail') failed.set(member, { atMs: this.#system.now(), startedAtMs, isReplaced: false })
     if (failed.size > MAX_MISSING_MEMBERS) failed.delete(failed.keys().next().value!)
     if (type !== 'join') this.#leaving.delete(member)
-    else if (failure) this.onReturn?.(this.#system.now() - failure.atMs)
+    else if (failure)
+      this.onReturn?.({
+        durationMs: this.#system.now() - failure.atMs,
+        oldStartMs: failure.startedAtMs,
+        newStartMs: startedAtMs,
+      })
   }
 
   /** Returns the members that have failed recently, and have neither returned nor been replaced. */

@@ -7,6 +7,7 @@ import type { KvPair } from './codec.ts'
 import type { Entry } from './entry.ts'
 import type { ChangeNote } from './pending-changes.ts'
 import type { UnknownDeletions } from './stale-data.ts'
+import type { Absence } from './unknown-deletions.ts'
 
 /** The channel on which a pair arrived. */
 export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
@@ -71,8 +72,8 @@ export type KvInput =
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
   /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
-  /** A member has returned, `absentMs` after it was declared dead. */
-  | { readonly kind: 'member-returned'; readonly absentMs: number }
+  /** A member that was declared dead has joined again. */
+  | { readonly kind: 'member-returned'; readonly absence: Absence }
   /** A peer has joined, whose process started at this time by its own clock. */
   | { readonly kind: 'peer-started'; readonly atMs: number }
   /**

@@ -8,7 +8,7 @@ import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { Entry } from './entry.ts'
 
 /** The fraction of the timeout that is allowed for clock skew and for messages in flight after a purge. */
-const GRACE_FRACTION = 0.1
+export const GRACE_FRACTION = 0.1
 
 export class PurgeSchedule {
   readonly #timeoutMs: number

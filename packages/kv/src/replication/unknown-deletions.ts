@@ -6,6 +6,16 @@ import type { Incoming } from '../rules/type-rules.ts'
 import { NEVER } from '../rules/type-rules.ts'
 import { Entry } from './entry.ts'
 import type { Merge } from './merge.ts'
+import { GRACE_FRACTION } from './purge-schedule.ts'
+
+/** The period between a member's failure and the next join under its name. */
+export interface Absence {
+  readonly durationMs: number
+  /** The start time that the member announced before its failure, by its own clock, or 0 if it announced none. */
+  readonly oldStartMs: number
+  /** The start time that it announces now. */
+  readonly newStartMs: number
+}
 
 export const asDeleted = (merged: Merge, deletedAt: UnixMs, updatedAt: UnixMs = merged.entry.updatedAt): Merge => ({
   ...merged,
@@ -52,9 +62,18 @@ export class Deletions {
     return this.#deletedAt.get(key) === deletedAt
   }
 
-  /** Returns the deletions that have expired while a member was absent, and lets them apply again. */
-  reinstate(failedAt: number, wallNow: UnixMs): [key: string, deletedAt: UnixMs][] {
-    const missed = { from: failedAt - DETECTION_MS, to: wallNow - this.#timeoutMs }
+  /**
+   * Returns the deletions that have expired while a member was absent, and lets them apply again. Those that were
+   * purged before its restart are left out, because the stale copies ended with the old process.
+   */
+  reinstate({ durationMs, oldStartMs, newStartMs }: Absence, wallNow: UnixMs): [key: string, deletedAt: UnixMs][] {
+    const missed = { from: wallNow - durationMs - DETECTION_MS, to: wallNow - this.#timeoutMs }
+    // Remove the deletions whose purge lies between the two starts. The new start alone proves no restart, because a
+    // wrong clock or a saved incarnation can put both in the future.
+    const purgeAfterMs = this.#timeoutMs * (1 - GRACE_FRACTION)
+    const exempt = { from: oldStartMs - purgeAfterMs, to: newStartMs - purgeAfterMs }
+    if (exempt.from < missed.from) missed.from = Math.max(missed.from, exempt.to)
+    else if (exempt.to >= missed.to) missed.to = Math.min(missed.to, exempt.from)
     if (this.#timeoutMs === 0 || missed.from > missed.to) return []
     this.#missed = missed
     return Array.from(this.#deletedAt).filter(([, at]) => this.#isReinstated(at, wallNow))
