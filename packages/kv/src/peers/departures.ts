@@ -34,7 +34,7 @@ export class Departures {
     if (type !== 'join') this.#leaving.delete(member)
     else if (failure)
       this.onReturn?.({
-        durationMs: this.#system.now() - failure.atMs,
+        absentMs: this.#system.now() - failure.atMs,
         oldStartMs: failure.startedAtMs,
         newStartMs: startedAtMs,
       })

@@ -73,7 +73,7 @@ export type KvInput =
   /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
   /** A member that was declared dead has joined again. */
-  | { readonly kind: 'member-returned'; readonly absence: Absence }
+  | ({ readonly kind: 'member-returned' } & Absence)
   /** A peer has joined, whose process started at this time by its own clock. */
   | { readonly kind: 'peer-started'; readonly atMs: number }
   /**

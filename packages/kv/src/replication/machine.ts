@@ -105,7 +105,7 @@ export class KvMachine {
         replica.foreign.stateMerged()
         break
       case 'member-returned':
-        replica.repeatDeletions(input.absence)
+        replica.repeatDeletions(input)
         break
       case 'peer-started':
         this.#restorer.peerStarted(input.atMs)

@@ -10,11 +10,11 @@ import { GRACE_FRACTION } from './purge-schedule.ts'
 
 /** The period between a member's failure and the next join under its name. */
 export interface Absence {
-  readonly durationMs: number
+  readonly absentMs: number
   /** The start time that the member announced before its failure, by its own clock, or 0 if it announced none. */
-  readonly oldStartMs: number
+  readonly oldStartMs?: number
   /** The start time that it announces now. */
-  readonly newStartMs: number
+  readonly newStartMs?: number
 }
 
 export const asDeleted = (merged: Merge, deletedAt: UnixMs, updatedAt: UnixMs = merged.entry.updatedAt): Merge => ({
@@ -66,8 +66,11 @@ export class Deletions {
    * Returns the deletions that have expired while a member was absent, and lets them apply again. Those that were
    * purged before its restart are left out, because the stale copies ended with the old process.
    */
-  reinstate({ durationMs, oldStartMs, newStartMs }: Absence, wallNow: UnixMs): [key: string, deletedAt: UnixMs][] {
-    const missed = { from: wallNow - durationMs - DETECTION_MS, to: wallNow - this.#timeoutMs }
+  reinstate(
+    { absentMs, oldStartMs = 0, newStartMs = 0 }: Absence,
+    wallNow: UnixMs,
+  ): [key: string, deletedAt: UnixMs][] {
+    const missed = { from: wallNow - absentMs - DETECTION_MS, to: wallNow - this.#timeoutMs }
     // Remove the deletions whose purge lies between the two starts. The new start alone proves no restart, because a
     // wrong clock or a saved incarnation can put both in the future.
     const purgeAfterMs = this.#timeoutMs * (1 - GRACE_FRACTION)
