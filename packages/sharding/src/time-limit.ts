@@ -6,9 +6,14 @@ import type { System } from './system.ts'
 export class TimeoutError extends Error {
   /** Resolves if the timed-out callback eventually settles. */
   readonly finished: Promise<void>
+  /** The result of the timed-out callback. */
+  readonly pending: Promise<unknown>
+  readonly atMs: number
 
-  constructor(timeoutMs: number, pending: Promise<unknown>) {
+  constructor(timeoutMs: number, pending: Promise<unknown>, atMs: number) {
     super(`it took longer than methodTimeoutMs (${timeoutMs} ms)`)
+    this.pending = pending
+    this.atMs = atMs
     this.finished = pending.then(ignore, ignore)
   }
 }
@@ -25,7 +30,11 @@ export function inTime<T>(value: T | PromiseLike<T>, { system, methodTimeoutMs }
   if (!isThenable(value)) return Promise.resolve(value)
   const pending = marker.awaitShardedCallback<T>(value)
   return new Promise((resolve, reject) => {
-    const disarm = system.arm(methodTimeoutMs, () => reject(new TimeoutError(methodTimeoutMs, pending)), false)
+    const disarm = system.arm(
+      methodTimeoutMs,
+      () => reject(new TimeoutError(methodTimeoutMs, pending, system.now())),
+      false,
+    )
     pending.then(resolve, reject).finally(disarm)
   })
 }

@@ -115,6 +115,8 @@ export class Packing {
       failure = this.#detach(entry, Number.POSITIVE_INFINITY)
     }
     while (failure && save && !shards.closed.aborted) {
+      // One slow save may have caused the stall, so another attempt follows it.
+      const isLastAttempt = shards.isHandoverStalled
       try {
         await entry.store.checkpoint()
         break
@@ -122,7 +124,7 @@ export class Packing {
         shards.checkpoints.failed(entry, error)
         failure = this.#detach(entry, Number.POSITIVE_INFINITY) && (error ?? failure)
       }
-      if (shards.isHandoverStalled) break
+      if (isLastAttempt) break
       if (failure) await pause(system, nextDelayMs(), shards.closed, false)
     }
     if (failure) entry.store.lose(failure)

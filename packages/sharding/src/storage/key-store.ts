@@ -13,6 +13,7 @@ import type { Rivals } from '../placement/rivals.ts'
 import { Doubt } from '../protocol.ts'
 import type { Reports } from '../reports.ts'
 import { inTime, TimeoutError } from '../time-limit.ts'
+import { discard } from './discard.ts'
 import { type Reading, readRow } from './row-reading.ts'
 import { hasTakenData, type Path, partlyTakenBuffer, setFlags, unstoredFlags } from './save-effects.ts'
 import { assertWritten } from './save-result.ts'
@@ -25,6 +26,8 @@ const LATE_COMMIT_MS = 60_000
 export const MAX_UNSETTLED_MS = 300_000
 /** How long after its timeout a hanging save blocks the next one. */
 const HUNG_SAVE_MS = 15_000
+/** How long a refused save without a version is retried unchecked, since only a retry reveals a brief outage. */
+const UNCHECKED_RETRY_MS = 500
 
 export interface StoreHost {
   readonly settings: Settings
@@ -47,7 +50,7 @@ export interface StoreHost {
   unsettledUntilMs: number
 }
 
-interface StoreEntry {
+export interface StoreEntry {
   readonly key: string
   /** Runs a callback of the application, within `methodTimeoutMs`. `edited` keeps its row version. */
   callBack<T>(callback: () => T | PromiseLike<T>, edited?: Copy): Promise<T>
@@ -146,7 +149,7 @@ export class KeyStore {
     try {
       await this.#synchronize()
     } catch (error) {
-      if (error instanceof TimeoutError) this.#blockUntil(error.finished)
+      if (error instanceof TimeoutError) this.#blockUntilFinished(error)
       throw error
     }
     this.hasFailedMethod = false
@@ -169,7 +172,7 @@ export class KeyStore {
     if (loser.isDirty() && !mayBeConditional)
       for (const attempt of loser.attempts) this.copy!.addAttempt(...attempt, LATE_COMMIT_MS)
     if (this.isWatching) this.#watch()
-    await this.#discard(loser)
+    await discard(loser, this.copy!, this.#entry, this.#host)
   }
 
   /** Drops the copy, and reports it if it has unsaved changes. */
@@ -229,6 +232,9 @@ export class KeyStore {
       await (this.#repairFlags?.length ? this.#repair(this.#repairFlags) : this.#save())
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error
+      const { readsBack, stamps } = this.#host
+      const { firstAtMs, lastAtMs } = this.#failures!
+      if (readsBack === false && !stamps.isVersioned && lastAtMs - firstAtMs < UNCHECKED_RETRY_MS) throw error
       await this.#check()
       if (this.#failures && this.copy!.isDirty()) throw error
       // The copy has adopted a new version, or has been merged into the row. So the refusal was not a failure.
@@ -269,7 +275,9 @@ export class KeyStore {
         // Repeating a slow save that has taken data would write that data twice, and going on without it could lose it.
         if (!(error instanceof TimeoutError && hasTakenData(copy, snapshot, stamps))) throw error
         reports.callback('save', this.#entry.key, error)
-        return inTime(error.pending, { ...settings, methodTimeoutMs: MAX_UNSETTLED_MS }).catch((late: unknown) => Promise.reject(late instanceof TimeoutError ? error : late))
+        return inTime(error.pending, { ...settings, methodTimeoutMs: MAX_UNSETTLED_MS }).catch((late: unknown) =>
+          Promise.reject(late instanceof TimeoutError ? error : late),
+        )
       })
     } catch (error) {
       const buffer = partlyTakenBuffer(copy, snapshot)
@@ -348,7 +356,7 @@ export class KeyStore {
     if (verdict === 'stale') {
       if (doubt === Doubt.absence && reading.isComplete && !stamps.isVersioned) reports.overwritten(key)
       this.install(row, epoch)
-      await this.#discard(copy)
+      await discard(copy, this.copy!, this.#entry, this.#host)
       return this.doubt() > Doubt.none ? this.#check() : undefined
     }
     if (attempt && (verdict === 'ambiguous' || (attempt[1] && versions.length > 0))) reports.sameChange(key)
@@ -377,26 +385,6 @@ export class KeyStore {
     copy.hasUnreadSave = false
   }
 
-  /** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy lacks. */
-  async #discard(discarded: Copy): Promise<void> {
-    const { settings, reports, stamps, rivals } = this.#host
-    const { onConflict } = settings
-    const { key } = this.#entry
-    const kept = this.copy!
-    // Only an unconditional save can overwrite another.
-    const mayBeOverwritten = discarded.wasSaved && !stamps.isVersioned && !settings.durable
-    if (!discarded.isDirty() && !(mayBeOverwritten && (await rivals.haveOverwritten(key, discarded)))) return
-    if (onConflict === undefined) return reports.conflict(key)
-    try {
-      kept.changedAtMs ??= settings.system.now()
-      await this.#entry.callBack(() => onConflict(key, kept.restore(), discarded.restore()), kept)
-    } catch (error) {
-      reports.callback('onConflict', key, error)
-      reports.conflict(key)
-      if (error instanceof TimeoutError) kept.detach()
-    }
-  }
-
   #watch(): void {
     this.#watchedUntilMs = this.#host.settings.system.now() + LATE_COMMIT_MS
   }
@@ -408,13 +396,12 @@ export class KeyStore {
     void finished.then(() => held.splice(held.indexOf(state), 1))
   }
 
-  #blockUntil(finished: Promise<void>): void {
-    const now = this.#host.settings.system.now()
-    this.#hungAtMs = now
-    this.#watchedUntilMs = now + MAX_UNSETTLED_MS
+  #blockUntilFinished({ finished, atMs }: TimeoutError): void {
+    this.#hungAtMs = atMs
+    this.#watchedUntilMs = this.#host.settings.system.now() + MAX_UNSETTLED_MS
     void finished.then(() => {
       this.#watch()
-      if (this.#hungAtMs === now) this.#hungAtMs = Number.NEGATIVE_INFINITY
+      if (this.#hungAtMs === atMs) this.#hungAtMs = Number.NEGATIVE_INFINITY
     })
   }
 }

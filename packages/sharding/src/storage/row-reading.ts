@@ -1,6 +1,15 @@
 /** Finds the write of a copy that its row contains: the last successful save, or one that has failed. */
 import type { Copy } from '../copies/copy.ts'
-import { at, type Difference, differences, isEqual, isPartOf, isSameIn, lengthOf } from '../copies/differences.ts'
+import {
+  at,
+  type Difference,
+  differences,
+  isEmpty,
+  isEqual,
+  isPartOf,
+  isSameIn,
+  lengthOf,
+} from '../copies/differences.ts'
 import { isPartial, isSameBytes } from '../copies/snapshots.ts'
 import type { Attempt } from '../protocol.ts'
 import { hasAdvanced, isNext, isTime, type Stamps } from './stamps.ts'
@@ -19,6 +28,8 @@ export interface Reading {
   readonly stamps: readonly Difference[]
   /** The other fields that differ. */
   readonly data: readonly Difference[]
+  /** Whether the row has new data that no write of the copy explains, and is not empty as a missing row would be. */
+  readonly hasOtherData?: boolean
 }
 
 const isIn = (fields: unknown, { path, after }: Difference): boolean => isEqual(after, at(fields, path))
@@ -84,5 +95,6 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
   const isOwn =
     updates.every(isExplained) &&
     versions.every((each) => (hasOnlyNewVersion ? hasAdvanced(each) : hasOwnVersion && isNext(each)))
-  return { row, isOwn, versions, stamps, data }
+  const hasOtherData = !updates.every(isExplained) && !updates.some(({ after }) => isEmpty(after))
+  return { row, isOwn, versions, stamps, data, hasOtherData }
 }

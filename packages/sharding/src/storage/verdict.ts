@@ -24,6 +24,13 @@ export interface Failures {
   readonly isRefused: boolean
 }
 
+/** Adds a failure that has just happened to a series. */
+export function withFailure(failures: Failures | undefined, isRefused: boolean, host: StoreHost): Failures {
+  const now = host.settings.system.now()
+  const { firstAtMs = now, lastAtMs = now, count = 0 } = failures ?? {}
+  return { firstAtMs, lastAtMs: now, count: count + Number(isRefused && host.savedAtMs > lastAtMs), isRefused }
+}
+
 interface Check {
   readonly key: string
   readonly copy: Copy
@@ -36,8 +43,10 @@ interface Check {
  * - `stale`: the row replaces the copy.
  * - `own`: the copy adopts the row's stamps. With `ambiguous`, an unreachable host may have written the same.
  * - `different`: the copy stays as it is, so that a conditional save lets the database decide.
+ * - `disputed`: the copy stays too, but is not saved. It has no version, its save was refused, and the row has other
+ *   data. The check's `load` may have renewed an ETag outside the state, so that a retry would overwrite that data.
  */
-type Verdict = 'stale' | 'own' | 'ambiguous' | 'different'
+type Verdict = 'stale' | 'own' | 'ambiguous' | 'different' | 'disputed'
 
 export async function judge(reading: Reading, check: Check, host: StoreHost): Promise<Verdict> {
   const { row, isOwn, attempt, versions, data } = reading
@@ -70,9 +79,22 @@ export async function judge(reading: Reading, check: Check, host: StoreHost): Pr
   const mayHaveRival = !isDenied && (wasAbsent || wasCutOff) && copy.base !== undefined
   if (mayHaveRival && !isOwn) return 'stale'
   if (failures && isRejected(reading, failures, isHidden, mayBeOwn, host)) return 'stale'
+  if (
+    !mayBeOwn &&
+    failures?.isRefused &&
+    reading.hasOtherData &&
+    copy.base &&
+    !host.altersValues &&
+    isUnversioned(copy, host)
+  )
+    return failures.lastAtMs - failures.firstAtMs >= NO_VERSION_MS ? 'stale' : 'disputed'
   if (!mayBeOwn) return 'different'
   return mayHaveRival ? 'ambiguous' : 'own'
 }
+
+/** Whether the state has neither a version nor a token, as far as this host knows. */
+export const isUnversioned = (copy: Copy, { readsBack, stamps }: StoreHost): boolean =>
+  readsBack === false ? !stamps.isVersioned : !readsBack && !stamps.hasVersion(copy.fields())
 
 const mayBeBlank = ({ data }: Reading): boolean => data.some(({ after }) => isEmpty(after))
 

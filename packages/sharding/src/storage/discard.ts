@@ -1,0 +1,23 @@
+/** Disposes of the copy that has lost a conflict. */
+import type { Copy } from '../copies/copy.ts'
+import { TimeoutError } from '../time-limit.ts'
+import type { StoreEntry, StoreHost } from './key-store.ts'
+
+/** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy lacks. */
+export async function discard(discarded: Copy, kept: Copy, entry: StoreEntry, host: StoreHost): Promise<void> {
+  const { settings, reports, stamps, rivals } = host
+  const { onConflict } = settings
+  const { key } = entry
+  // Only an unconditional save can overwrite another.
+  const mayBeOverwritten = discarded.wasSaved && !stamps.isVersioned && !settings.durable
+  if (!discarded.isDirty() && !(mayBeOverwritten && (await rivals.haveOverwritten(key, discarded)))) return
+  if (onConflict === undefined) return reports.conflict(key)
+  try {
+    kept.changedAtMs ??= settings.system.now()
+    await entry.callBack(() => onConflict(key, kept.restore(), discarded.restore()), kept)
+  } catch (error) {
+    reports.callback('onConflict', key, error)
+    reports.conflict(key)
+    if (error instanceof TimeoutError) kept.detach()
+  }
+}
