@@ -24,6 +24,10 @@ export class MixedCluster {
     return this.finish(createNode({ name, join, logger: false, ...process.options }))
   }
 
+  processOf(name: string): HostProcess {
+    return this.#processes.get(name)!
+  }
+
   crash(name: string): void {
     this.#processes.get(name)!.crash()
   }

@@ -1,0 +1,66 @@
+// Goal: a hand-written `load` and `save` lose and double no more calls than with the better of two releases. Method:
+// their real code on virtual time, and a ledger of the acknowledged calls.
+import { expect, it } from 'vitest'
+import { nightlyOnly } from '../../vitest.runs.ts'
+import { FAULTS, type FaultName, HOST_FAULTS } from './callbacks/faults.ts'
+import { EXCEPTIONS, PROGRAMS, type ProgramName } from './callbacks/programs.ts'
+import { OCCASIONS, type Occasion, trial } from './callbacks/trial.ts'
+
+type Case = readonly [ProgramName, FaultName, Occasion]
+
+it.each<Case>([
+  ['a delta that is put back', 'a lock of 15 s', 'in steady operation'],
+  ['a buffer with a primary key', 'a lock of 45 s', 'before a deploy'],
+  ['an ETag by key', 'another writer', 'at the first save'],
+  ['a dirty flag', 'a commit 25 s late', 'before a late deploy'],
+])('%s survives %s %s, unlike in 8a3fc914', async (...given) => {
+  const { lost, doubled } = await trial('8a3fc914', ...given)
+  expect(lost + doubled).toBeGreaterThan(0)
+  expect(await trial('today', ...given)).toMatchObject({ lost: 0, doubled: 0 })
+})
+
+/** These keep their own record of what is saved, which a new holder has to respect. They run on every occasion. */
+const BOOKKEEPERS: readonly ProgramName[] = [
+  'a delta that is put back',
+  'a buffer that ignores duplicates',
+  'a buffer in a class instance',
+  'an ETag by key',
+  'a dirty flag',
+]
+
+function occasionsOf(program: ProgramName, fault: FaultName): readonly Occasion[] {
+  return BOOKKEEPERS.includes(program) && !HOST_FAULTS.includes(fault) ? OCCASIONS : ['in steady operation']
+}
+
+const ALL = (Object.keys(PROGRAMS) as ProgramName[]).flatMap((program) =>
+  (Object.keys(FAULTS) as FaultName[]).flatMap((fault) =>
+    occasionsOf(program, fault).map((occasion): Case => [program, fault, occasion]),
+  ),
+)
+
+it.each<Case>([
+  ['a buffer that is not put back', 'a write that fails after 15 s', 'in steady operation'],
+  ['a buffer that is put back', 'a lost reply', 'in steady operation'],
+  ['false and defaults during an outage', 'an outage', 'in steady operation'],
+  ...nightlyOnly(...ALL),
+])('%s does no worse than in a release after %s %s', async (...given) => {
+  const [program] = given
+  const { lost, doubled, acknowledged, warnings } = await trial('today', ...given)
+  if (program !== 'a durable result of 0 rows') expect(acknowledged).toBeGreaterThan(0)
+  if (program !== 'no transaction') expect(warnings.join()).not.toContain('one transaction')
+  // No release can do better.
+  if (lost + doubled === 0) return
+  for (const release of EXCEPTIONS.includes(program) ? (['8a3fc914'] as const) : (['9c2d927', '8a3fc914'] as const)) {
+    const released = await trial(release, ...given)
+    expect(lost, `lost, against ${release}`).toBeLessThanOrEqual(released.lost)
+    expect(doubled, `doubled, against ${release}`).toBeLessThanOrEqual(released.doubled)
+  }
+})
+
+it.each([
+  ['a failed write', false],
+  ['a failed second write', true],
+] as const)('a save without a transaction is reported only if %s doubles items', async (fault, isDoubled) => {
+  const { doubled, warnings } = await trial('today', 'no transaction', fault, 'in steady operation')
+  expect([doubled > 0, warnings.join().includes('one transaction')]).toEqual([isDoubled, isDoubled])
+})
