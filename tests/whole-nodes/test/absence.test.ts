@@ -508,7 +508,7 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
       }
       const keys = cluster.nodes.map(keyOf)
       await cluster.wait(4 * MINUTE_MS)
-      expect(keys[2]!.get()).toEqual(['old'])
+      expect(keyOf(cluster.node(3)).get()).toEqual(['old'])
       cluster.network.heal()
       await cluster.wait(3 * MINUTE_MS)
       expect(keys.map((key) => key.get())).toEqual([[], [], []])
