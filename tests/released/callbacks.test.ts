@@ -42,6 +42,7 @@ it.each<Case>([
   ['a buffer that is not put back', 'a write that fails after 15 s', 'in steady operation'],
   ['a buffer that is put back', 'a lost reply', 'in steady operation'],
   ['false and defaults during an outage', 'an outage', 'in steady operation'],
+  ['an altering load', 'a read-only database', 'in steady operation'],
   ...nightlyOnly(...ALL),
 ])('%s does no worse than in a release after %s %s', async (...given) => {
   const [program] = given

@@ -76,6 +76,18 @@ function isCast(stored: unknown, written: unknown): boolean {
   return typeof stored !== typeof written && distance === 0
 }
 
+/** Whether two values differ only in the order of lists, and in the case, padding and normalization of text. */
+export const isNormalized = ({ before, after }: Difference): boolean => normalFormOf(before) === normalFormOf(after)
+
+function normalFormOf(value: unknown, depth = 0): string | undefined {
+  if (isScalar(value)) return textOf(value)?.normalize('NFKC').trim().toLowerCase()
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64')
+  if (depth >= DETAILED_DEPTH) return undefined
+  const formOf = (item: unknown): string | undefined => normalFormOf(item, depth + 1)
+  const forms = listOf(value)?.map(formOf) ?? Object.entries(value!).map(([name, item]) => `${name}:${formOf(item)}`)
+  return `[${forms.sort().join()}]`
+}
+
 export function applyDifferences(value: unknown, found: readonly Difference[]): void {
   for (const { path, after } of found) {
     const parent = at(value, path.slice(0, -1))

@@ -6,6 +6,7 @@ import {
   differences,
   isEmpty,
   isEqual,
+  isNormalized,
   isPartOf,
   isSameIn,
   lengthOf,
@@ -95,6 +96,7 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
   const isOwn =
     updates.every(isExplained) &&
     versions.every((each) => (hasOnlyNewVersion ? hasAdvanced(each) : hasOwnVersion && isNext(each)))
-  const hasOtherData = !updates.every(isExplained) && !updates.some(({ after }) => isEmpty(after))
+  const mayBeOwn = (each: Difference): boolean => isExplained(each) || (copy.hasUnreadSave && isNormalized(each))
+  const hasOtherData = !updates.every(mayBeOwn) && !updates.some(({ after }) => isEmpty(after))
   return { row, isOwn, versions, stamps, data, hasOtherData }
 }
