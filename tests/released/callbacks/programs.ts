@@ -225,6 +225,8 @@ export type ProgramName = keyof typeof PROGRAMS
 /** No rule serves both releases for these, so they behave as in 8a3fc914. `docs/upgrading.md` has their remedies. */
 export const EXCEPTIONS: readonly ProgramName[] = [
   'no transaction',
+  // It is not repeatable: 9c2d927 loses its items if a write fails, and 8a3fc914 doubles them if that write commits.
+  'a buffer that is not put back',
   'a durable result of 0 rows',
   'an altering load',
   'a lagging load',
