@@ -11,12 +11,19 @@ type Case = readonly [ProgramName, FaultName, Occasion]
 it.each<Case>([
   ['a delta that is put back', 'a lock of 15 s', 'in steady operation'],
   ['a buffer with a primary key', 'a lock of 45 s', 'before a deploy'],
+  ['a cursor that is put back', 'a lock of 15 s', 'in steady operation'],
   ['an ETag by key', 'another writer', 'at the first save'],
   ['a dirty flag', 'a commit 25 s late', 'before a late deploy'],
 ])('%s survives %s %s, unlike in 8a3fc914', async (...given) => {
   const { lost, doubled } = await trial('8a3fc914', ...given)
   expect(lost + doubled).toBeGreaterThan(0)
   expect(await trial('today', ...given)).toMatchObject({ lost: 0, doubled: 0 })
+})
+
+it('a hanging save that has taken no data blocks no more calls than in 8a3fc914', async () => {
+  const given: Case = ['a count and a time of saves', 'a write that never ends', 'at the first save']
+  const { acknowledged } = await trial('8a3fc914', ...given)
+  expect(await trial('today', ...given)).toMatchObject({ acknowledged, lost: 0 })
 })
 
 /** These keep their own record of what is saved, which a new holder has to respect. They run on every occasion. */

@@ -173,6 +173,24 @@ export const PROGRAMS = {
       await db.append(key, opsOf(state.delta))
       state.delta = 0
     }),
+  'a cursor that is put back': (db) =>
+    callbacks({
+      load: (key) => db.read(key).then(({ ops }) => ({ ops, saved: ops.length })),
+      save(key, state) {
+        const { ops, saved } = state
+        state.saved = ops.length
+        return orUndo(db.append(key, ops.slice(saved)), () => (state.saved = saved))
+      },
+      add: ({ ops }, op) => ops.push(op),
+    }),
+  'a count and a time of saves': (db) =>
+    list({
+      load: async (key) => ({ ...(await whole(db).load(key)), saves: 100, savedAt: 0 }),
+      save(key, state) {
+        state.savedAt = Date.UTC(2026, 0, ++state.saves)
+        return db.replace(key, state.ops)
+      },
+    }),
   'a buffer that is put back': (db) => buffered(db, puttingBack(db.append.bind(db))),
   'a buffer in a class instance': (db) => buffered(db, puttingBack(db.append.bind(db)), Model.prototype),
   'a buffer with a primary key': (db) =>

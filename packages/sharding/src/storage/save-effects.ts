@@ -1,18 +1,29 @@
 /** Recognizes the bookkeeping that a hand-written `save` does in the state: buffers, deltas and dirty flags. */
 import type { Copy } from '../copies/copy.ts'
-import { applyDifferences, at, type Difference, differences, lengthOf } from '../copies/differences.ts'
-import { isTime, type Stamps } from './stamps.ts'
+import { applyDifferences, at, type Difference, differences, isEqual, lengthOf } from '../copies/differences.ts'
+import { hasVersionName, isTime, type Stamps, stepsOf } from './stamps.ts'
 
 export type Path = Difference['path']
 
 const changesSince = (copy: Copy, snapshot: Uint8Array): Difference[] =>
   differences(copy.fields(snapshot), copy.fields())
 
-/** Whether a running save has changed more than flags, versions and times, as by taking a buffer or a delta. */
-export const hasTakenData = (copy: Copy, snapshot: Uint8Array, stamps: Stamps): boolean =>
-  changesSince(copy, snapshot).some(
-    (each) => each.before !== true && each.after !== true && !stamps.isVersion(each) && !isTime(each),
-  )
+/** Whether a running save has changed more than flags, stamps and counters, as by taking a buffer or a delta. */
+export function hasTakenData(copy: Copy, snapshot: Uint8Array, stamps: Stamps): boolean {
+  const unsaved = differences(copy.fields(copy.base), copy.fields(snapshot))
+  // A cursor rises like a counter, but to the length of a list or to a total that methods have changed.
+  const mayBeCursor = (each: Difference): boolean =>
+    stepsOf(each) > 1 || unsaved.some(({ after }) => isEqual(each.after, lengthOf(after) || after))
+  return changesSince(copy, snapshot).some((each) => {
+    if (isFlag(each) || hasVersionName(each)) return false
+    if (isTime({ ...each, before: each.before || undefined })) return false
+    return mayBeCursor(each) || !(stepsOf(each) === 1 || stamps.isVersion(each))
+  })
+}
+
+/** An entry that is removed from a dictionary such as `{ id: true }` is an item, not a flag. */
+const isFlag = ({ path, before, after }: Difference): boolean =>
+  after === true || (before === true && (after !== undefined || path.length === 1))
 
 /** Finds a list that was empty after the last load or save, and of which a failed save has removed only a part. */
 export const partlyTakenBuffer = (copy: Copy, snapshot: Uint8Array): Path | undefined =>

@@ -54,6 +54,8 @@ function remember(names: Set<string>, found: readonly Difference[]): void {
   for (const { path } of found) if (names.size < MAX_LEARNED_FIELDS) names.add(path.join('.'))
 }
 
+export const hasVersionName = ({ path }: Difference): boolean => VERSION_NAME.test(path.join('.'))
+
 /** Returns by how much a counter has risen, or NaN for any other stamp. */
 export const stepsOf = (each: Difference): number =>
   isTime(each) ? Number.NaN : numberOf(each.after) - numberOf(each.before ?? 0)
