@@ -19,9 +19,10 @@ import {
 } from './snapshots.ts'
 
 const NO_ATTEMPTS: readonly Attempt[] = []
-/** Number of attempts that are always remembered. After a timeout, further ones are kept up to the size below. */
+/** Number of attempts that are always remembered. Further ones are kept up to one of the sizes below. */
 const FEW_ATTEMPTS = 8
-const ATTEMPTS_BYTES = 4 * 1024 * 1024
+const ATTEMPTS_BYTES = 16 * 1024
+const TIMED_OUT_ATTEMPTS_BYTES = 4 * 1024 * 1024
 /** A save that takes this long to fail has presumably timed out, and is still queued in the database. */
 const TIMED_OUT_MS = 500
 
@@ -188,7 +189,8 @@ export class Copy {
     if (this.attempts.some(([bytes, was]) => was === isRefused && isSameBytes(snapshot, bytes))) return
     const { length } = this.attempts
     this.#hasTimedOut = durationMs >= TIMED_OUT_MS || (this.#hasTimedOut && length > 0)
-    const limit = this.#hasTimedOut ? Math.min(MAX_SAVE_ATTEMPTS, ATTEMPTS_BYTES / snapshot.length) : 0
+    const budgetBytes = this.#hasTimedOut ? TIMED_OUT_ATTEMPTS_BYTES : ATTEMPTS_BYTES
+    const limit = Math.min(MAX_SAVE_ATTEMPTS, budgetBytes / snapshot.length)
     const excess = length < Math.max(FEW_ATTEMPTS, limit) ? 0 : 1
     this.hasEvictedAttempt ||= this.#hasTimedOut && excess > 0
     this.attempts = [...this.attempts.toSpliced(-FEW_ATTEMPTS / 2, excess), [snapshot, isRefused]]

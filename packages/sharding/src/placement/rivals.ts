@@ -107,9 +107,13 @@ export class Rivals {
   async haveSaved(key: string, copy: Copy, epoch: number, asksAll: boolean): Promise<boolean | undefined> {
     if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
     const hosts = this.#placement.ringMembers()
-    const answers = await Promise.all(
-      hosts.map((host) => (asksAll || this.#placement.isLive(host) ? this.#ask(host, key, copy) : undefined)),
+    const requests = hosts.map(async (host) =>
+      asksAll || this.#placement.isLive(host) ? this.#ask(host, key, copy) : undefined,
     )
+    const all = Promise.all(requests)
+    // One confirmation decides, so it does not wait for the hosts that have crashed.
+    const confirmed = requests.map(async (request) => ((await request) === true ? [true] : all))
+    const answers = await Promise.race([all, ...confirmed])
     if (answers.includes(true)) return true
     // A lone host may have lost the others from its ring.
     const hasAll = hosts.length > 1 || this.#hosts.size <= 1

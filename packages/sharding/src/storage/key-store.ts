@@ -166,13 +166,21 @@ export class KeyStore {
     this.doubt(isDuplicate ? Doubt.partition : Doubt.absence)
     if (isDuplicate) return
     const loser = isReplaced ? own : arrived
-    // Its changes are merged or reported now, so their late commit must not cost the winner's changes too.
-    const { stamps, readsBack } = this.#host
-    const mayBeConditional = readsBack === false ? stamps.isVersioned : stamps.hasVersion(loser.fields())
-    if (loser.isDirty() && !mayBeConditional)
-      for (const attempt of loser.attempts) this.copy!.addAttempt(...attempt, LATE_COMMIT_MS)
-    if (this.isWatching) this.#watch()
+    this.#inheritAttempts(loser)
     await discard(loser, this.copy!, this.#entry, this.#host)
+  }
+
+  /** The loser's changes are merged or reported now, so their late commit must not cost the winner's changes too. */
+  #inheritAttempts(loser: Copy, newStamps: readonly Difference[] = []): void {
+    const { settings, stamps, readsBack } = this.#host
+    const mayBeConditional = readsBack === false ? stamps.isVersioned : stamps.hasVersion(loser.fields())
+    // An attempt can become the base, and its old stamps would then look like the changes of methods.
+    const restamped = (bytes: Uint8Array): Uint8Array =>
+      newStamps.length > 0 ? withFields(bytes, newStamps, this.#entry.key, settings) : bytes
+    if (loser.isDirty() && !mayBeConditional)
+      for (const [bytes, isRefused] of loser.attempts)
+        this.copy!.addAttempt(restamped(bytes), isRefused, LATE_COMMIT_MS)
+    if (this.isWatching) this.#watch()
   }
 
   /** Drops the copy, and reports it if it has unsaved changes. */
@@ -220,8 +228,7 @@ export class KeyStore {
     const mayBeOutdated = isDirty
       ? this.doubt() > Doubt.none
       : this.hasFailedMethod && !isPartial(this.copy!.snapshot())
-    // A load may renew an ETag outside the state. So without a version, a refused save is retried before any load.
-    const retriesFirst = this.isWatching && isDirty && !this.isNeeded && isUnversioned(this.copy!, this.#host)
+    const retriesFirst = this.isWatching && isDirty && this.#mayRetryUnchecked()
     if ((this.isWatching && !retriesFirst) || this.#isDisputed || mayBeOutdated)
       await this.#check().catch((error: unknown) => this.#checkFailed(error, isDirty))
     if (this.#isDisputed && this.copy!.isDirty()) {
@@ -235,12 +242,23 @@ export class KeyStore {
       const { readsBack, stamps } = this.#host
       const { firstAtMs, lastAtMs } = this.#failures!
       if (readsBack === false && !stamps.isVersioned && lastAtMs - firstAtMs < UNCHECKED_RETRY_MS) throw error
+      const refused = this.copy!
       await this.#check()
       if (this.#failures && this.copy!.isDirty()) throw error
       // The copy has adopted a new version, or has been merged into the row. So the refusal was not a failure.
-      this.copy!.forgetRefusals()
+      refused.forgetRefusals()
       await this.#save()
     }
+  }
+
+  /**
+   * A load may renew an ETag outside the state, so without a version, a refused save is retried before any load. A host
+   * that may be cut off checks first, because an unconditional retry would overwrite its successor's saves.
+   */
+  #mayRetryUnchecked(): boolean {
+    const copy = this.copy!
+    if (this.isNeeded || !isUnversioned(copy, this.#host)) return false
+    return this.#failures === undefined || !this.#host.partitions.hasLostHostWithin(copy.lineage[1])
   }
 
   /** `load` may depend on more than the database. So changes are saved unchecked, unless the copy is likely stale. */
@@ -356,6 +374,8 @@ export class KeyStore {
     if (verdict === 'stale') {
       if (doubt === Doubt.absence && reading.isComplete && !stamps.isVersioned) reports.overwritten(key)
       this.install(row, epoch)
+      // While a host is missing, a late commit would be taken for its write.
+      if (this.#host.partitions.isSplit && isUnversioned(copy, this.#host)) this.#inheritAttempts(copy, reading.stamps)
       await discard(copy, this.copy!, this.#entry, this.#host)
       return this.doubt() > Doubt.none ? this.#check() : undefined
     }

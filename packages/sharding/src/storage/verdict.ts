@@ -79,15 +79,12 @@ export async function judge(reading: Reading, check: Check, host: StoreHost): Pr
   const mayHaveRival = !isDenied && (wasAbsent || wasCutOff) && copy.base !== undefined
   if (mayHaveRival && !isOwn) return 'stale'
   if (failures && isRejected(reading, failures, isHidden, mayBeOwn, host)) return 'stale'
-  if (
-    !mayBeOwn &&
-    failures?.isRefused &&
-    reading.hasOtherData &&
-    copy.base &&
-    !host.altersValues &&
-    isUnversioned(copy, host)
-  )
-    return failures.lastAtMs - failures.firstAtMs >= NO_VERSION_MS ? 'stale' : 'disputed'
+  const hasOtherData = !mayBeOwn && reading.hasOtherData && copy.base !== undefined && !host.altersValues
+  if (failures?.isRefused && hasOtherData && isUnversioned(copy, host)) {
+    // While other keys are saved there is no outage, so a missing host explains the data.
+    const hasRival = failures.count > 0 && !mayBeDown && partitions.isSplit
+    return hasRival || failures.lastAtMs - failures.firstAtMs >= NO_VERSION_MS ? 'stale' : 'disputed'
+  }
   if (!mayBeOwn) return 'different'
   return mayHaveRival ? 'ambiguous' : 'own'
 }

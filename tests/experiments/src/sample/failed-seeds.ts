@@ -181,6 +181,26 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [523],
     reason: "another holder's write was attributed to load, or to a failed save",
   },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [94],
+    reason: 'a cut-off host retried a refused save without a check',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [262],
+    reason: 'a refused copy was neither saved nor discarded during a partition',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [715],
+    reason: 'a check waited for crashed hosts after another had confirmed its save',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [995],
+    reason: 'a failed save was forgotten before its late commit',
+  },
   { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
   {
     command: 'durability --level memory --seed SEED',
