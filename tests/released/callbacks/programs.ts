@@ -173,6 +173,16 @@ export const PROGRAMS = {
       await db.append(key, opsOf(state.delta))
       state.delta = 0
     }),
+  'a negative delta': (db) =>
+    callbacks({
+      load: (key) => db.read(key).then(({ ops }) => ({ ops, delta: 0 })),
+      async save(key, state) {
+        const { ops, delta } = state
+        state.delta = 0
+        await orUndo(db.append(key, ops.slice(ops.length + delta)), () => (state.delta += delta))
+      },
+      add: (state, op) => state.ops.push(op) + state.delta--,
+    }),
   'a cursor that is put back': (db) =>
     callbacks({
       load: (key) => db.read(key).then(({ ops }) => ({ ops, saved: ops.length })),

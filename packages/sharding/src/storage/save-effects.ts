@@ -15,15 +15,12 @@ export function hasTakenData(copy: Copy, snapshot: Uint8Array, stamps: Stamps): 
   const mayBeCursor = (each: Difference): boolean =>
     stepsOf(each) > 1 || unsaved.some(({ after }) => isEqual(each.after, lengthOf(after) || after))
   return changesSince(copy, snapshot).some((each) => {
-    if (isFlag(each) || hasVersionName(each)) return false
+    if (each.before === true || each.after === true || hasVersionName(each)) return false
     if (isTime({ ...each, before: each.before || undefined })) return false
-    return mayBeCursor(each) || !(stepsOf(each) === 1 || stamps.isVersion(each))
+    const isDelta = unsaved.some(({ path }) => isEqual(path, each.path))
+    return isDelta || mayBeCursor(each) || !(stepsOf(each) === 1 || stamps.isVersion(each))
   })
 }
-
-/** An entry that is removed from a dictionary such as `{ id: true }` is an item, not a flag. */
-const isFlag = ({ path, before, after }: Difference): boolean =>
-  after === true || (before === true && (after !== undefined || path.length === 1))
 
 /** Finds a list that was empty after the last load or save, and of which a failed save has removed only a part. */
 export const partlyTakenBuffer = (copy: Copy, snapshot: Uint8Array): Path | undefined =>
