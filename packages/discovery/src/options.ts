@@ -5,7 +5,10 @@ import { isSeedSource, type SeedSource } from './seed-list.ts'
 
 /** Retries after a first round in which no seed was joined, with exponential backoff and jitter. */
 export interface JoinRetry {
-  /** Lower bound of the first backoff delay. Must be above 0. Default 1000. */
+  /**
+   * Lower bound of the first backoff delay. If set, no later retry of a seed comes sooner either. Must be above 0.
+   * Default 1000.
+   */
   readonly minBackoffMs?: number | undefined
   /** Upper bound of the backoff delay. Default: `rejoinIntervalMs`. */
   readonly maxBackoffMs?: number | undefined
@@ -38,8 +41,9 @@ export interface SeedOptions {
   /** Retries after a first round in which no seed was joined. */
   readonly joinRetry?: JoinRetry | undefined
   /**
-   * Interval between join rounds while no other member is known. 0 disables all rounds after the first, including
-   * retries. Independently of this, `tuning.rejoin` reconnects to lost members. Default 10 000.
+   * Interval between join rounds while no other member is known. 0 disables these rounds and those of `joinRetry`, so
+   * no failure is reported. It leaves on `tuning.rejoin`, which retries known seeds and lost members, `rejoinEveryMs`,
+   * and the round after a provider reports a change. Default 10 000.
    */
   readonly rejoinIntervalMs?: number | undefined
   /**

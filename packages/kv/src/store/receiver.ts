@@ -95,6 +95,7 @@ export class Receiver {
   /** Full states waiting to be read. In this queue and in `#largeValues`, the first item is in progress. */
   #states = new Fifo<IncomingState>()
   #largeValues = new Fifo<LargeValue>()
+  #mergingStateCount = 0
   #stateBytes = 0
   readonly #runSlice = (): void => this.#slice()
   #isScheduled = false
@@ -199,6 +200,13 @@ export class Receiver {
       },
     }
     this.#read(incoming)
+    this.#mergingStateCount++
+    void this.idle().then(() => this.#mergingStateCount--)
+  }
+
+  /** Whether a full state has arrived and is not completely merged. */
+  get isMergingState(): boolean {
+    return this.#mergingStateCount > 0
   }
 
   /** Handles part of a deletion log received over a connection. `records` is borrowed. */
