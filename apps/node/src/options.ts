@@ -300,6 +300,8 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
      * (no limit).
      */
     readonly transferTimeoutMs: number
+    /** Whether `name` is the default, which differs on every start. */
+    readonly hasRandomName: boolean
   }
 
 const ipAddress: Check = (problems, value, path) => {
@@ -399,6 +401,7 @@ export function resolveOptions(options: NodeOptions): Settings {
     // The default name follows dskit's scheme.
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
+    hasRandomName: given.name === undefined,
     profile,
     // An explicit default counts as unset, because flags and saved configuration files always pass a value.
     transferTimeoutMs: given.flushTimeoutMs === defaults.flushTimeoutMs ? 0 : (given.flushTimeoutMs ?? 0),

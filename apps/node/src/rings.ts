@@ -12,7 +12,7 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { OwnedKeys, RingCache, withOrigin } from '@hearsay/ring/internal'
+import { OwnedKeys, RingCache, withOrigin, withRandomId } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
@@ -21,6 +21,8 @@ import type { Settings } from './options.ts'
 
 /** Number of heartbeat timeouts after which an unresponsive instance is removed, as in most of Mimir's rings. */
 const FORGET_AFTER_TIMEOUTS = 10
+/** Stands for a random instance id in tokens files, so that the next process finds and accepts them. */
+const RANDOM_ID_IN_FILES = '(default)'
 
 type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'members' | 'rings'>
 
@@ -119,7 +121,7 @@ export class Rings {
 
   #fullOptions(key: string, options: RingOptions): ConstructorParameters<typeof Ring>[0] {
     const { name, address: nodeAddress } = this.#node
-    const { logger, system, profile } = this.#settings
+    const { logger, system, profile, hasRandomName, allowForeignCodecs } = this.#settings
     const own = { id: name, address: nodeAddress, zone: '', ...given(options.instance ?? {}) }
     const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, hasDefaultId, ...rest } = options
     // With a wildcard address, clients would connect to their own host.
@@ -133,25 +135,32 @@ export class Rings {
           code: 'HEARSAY_RING_ADDRESS_WILDCARD',
         },
       )
+    const isNamedAfterNode = (options.instanceId ?? options.instance?.id) === undefined
+    const hasRandomId = isNamedAfterNode && hasRandomName
+    const idInFiles = hasRandomId ? RANDOM_ID_IN_FILES : instanceId
     const tokenStore =
       tokensFile === undefined
-        ? this.#dataDir?.tokenStore(key, instanceId)
-        : new TokensFile(tokensFile, instanceId, logger, system?.disk)
+        ? this.#dataDir?.tokenStore(key, idInFiles)
+        : new TokensFile(tokensFile, idInFiles, logger, system?.disk)
     const { heartbeatTimeoutMs = 60_000 } = options
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     // Under `mimir`, ring entries contain only the fields that dskit writes.
-    const origin = this.#isShared && profile !== 'mimir' && { versions: withOrigin(options.instance?.versions) }
-    const isIdDefault = hasDefaultId || (options.instanceId ?? options.instance?.id) === undefined
+    let versions = options.instance?.versions
+    if (this.#isShared && profile !== 'mimir') versions = withOrigin(versions)
+    if (hasRandomId && (profile !== 'mimir' || (allowForeignCodecs && this.store === this.#node.kv)))
+      versions = withRandomId(versions, this.#node)
+    const isIdDefault = hasDefaultId || isNamedAfterNode
     return {
       ...rest,
       isPartOfNode: true,
+      hasRandomId,
       sharesRing: isIdDefault && this.#isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       autoForgetOnlyHearsay: this.#isShared && options.autoForgetAfterMs === undefined,
       key,
       store: this.store,
       deaths: this.#deaths,
-      instance: { ...own, ...origin, id: instanceId, address, zone },
+      instance: { ...own, ...(versions && { versions }), id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system,
       ...(logger && { logger }),

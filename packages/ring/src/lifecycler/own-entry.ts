@@ -245,7 +245,7 @@ export function withTombstoneOf(id: string, ring: RingDesc, stored: () => RingDe
 }
 
 /** The entry of an instance, unless it is a tombstone. */
-function liveEntry(ring: RingDesc, id: string): InstanceDesc | undefined {
+export function liveEntry(ring: RingDesc, id: string): InstanceDesc | undefined {
   const entry = ring.get(id)
   return entry?.isTombstone ? undefined : entry
 }

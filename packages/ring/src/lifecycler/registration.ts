@@ -38,6 +38,7 @@ import {
   tokensPersistency,
   withTombstoneOf,
 } from './own-entry.ts'
+import { Predecessors } from './predecessors.ts'
 import { TokenSaver } from './token-saver.ts'
 
 /** Counters since the instance joined. */
@@ -80,6 +81,8 @@ export class Registration {
   readonly #forgetter: Forgetter
   readonly #claim: ReturnType<MemberMarks['claim']> | undefined
   #stopWatchingClock: (() => void) | undefined
+  #predecessors: Predecessors | undefined
+  #stopWatchingPredecessors: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
   /** The id conflict that rejected the latest edit. Kept here because stores wrap errors thrown by an edit. */
@@ -155,7 +158,7 @@ export class Registration {
   }
 
   async #start(): Promise<void> {
-    const { key, store, system = nodeSystem, instance } = this.#options
+    const { key, store, system = nodeSystem, instance, hasRandomId, deaths } = this.#options
     let savedTokens: Uint32Array | undefined
     try {
       // Without a tokens file nothing is awaited, so the first write is already in flight when `join` returns.
@@ -164,6 +167,13 @@ export class Registration {
       // Fail the join if the tokens file cannot be loaded, because joining would overwrite a file that may still be
       // needed.
       this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${stringOf(cause)}`, { cause }))
+    }
+    const cluster = hasRandomId ? deaths?.marks?.cluster : undefined
+    if (cluster && !this.isOver) {
+      this.#predecessors = new Predecessors(this.#options, this.#join, cluster, savedTokens ?? new Uint32Array(0))
+      // `Predecessors` supplies them instead, unless a running instance has them.
+      savedTokens = undefined
+      if (cluster.sharesAddress()) await this.#predecessors.awaitVerdict(this.#outOfTime.signal)
     }
     if (this.isOver) return
     this.#driver = driveLifecycler({
@@ -184,12 +194,16 @@ export class Registration {
         // edit.
         if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, savedTokens)
         if (this.#idConflict) throw this.#idConflict
-        return withTombstoneOf(instance.id, ring, stored)
+        const current = withTombstoneOf(instance.id, ring, stored)
+        if (this.#isLeaving) return current
+        return this.#predecessors?.replaceIn(current, this.#entry === undefined) ?? current
       },
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
-    this.#stopWatchingClock = watchClockJumps(system, () => this.#driver?.input({ kind: 'clock-jumped' }))
+    const heartbeatNow = (): void => this.#driver?.input({ kind: 'clock-jumped' })
+    this.#stopWatchingClock = watchClockJumps(system, heartbeatNow)
+    this.#stopWatchingPredecessors = this.#predecessors?.watch(heartbeatNow)
     this.#driver.input({ kind: this.#isLeaving ? 'leave' : 'start' })
   }
 
@@ -282,6 +296,7 @@ export class Registration {
         })
         break
       case 'tokens-lost':
+        if (this.#predecessors?.hasSwappedTokens) break
         this.#warn('this instance lost tokens to another instance', {
           count: effect.count,
           code: 'HEARSAY_RING_TOKENS_TAKEN',
@@ -313,6 +328,7 @@ export class Registration {
     if (this.isOver) return
     this.#driver?.stop()
     this.#stopWatchingClock?.()
+    this.#stopWatchingPredecessors?.()
     this.#claim?.release()
     this.#ended = error ?? new RingError('NOT_JOINED', `${this.#options.instance.id} left ${this.#options.key}`)
     this.#joining.reject(this.#ended)

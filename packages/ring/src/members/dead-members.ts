@@ -2,7 +2,7 @@
 import { stableName } from '@hearsay/runtime/internal'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { Disarm, RingSystem } from '../system.ts'
-import { ENDED_MARK, markOfMember } from './marks.ts'
+import { type ClusterView, ENDED_MARK, markOfMember } from './marks.ts'
 
 /** The fields of a membership event that rings use. */
 export interface MemberEvent {
@@ -137,6 +137,19 @@ export class DeadMembers {
     return (
       (onHost.find((each) => each.address === address) ?? (onHost.length === 1 ? onHost[0] : undefined))?.name ?? id
     )
+  }
+
+  /** See {@link ClusterView.member}. */
+  member(name: string): ReturnType<ClusterView['member']> {
+    const known = this.#members.get(name)
+    return known && { address: known.address, isLive: !hasDied(known), isOurs: known.isOurs }
+  }
+
+  /** Whether another live member has the address of this one. */
+  sharesAddress(name: string): boolean {
+    const address = this.#members.get(name)?.address
+    if (address === undefined) return false
+    return this.#onHostOf(address).some((other) => other.name !== name && other.address === address && !hasDied(other))
   }
 
   watch(onChange: () => void): () => void {

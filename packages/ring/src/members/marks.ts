@@ -17,6 +17,8 @@ const MARK_COMPONENT = 0x6865_6172n
  * be removed.
  */
 const ORIGIN_COMPONENT = MARK_COMPONENT + 1n
+/** The `versions` key that flags an entry's id as the random name of its member. The value is that member's mark. */
+const RANDOM_ID_COMPONENT = MARK_COMPONENT + 2n
 /** Size of a member identifier (mark) in bytes, small enough to be exact as a JSON number. */
 const MARK_BYTES = 6
 
@@ -50,6 +52,16 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
 /** Returns `versions` plus a flag that identifies the entry as hearsay's, for a ring that other programs may share. */
 export const withOrigin = (versions: Versions | undefined): Versions => new Map(versions).set(ORIGIN_COMPONENT, 1n)
 
+/** Returns `versions` plus the flag that lets the next process at the member's address replace the entry. */
+export const withRandomId = (versions: Versions | undefined, member: Parameters<typeof markOfMember>[0]): Versions =>
+  new Map(versions).set(RANDOM_ID_COMPONENT, BigInt(markOfMember(member)))
+
+/** Returns the mark that {@link withRandomId} has stored, if any. */
+export function randomIdMarkIn(versions: Versions | undefined): number | undefined {
+  const mark = versions?.get(RANDOM_ID_COMPONENT)
+  return mark === undefined ? undefined : Number(mark)
+}
+
 /**
  * Whether hearsay is known to have written an entry. Entries of earlier releases and of the `mimir` profile are
  * recognized only by their id and address matching those of a hearsay member.
@@ -61,12 +73,25 @@ export const isOfHearsay = (
 ): boolean =>
   versions.has(ORIGIN_COMPONENT) || versions.has(MARK_COMPONENT) || (marks?.isHearsayMember?.(id, addr) ?? false)
 
+/** The facts about the cluster from which an instance recognizes its predecessors. */
+export interface ClusterView {
+  readonly writesMarks: boolean
+  /** Returns a current or former member. `isLive` includes suspects, and `isOurs` means that it runs hearsay. */
+  member(name: string): { readonly address: string; readonly isLive: boolean; readonly isOurs: boolean } | undefined
+  /** Whether another live member is listed at the local gossip address. */
+  sharesAddress(): boolean
+  /** Reports deaths, and changes of a gossiped ring. Returns a function that unsubscribes. */
+  watch(key: string, onChange: (hasRingChanged: boolean) => void): () => void
+}
+
 /** Links ring entries to cluster members through an opaque number, the member's mark. */
 export interface MemberMarks {
   /** Whether the member with the identifier `mark` is alive and not suspect. */
   isAlive(mark: number): boolean
   /** Whether a hearsay member, alive or dead, has this address and is named after this instance id. */
   isHearsayMember?(id: string, address: string): boolean
+  /** @internal */
+  readonly cluster?: ClusterView
   /** Records that this process runs an instance until `release` is called. Store `mark` in the instance's entry. */
   claim(key: string, id: string): { readonly mark: number | undefined; readonly release: () => void }
 }

@@ -143,10 +143,13 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     late?.memberChanged(event)
     if (event.member.name === memberlist.name) own.resume()
   }
+  const ringWatchers = new Set<(key: string) => void>()
   const onChange = (change: StoreChange): void => {
     merges.storeChanged(change)
     late?.storeChanged(change.key, change.deleted ? undefined : change.value)
-    if (writesMarks && change.value instanceof RingDesc) own.checkSoon(change.key)
+    if (!(change.value instanceof RingDesc)) return
+    if (writesMarks) own.checkSoon(change.key)
+    for (const watcher of ringWatchers) watcher(change.key)
   }
   // An instance whose member is unknown counts as dead, so the existing members and rings are replayed first.
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
@@ -165,6 +168,22 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
       isAlive: (mark) => dead.isAlive(mark),
       isHearsayMember: (id, address) => dead.isHearsayMember(id, address),
       claim: (key, id) => own.claim(key, id),
+      cluster: {
+        writesMarks,
+        member: (name) => dead.member(name),
+        sharesAddress: () => dead.sharesAddress(memberlist.name),
+        watch(key, listener) {
+          const onRing = (changedKey: string): void => {
+            if (changedKey === key) listener(true)
+          }
+          ringWatchers.add(onRing)
+          const unwatchDeaths = dead.watch(() => listener(false))
+          return () => {
+            ringWatchers.delete(onRing)
+            unwatchDeaths()
+          }
+        },
+      },
     },
     memberOf: (instance) => dead.memberOf(instance),
     close() {
