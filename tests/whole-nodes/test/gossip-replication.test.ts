@@ -110,6 +110,42 @@ describe("replication: 'gossip'", () => {
     expect(warnings()).toEqual([])
   })
 
+  it.each([
+    ['gossip', 0],
+    ['gossip', 30],
+    ['direct', 0],
+  ] as const)(
+    'keeps the writes of members that leave together (one uses %s, %i ms apart)',
+    async (replication, delayMs) => {
+      const { cluster, members, warnings } = await start(5, (index) => ({
+        replication: index ? 'gossip' : replication,
+      }))
+      const [old, next] = [members.slice(0, 3), members.slice(3)]
+      await cluster.finish(
+        Promise.all(old.flatMap((each) => upTo(300).map((at) => write(each, `${each.node.name}/${at}`)))),
+      )
+      const leaves = []
+      for (const { node } of old) {
+        leaves.push(node.leave())
+        await cluster.wait(delayMs)
+      }
+      await cluster.finish(Promise.all(leaves), 3000)
+      await cluster.wait(31_000)
+      expect([next.map(({ node }) => node.kv.keys().length), warnings()]).toEqual([[900, 900], []])
+    },
+  )
+
+  it('neither waits nor warns in a full stop if it is not notified that a member has stopped', async () => {
+    const { cluster, members, first } = await start(2, classic())
+    await write(first, 'key')
+    const { node, process } = members[1]!
+    const left = first.node.leave()
+    while (node.members().some(({ name, status }) => name === 'm0' && status === 'alive')) await cluster.wait(1)
+    process.crash()
+    await cluster.finish(left, 2000)
+    expect(first.warnings).toEqual([])
+  })
+
   it('does not resurrect a key after a partition that outlasts its tombstone', async () => {
     const { cluster, members, first, holders } = await start(3, { ...classic(), obsoleteEntriesTimeoutMs: 60_000 })
     await write(first, 'key')

@@ -9,7 +9,7 @@ import { LeaveNotices } from './leave-notices.ts'
 import type { LocalMember } from './local-member.ts'
 import { isLive, NO_PEER } from './members.ts'
 import { type AddressChanges, leaveRecipients } from './name-conflict.ts'
-import type { PushPulls } from './push-pull.ts'
+import type { ExchangeEnd, PushPulls } from './push-pull.ts'
 import { MAX_INCARNATION, MAX_META_BYTES } from './tuning.ts'
 
 /** A request that is pending until its announcement has been gossiped. */
@@ -83,6 +83,15 @@ export class Commands {
         this.#leaveNotices.send(leaveRecipients(this.#context, this.#addressChanges), message, now)
     }
     this.settleIfAlone()
+  }
+
+  exchange(request: RequestId, address: string): void {
+    const onEnd = (end: ExchangeEnd): void =>
+      this.#settle(request, {
+        type: 'join',
+        seeds: [end.ok ? { address, ok: true, confirmed: end.sawUs } : { address, ok: false, reason: end.reason }],
+      })
+    this.#pushPulls.begin({ to: address, onEnd })
   }
 
   rejoin(request: RequestId, now: number): void {
