@@ -345,6 +345,13 @@ describe('configuration errors', () => {
     expect(problems('-memberlist.bind-addr=[::]')).toMatchObject([{ message: expect.stringMatching(/; write ::$/) }])
   })
 
+  it('do not occur for a host name as the address of a ring instance', () => {
+    for (const host of ['localhost', 'ingester-0.ingester.mimir.svc.cluster.local.', '3f2a_b', '::1', '10.0.0.1'])
+      expect(() => options('-ring.key=ring', `-ring.instance-addr=${host}`)).not.toThrow()
+    for (const host of ['ingester:9095', 'http://ingester', '10.0.0.256', 'a..b', 'a b', 'a'.repeat(64)])
+      expect(problems(`-ring.instance-addr=${host}`)).toMatchObject([{ message: expect.stringContaining('host name') }])
+  })
+
   it('include an advertised network that matches nothing, but not one that selects an address', () => {
     const flag = '-memberlist.advertise-addr'
     expect(options(`${flag}=127.0.0.1/32`).advertiseAddress).toBe('127.0.0.1/32')

@@ -4,7 +4,7 @@ import type { Profile } from '@hearsay/node'
 import { type FlagValues, flagGroup, type Given } from './flag.ts'
 import { bool, duration, integer, list, oneOf, port, text } from './kinds.ts'
 import { kvstoreFlags } from './kvstore.ts'
-import { addressProblem, fileProblem, memberlistFlags, zeroProblem } from './memberlist.ts'
+import { fileProblem, hostProblem, memberlistFlags, zeroProblem } from './memberlist.ts'
 
 /** The selectable profiles, in the order in which the help lists them. */
 export const profileNames = [
@@ -120,8 +120,8 @@ const ring = flagGroup('Hash ring', {
   'ring.instance-addr': {
     kind: text,
     defaultText: 'the advertised address',
-    help: 'IP address of this instance in the ring',
-    check: addressProblem,
+    help: 'IP address or host name of this instance in the ring',
+    check: hostProblem,
   },
   'ring.instance-port': {
     kind: port,

@@ -2,6 +2,7 @@
  * The membership flags: dskit's `-memberlist.` flags with the same names and defaults, plus a few that are specific to
  * hearsay.
  */
+import { isIP } from 'node:net'
 import { advertiseAddressProblem, cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node'
 import { keysProblem } from '../secrets.ts'
 import { flagGroup } from './flag.ts'
@@ -32,8 +33,15 @@ const sizeProblem = (value: string, maxBytes: number): string | undefined => {
   const bytes = Buffer.byteLength(value)
   return bytes > maxBytes ? `must be at most ${maxBytes} bytes, not ${bytes}` : undefined
 }
-export const addressProblem = (address = ''): string | undefined =>
-  address === '' ? undefined : toldIpProblem(address)
+/** The last label is not a number, so that a mistyped IPv4 address does not pass as a name. */
+const HOST_NAME = /^(?=.{1,254}$)([\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/
+
+export function hostProblem(host = ''): string | undefined {
+  if (host === '' || HOST_NAME.test(host)) return undefined
+  if (isIP(host.replace(/^\[(.*)\]$/, '$1'))) return toldIpProblem(host)
+  return 'must be an IP address or a host name, without a port'
+}
+
 const advertisedProblem = (address = ''): string | undefined =>
   address === '' ? undefined : advertiseAddressProblem(address)
 const seedsProblem = (seeds: readonly string[]): string | undefined =>
