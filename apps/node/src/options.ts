@@ -157,7 +157,8 @@ export interface NodeOptions
   readonly tags?: Readonly<Record<string, any>> | undefined
   /**
    * Enables dskit's zone-aware gossip: members gossip within their zone, and a few members with the `bridge` role
-   * gossip across zones. The zone (at most 16 bytes) and the role are prepended to `meta`. Default: none.
+   * gossip across zones. Messages and direct replication ignore it. The zone (at most 16 bytes) and the role are
+   * prepended to `meta`. Default: none.
    */
   readonly zoneAwareRouting?: { readonly zone: string; readonly role?: 'member' | 'bridge' | undefined } | undefined
   /**
