@@ -105,6 +105,7 @@ const nightly = [
       run: 'npm run test:load -- accept-backlog daemon.test mounting',
       node,
     })),
+    bench('failover beside memberlist', '--failover --quick'),
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
   ]),

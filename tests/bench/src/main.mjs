@@ -3,6 +3,7 @@
 //   npm run bench [-- --only lzw[,encryption]] [-- --quick] [-- --json] [-- --write]
 //   npm run bench -- --growth [--quick] [--only shard]
 //   npm run bench -- --gossip [--quick] [--json] [--write]
+//   npm run bench -- --failover [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
 //   npm run bench -- --change-path [--checkout DIR] [--json]
@@ -21,6 +22,7 @@ import { changePath } from './change-path/main.mjs'
 import { contest } from './contest.mjs'
 import { cost } from './cost/main.mjs'
 import { deletionLogCost } from './deletion-log.mjs'
+import { failover } from './failover/main.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
 import { assertTargetsMet } from './guards.mjs'
@@ -106,6 +108,7 @@ async function runSuite(options) {
   if (options.messaging) return messaging(options)
   if (options.sharding) return sharding(options)
   if (options.cost) return cost(options)
+  if (options.failover) return failover(options)
   if (options.gossip) return gossipSettings(options)
   if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
@@ -170,6 +173,7 @@ function optionsOf(args) {
       cost: { type: 'boolean', default: false },
       keys: { type: 'string' },
       propagation: { type: 'boolean', default: false },
+      failover: { type: 'boolean', default: false },
       gossip: { type: 'boolean', default: false },
       members: { type: 'string' },
       writes: { type: 'string' },
