@@ -133,28 +133,33 @@ const replacement = (end: 'stop' | 'kill', gapMs: number) => async (steps: Steps
   return judgeReplacement(steps, await steps.ingesters('new', 0), ours)
 }
 
+/** Stops all servers, and restarts them through our seed after `meanwhile`. */
+async function restartServers(steps: Steps, meanwhile: () => Promise<unknown>): Promise<Outcome> {
+  const read = (servers: Server[]) => Promise.all(servers.map((each, at) => each.instance(`ingester-${at}`)))
+  const old = await steps.ingesters('ingester', OURS)
+  await steps.settle()
+  await old[2]!.retire(2)
+  await steps.settle()
+  const before = await read(old)
+  for (const server of old) await server.stop()
+  await meanwhile()
+  const next = await steps.ingesters('ingester', OURS)
+  await steps.settle()
+  const after = await read(next)
+  return {
+    lostTokens: after.filter(({ tokens }, at) => tokens !== before[at]!.tokens).length,
+    madeWritable: Number(!after[2]!.isReadOnly),
+    madeActive: Number(!(await next[2]!.isInactive(2))),
+  }
+}
+
 export const situations: readonly Situation[] = [
   {
     title: '1. all servers restart through our seed',
     limits: { lostTokens: 0, madeWritable: 0, madeActive: 0 },
     async run(steps) {
       await steps.ours(OURS, [])
-      const read = (servers: Server[]) => Promise.all(servers.map((each, at) => each.instance(`ingester-${at}`)))
-      const old = await steps.ingesters('ingester', OURS)
-      await steps.settle()
-      await old[2]!.retire(2)
-      await steps.settle()
-      const before = await read(old)
-      for (const server of old) await server.stop()
-      await steps.stage.wait(EXCHANGE_MS)
-      const next = await steps.ingesters('ingester', OURS)
-      await steps.settle()
-      const after = await read(next)
-      return {
-        lostTokens: after.filter(({ tokens }, at) => tokens !== before[at]!.tokens).length,
-        madeWritable: Number(!after[2]!.isReadOnly),
-        madeActive: Number(!(await next[2]!.isInactive(2))),
-      }
+      return restartServers(steps, () => steps.stage.wait(EXCHANGE_MS))
     },
   },
   {
@@ -268,6 +273,22 @@ export const situations: readonly Situation[] = [
       await steps.ours(SECOND, [])
       const next = await steps.ingesters('new', SECOND)
       return judgeReplacement(steps, next, await steps.ours(OURS, SERVERS))
+    },
+  },
+  {
+    title: '10. our two seeds restart in turn while all servers are stopped',
+    limits: { lostTokens: 0, madeWritable: 0, madeActive: 0 },
+    async run(steps) {
+      const [first, second] = [await steps.ours(OURS, []), await steps.ours(SECOND, [OURS])]
+      return restartServers(steps, async () => {
+        await steps.settle()
+        await second.stop()
+        await steps.ours(SECOND, [OURS])
+        await steps.settle()
+        await first.stop()
+        await steps.ours(OURS, [SECOND])
+        await steps.settle()
+      })
     },
   },
 ]

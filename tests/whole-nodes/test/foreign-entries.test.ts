@@ -87,7 +87,7 @@ describe('the entries of a replaced cluster', () => {
     for (const each of [next, ours]) expect(namesIn(each)).toEqual(['new', ...(joinsItself ? generation('old') : [])])
   })
 
-  it('stay readable, are reported once, and reach a server that joins, but no hearsay member', async () => {
+  it('stay readable, are reported once, and reach a server that joins through a later member', async () => {
     const { scene, a, crash } = await setUp()
     crash()
     await scene.wait(150_000)
@@ -95,8 +95,41 @@ describe('the entries of a replaced cluster', () => {
     expect(a.warnings.filter((code) => code === 'HEARSAY_ENTRIES_REMEMBERED')).toHaveLength(1)
     const late = await scene.ours(3, { join: [a.node.address] })
     await scene.wait(90_000)
+    expect([late.kv.keys(), late.kv.remembered(KEY)]).toEqual([[KEY], generation('old')])
+    expect(namesIn(await scene.server('new', seeds[0]!, [late.node.address]))).toEqual(['new', ...generation('old')])
+  })
+
+  it('stay out of a successor that a later member finds, and do not replace what it then remembers', async () => {
+    const { scene, a, b, crash } = await setUp()
+    crash()
+    await scene.wait(VERDICTS_MS)
+    const late = await scene.ours(3, { join: [a.node.address] })
+    expect(late.kv.remembered(KEY)).toEqual(generation('old'))
+    const reply = a.kv.delegate().localState(true)
+    await scene.finish(Promise.all([a.node.leave(), b.node.leave()]))
+    const next = await scene.server('new', '10.0.2.1:7946', [])
+    await scene.finish(late.node.join(['10.0.2.1:7946']))
+    await scene.wait(40_000)
+    expect(namesIn(next)).toEqual(['new'])
+    await scene.finish(next.memberlist.leave())
+    late.kv.delegate().mergeRemoteState(reply, true, { from: a.node.address, channel: 'stream' })
+    await scene.wait(1000)
+    expect(late.kv.remembered(KEY)).toEqual(['new'])
+  })
+
+  it('are not passed on from a dataDir, and give way to those that a peer remembers', async () => {
+    const { scene, a, b, crash } = await setUp()
+    await scene.finish(Promise.all([a.node.leave(), b.node.leave()]))
+    crash()
+    const restored = await scene.ours(1, { join: [] })
+    const late = await scene.ours(3, { join: [restored.node.address] })
     expect(namesIn(late)).toEqual([])
-    expect(namesIn(await scene.server('new', seeds[0]!, [a.node.address]))).toEqual(['new', ...generation('old')])
+    const peer = await scene.ours(4, { join: [] })
+    const next = await scene.server('new', '10.0.2.1:7946', [peer.node.address])
+    await scene.wait(5000)
+    await scene.finish(next.memberlist.leave())
+    const seed = await scene.ours(2, { join: [peer.node.address] })
+    expect(namesIn(await scene.server('newer', '10.0.2.2:7946', [seed.node.address]))).toEqual(['new', 'newer'])
   })
 
   it.each([3600, ...nightlyOnly(10)])('are not sent from a dataDir that is %i s old', async (ageSeconds) => {

@@ -30,6 +30,7 @@ import { asUnixMs, type UnixMs } from '../contract/system.ts'
  * | 16 | deletion log | bytes | hearsay extension, in a separate pair; other readers skip it |
  * | 17 | own names | repeated string | hearsay extension, in full states and snapshots; other readers skip it |
  * | 18 | shared | bool | hearsay extension, in snapshots; other readers skip it |
+ * | 19 | remembered | bytes | hearsay extension, in a separate pair; other readers skip it |
  */
 export interface KvPair {
   readonly key: string
@@ -50,6 +51,8 @@ export interface KvPair {
   readonly ownNames?: readonly string[]
   /** Whether a saved value has entries from a cluster with dskit members. */
   readonly isShared?: boolean
+  /** @internal A full state of the values with remembered entries. The other fields of such a pair are ignored. */
+  readonly remembered?: Uint8Array
 }
 
 const KEY = 1
@@ -61,6 +64,7 @@ const SAVED_AT = 15
 const DELETION_LOG = 16
 const OWN_NAME = 17
 const SHARED = 18
+const REMEMBERED = 19
 
 /** Maximum number of entries that one pair can attribute to hearsay. Further names are ignored. */
 const MAX_OWN_NAMES = 65_536
@@ -133,6 +137,7 @@ function writePair(out: ByteWriter, pair: KvPair): void {
   if (pair.deletionLog) fields.bytes(DELETION_LOG, pair.deletionLog)
   if (pair.ownNames) for (const name of pair.ownNames) fields.text(OWN_NAME, name)
   if (pair.isShared) fields.bool(SHARED, true)
+  if (pair.remembered) fields.bytes(REMEMBERED, pair.remembered)
 }
 
 /**
@@ -159,6 +164,7 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
     !pair.deletionLog &&
     !pair.ownNames &&
     !pair.isShared &&
+    !pair.remembered &&
     pair.value.length > 0 &&
     message.length === pairBytes(pair) &&
     pair.value.byteOffset + pair.value.length === message.byteOffset + valueEnd(pair.key, pair.value.length)
@@ -169,7 +175,7 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
  * Returns an upper bound of the size of an encoded pair. It is exact unless the pair has a timestamp or an empty field.
  */
 export function pairBytes(pair: KvPair): number {
-  const { key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog, ownNames, isShared } = pair
+  const { key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog, ownNames, isShared, remembered } = pair
   return (
     delimitedSize(KEY, textSize(key)) +
     delimitedSize(VALUE, value.length) +
@@ -179,7 +185,8 @@ export function pairBytes(pair: KvPair): number {
     (savedAtMs ? tagSize(SAVED_AT) + MAX_VARINT_BYTES : 0) +
     (deletionLog ? delimitedSize(DELETION_LOG, deletionLog.length) : 0) +
     (ownNames?.reduce((sum, name) => sum + delimitedSize(OWN_NAME, textSize(name)), 0) ?? 0) +
-    (isShared ? tagSize(SHARED) + 1 : 0)
+    (isShared ? tagSize(SHARED) + 1 : 0) +
+    (remembered ? delimitedSize(REMEMBERED, remembered.length) : 0)
   )
 }
 
@@ -204,6 +211,7 @@ function readPair(fields: FieldReader): KvPair {
   let deletionLog: Uint8Array | undefined
   let ownNames: string[] | undefined
   let isShared = false
+  let remembered: Uint8Array | undefined
   while (fields.next()) {
     switch (fields.number) {
       case KEY:
@@ -235,6 +243,9 @@ function readPair(fields: FieldReader): KvPair {
       case SHARED:
         isShared = fields.bool()
         break
+      case REMEMBERED:
+        remembered = fields.bytes()
+        break
       default:
         fields.skip()
     }
@@ -242,6 +253,7 @@ function readPair(fields: FieldReader): KvPair {
   let pair: KvPair = { key, value, codecId, deleted, updateTimeMs }
   if (ownNames) pair = { ...pair, ownNames }
   if (isShared) pair = { ...pair, isShared }
+  if (remembered) return { ...pair, remembered }
   if (deletionLog) return { ...pair, deletionLog }
   return savedAt ? { ...pair, savedAtMs: asTime(savedAt) } : pair
 }

@@ -45,6 +45,8 @@ export interface RemotePair {
 export type KvInput =
   /** Reports that the whole state of a dskit member has been merged. */
   | { readonly kind: 'dskit-state-merged' }
+  /** A hearsay member has sent the values in which it remembers entries of other programs. */
+  | { readonly kind: 'remembered-pairs'; readonly pairs: readonly KvPair[]; readonly member: string }
   /** Registers a value type. */
   | { readonly kind: 'declare'; readonly type: AnyValueType }
   /**

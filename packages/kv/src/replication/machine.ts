@@ -104,6 +104,11 @@ export class KvMachine {
       case 'dskit-state-merged':
         replica.foreign.stateMerged()
         break
+      case 'remembered-pairs':
+        replica.foreign.inherit(input.pairs, input.member, (batch) =>
+          mergePairs(replica, this.#restorer, this.undeclared, batch),
+        )
+        break
       case 'member-returned':
         replica.repeatDeletions(input)
         break

@@ -35,6 +35,10 @@ export class DskitServers {
     void this.#run()
   }
 
+  get isEmpty(): boolean {
+    return this.#known.size === 0
+  }
+
   has(name: string): boolean {
     return this.#known.has(name)
   }

@@ -183,6 +183,7 @@ export class Receiver {
           incoming.logSteps = mergeLog(pair.deletionLog)
           return
         }
+        if (pair.remembered) return
         if (onKeys) keys.add(pair.key)
         if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, message: reader.message, arrivals }))
           this.#counters.statePairsSkipped++
