@@ -1,10 +1,12 @@
 // Goal: a restart on the same port under a new name ends the old name at once, and a shared address ends no live name.
 // Method: complete members on virtual time, with the default intervals.
 import type { Transport } from '@hearsay/transport'
+import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import type { MemberlistOptions } from '../src/options.ts'
 import { lan } from '../src/protocol/tuning.ts'
+import { aliveOf, Bench, contents, endpoint, ip, packets, probing } from './harness.ts'
 import { World } from './virtual-world.ts'
 
 const SHARED = '10.9.0.1:7946'
@@ -58,6 +60,19 @@ it('declares a predecessor dead whose incarnation is higher than that of its suc
   await restart('new')
   await world.pass(20)
   expect(listing(survivors, 'old')).toEqual([])
+})
+
+it.each([
+  ['dead', []],
+  ['alive', [aliveOf(2, 6)]],
+])('waits for the ack of a successor, and heeds a refutation meanwhile: the old name is %s', (status, meanwhile) => {
+  const bench = new Bench({ tuning: probing })
+  bench.hear(endpoint(9), aliveOf(2, 5), aliveOf(3, 5, { address: ip(2) }))
+  const effects = bench.hear(endpoint(2), { type: 'dead', incarnation: 5, node: 'n2', from: 'n3' })
+  expect([bench.status('n2'), contents(effects)]).toEqual(['suspect', [['ping']]])
+  const { node, seqNo } = packets(effects)[0]!.parts[0]!.message as Ping
+  bench.hear(endpoint(2), ...meanwhile, { type: 'ack', seqNo, payload: null })
+  expect([node, bench.status('n2')]).toEqual(['n3', status])
 })
 
 describe.each([2, 3, 10])('in a cluster of %i, a member that advertises the address of a running one', (size) => {

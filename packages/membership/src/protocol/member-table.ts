@@ -95,7 +95,7 @@ export class PeerColumns implements PeerTable {
     return this.#names.find(name)
   }
 
-  findEndpoint(endpoint: string): PeerIndex {
+  findEndpoint(endpoint: string, except = NO_PEER): PeerIndex {
     // Cache recently parsed endpoints, because parsing costs more than the lookup.
     let parsed = this.#parsed.get(endpoint)
     if (!parsed) {
@@ -104,14 +104,14 @@ export class PeerColumns implements PeerTable {
       if (this.#parsed.size >= MAX_PARSED_ENDPOINTS) this.#parsed.clear()
       this.#parsed.set(endpoint, parsed)
     }
-    return this.findAt(parsed.ip, parsed.port)
+    return this.findAt(parsed.ip, parsed.port, except)
   }
 
-  findAt(address: Uint8Array, port: number): PeerIndex {
+  findAt(address: Uint8Array, port: number, except = NO_PEER): PeerIndex {
     const hash = hashEndpoint(address, port)
     let gone = NO_PEER
     const live = this.#byEndpoint.find(hash, (index) => {
-      if (!this.isAt(index, address, port)) return false
+      if (index === except || !this.isAt(index, address, port)) return false
       if (this.#statuses[index]! <= StateNumber.suspect) return true
       gone = index
       return false

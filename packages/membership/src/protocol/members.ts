@@ -121,9 +121,9 @@ export interface PeerTable {
   find(name: string): PeerIndex
   /**
    * Finds the member at a canonical `ip:port` endpoint, preferring live members. Returns {@link NO_PEER} if there is
-   * none.
+   * none other than `except`.
    */
-  findEndpoint(endpoint: string): PeerIndex
+  findEndpoint(endpoint: string, except?: PeerIndex): PeerIndex
   /** Like {@link findEndpoint}, but takes an address and a port. */
   findAt(address: Uint8Array, port: number): PeerIndex
   /** Whether the member has this endpoint. An IPv4 address mapped into IPv6 equals the IPv4 address. */

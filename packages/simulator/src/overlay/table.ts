@@ -85,14 +85,14 @@ export class OverlayTable implements PeerTable {
     return index >= 0 && this.has(index) ? index : NOBODY
   }
 
-  findEndpoint(endpoint: string): number {
+  findEndpoint(endpoint: string, except = NOBODY): number {
     let gone = NOBODY
     const port = this.#cards.portAt(endpoint)
     if (port === undefined) return NOBODY
     for (let at = -1, index = port.name; index >= 0; index = port.otherNames[++at] ?? NOBODY) {
       const state = this.#state(index)
       // The member may have moved to another endpoint.
-      if (state === State.hole || this.#card(index).place !== port) continue
+      if (index === except || state === State.hole || this.#card(index).place !== port) continue
       if (state <= State.suspect) return index
       gone = index
     }
