@@ -17,7 +17,7 @@ const programs = [
 const simulations = [
   'tests/experiments/test/**/*.test.ts',
   'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash,mass-start}.test.ts',
-  'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls,topics}.test.ts',
+  'tests/whole-nodes/test/{presence,presence-cost,ring-predecessors,ring-restarts,topic-laws,topic-stalls,topics}.test.ts',
   'tests/whole-nodes/test/{broken-zones,cut-off-sender,gossip-replication,large-packets,store-handover}.test.ts',
   'tests/whole-nodes/test/{broken-links,clock-skew,gaps,leaving,reused-address,routine}.test.ts',
   'tests/whole-nodes/test/sharding{,-calls,-moves,-saves}.test.ts',

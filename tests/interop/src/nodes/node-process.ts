@@ -101,7 +101,7 @@ export class NodeProcess extends GoPeer {
     return this.ask('written', { key, name, text })
   }
 
-  takePart(key: string, instance: string, tokens: number): Promise<void> {
+  takePart(key: string, instance: string | undefined, tokens: number): Promise<void> {
     return this.ask('takePart', { key, name: instance, tokens })
   }
 
