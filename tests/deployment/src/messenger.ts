@@ -74,6 +74,8 @@ export const commands = {
       for await (const message of node.messages()) await setImmediate(listener(message))
     })()
   },
+  joinRing: async () => void (await node.ring('work').join()),
+  requestRing: (count: number) => outcomes(count, (index) => node.ring('work').request(`key-${index}`, 'echo', index)),
   askOwnRing: async (forMs: number) => {
     const ring = node.ring('own')
     await ring.join()

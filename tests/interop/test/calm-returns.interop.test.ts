@@ -37,6 +37,36 @@ it('a crashed member that restarts at another address is accepted there within s
   expect(peers.flatMap((peer) => peer.doubts().filter((line) => !line.includes('ts-1')))).toEqual([])
 })
 
+it('a crashed member that restarts on its port under a new name ends only its old name', async () => {
+  await using cluster = await goMembers()
+  const { peers } = cluster
+  const join = [peers[0]!.address]
+  const before = await ourNode('ts-1', { ...common, join })
+  await agreed(peers, [before], { ...allThere, 'ts-1': alive })
+  const bindPort = Number(before.address.split(':')[1])
+  await before.close()
+  const startedAt = performance.now()
+  await using node = await ourNode('ts-2', { ...common, join, bindPort })
+  await waitFor('the old name is dead', () => peers.every((peer) => peer.heard('leave', 'ts-1')))
+  // The shortest suspicion lasts four intervals.
+  expect(performance.now() - startedAt).toBeLessThan(2 * seldom.intervalMs)
+  for (const peer of peers) {
+    await expect.poll(() => peer.names()).toEqual([...names, node.name])
+    expect([...peer.doubts(), ...peer.complaints()].filter((line) => !line.includes('ts-1'))).toEqual([])
+  }
+})
+
+it('a member that advertises the address of a running Go member does not declare it dead', async () => {
+  await using cluster = await goMembers()
+  const { peers } = cluster
+  await agreed(peers, [], allThere)
+  const advertised = { advertiseAddress: '127.0.0.1', advertisePort: Number(peers[2]!.address.split(':')[1]) }
+  await using _mistaken = await ourNode('ts-1', { ...common, ...advertised, join: [peers[0]!.address] })
+  await waitFor('it has joined', () => peers.every((peer) => peer.heard('join', 'ts-1')))
+  await sleep(1000)
+  expect(peers.flatMap(({ events }) => events.filter(({ event }) => event === 'leave'))).toEqual([])
+})
+
 it('a member that uses the name of a running member is rejected and emits a conflict event', async () => {
   await using cluster = await goMembers()
   const { peers } = cluster
