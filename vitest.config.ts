@@ -45,7 +45,7 @@ const exclude = isFull ? [] : [...nightlyFiles]
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
  * timers, including those that other files start.
  */
-const heap = ['**/test/{allocations,ended-streams,packet-reader,ring-cost,value-identity}.test.ts']
+const heap = ['**/test/{allocations,dormant-peers,ended-streams,packet-reader,ring-cost,value-identity}.test.ts']
 
 /**
  * Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values.

@@ -154,6 +154,19 @@ export class Outbox<Call> {
     return segment
   }
 
+  /** Queues immutable encoded frames as a segment of their own, without copying them. */
+  addEncoded(bytes: Uint8Array, placement: Placement): Segment<Call> {
+    return this.#push(bytes, placement)
+  }
+
+  /** Frees the spare capacity of an empty queue. */
+  trim(): void {
+    if (!this.isEmpty) return
+    this.#queue = new Fifo()
+    this.#lanes = undefined
+    this.#open = undefined
+  }
+
   /**
    * Removes the content of the next batch.
    *

@@ -42,6 +42,7 @@ export class Peers<Call> {
   /** Moves a peer to the dormant table if it has no pending work. */
   settle(peer: Peer<Call>): void {
     if (!peer.isDormant || !this.#active.delete(peer.name)) return
+    peer.session.trim()
     this.#dormant.set(peer.name, peer)
     if (this.#dormant.size > MAX_DORMANT_PEERS) this.#dormant.delete(this.#dormant.keys().next().value!)
   }

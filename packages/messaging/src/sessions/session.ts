@@ -23,6 +23,8 @@ export interface Accepted {
   readonly repeatedRequests: number
 }
 
+/** Shared by all sessions. A gap for a crashed member stays queued, and its own copy would retain a pooled buffer. */
+const gapBytes = new Uint8Array(encodeFrame({ kind: 'gap' }))
 const gapPlacement: Placement = { traffic: 'retained', isLate: false, isStale: true, isAlone: true, isShared: false }
 
 export class Session<Call> {
@@ -86,7 +88,7 @@ export class Session<Call> {
   /** Queues a gap frame, ordered with messages, to notify the member that broadcasts were discarded. */
   addGap(): void {
     const isQueued = this.#lastGap?.sequence === 0 && this.#lastGap.bytes.length > 0
-    if (!isQueued) this.#lastGap = this.outbox.add({ kind: 'gap' }, undefined, gapPlacement)
+    if (!isQueued) this.#lastGap = this.outbox.addEncoded(gapBytes, gapPlacement)
   }
 
   addNotice({ resetAt, deadIncarnation }: Partial<NoticeFrame>): void {
@@ -187,6 +189,14 @@ export class Session<Call> {
     this.notice = undefined
     this.#lastGap = undefined
     this.discardUnfinished()
+  }
+
+  /** Frees the capacity of the tables and queues that are empty. */
+  trim(): void {
+    if (this.asked.size === 0) this.asked.clear()
+    if (this.answering.size === 0) this.answering.clear()
+    if (this.#inFlight.length === 0) this.#inFlight = new Fifo()
+    this.outbox.trim()
   }
 
   discardUnfinished(): void {
