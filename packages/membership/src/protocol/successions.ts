@@ -57,6 +57,17 @@ export class Successions {
     }
   }
 
+  /**
+   * Like {@link joined}, for the first list of a member that its cluster has found, such as the only seed. Only older
+   * members count, because a newcomer that advertises this address by mistake sends such a list too.
+   */
+  found(nodes: Iterable<NodeState>, now: number): void {
+    const { self } = this.#context
+    const own = this.#localMember.incarnation
+    const older = Array.from(nodes).filter(({ name, incarnation }) => name !== self.name && incarnation < own)
+    this.joined(older, now)
+  }
+
   /** Answers a ping for a predecessor with its death. The first such ping also notifies the other members. */
   pinged(ping: Ping, from: string, now: number): void {
     const { table, self, out } = this.#context
