@@ -2,6 +2,7 @@
 import { createNode, type HearsayNode, type Logger, type NodeOptions, register } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
+import { withFixedHostName } from './host-name.ts'
 import type { Ledger } from './ledger.ts'
 
 const TICK_MS = 500
@@ -9,7 +10,7 @@ const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
 /** Time within which a crash is detected. Calls for the keys of the crashed member wait that long. */
 export const DETECTION_MS = 12_000
 /** The time allowed for each kind of call. Gossiping the leave message to the last of ten members takes 1.4 s. */
-const limitsMs = { start: 3000, call: 1000, 'sharded call': 4000, leave: 2500 }
+const limitsMs = { start: 3000, 'lone start': 10_500, call: 1000, 'sharded call': 4000, leave: 2500 }
 
 interface Room {
   ops: string[]
@@ -22,12 +23,15 @@ export interface Environment {
   /** The processes that have started, and have not been told to stop. */
   serving(): readonly Application[]
   isOnlySeed(host: Host): boolean
+  /** Whether all other seeds of a starting process drop packets, so that it waits for `joinTimeoutMs`. */
+  hasOnlyStaleSeeds(): boolean
   /** Whether a warning is one of the true statements that routine operation allows. */
   isTrue(code: string, fields: Readonly<Record<string, unknown>>): boolean
 }
 
 export class Application {
-  readonly name: string
+  /** Identifies the process, whereas a member name may be reused. */
+  readonly label: string
   readonly host: Host
   state: 'starting' | 'serving' | 'stopping' | 'stopped' = 'starting'
   node!: HearsayNode
@@ -38,55 +42,59 @@ export class Application {
   #append: ((key: string, op: string) => Promise<string>) | undefined
   #stopTicking: (() => void) | undefined
   #lastId = 0
+  #firstIncarnation = 0
   /** The only seed cannot find the others when it restarts, so it misses messages until they have found it. */
   #isOnlySeed = false
   /** The senders whose messages have skipped it for that reason. */
   readonly #skippedBy = new Set<string>()
 
-  constructor(name: string, host: Host, environment: Environment) {
-    this.name = name
+  constructor(label: string, host: Host, environment: Environment) {
+    this.label = label
     this.host = host
     this.#process = host.spawn()
     this.#environment = environment
   }
 
   /** A job only sends and writes. */
-  async start(options: NodeOptions, isJob: boolean): Promise<void> {
-    const { name } = this
+  async start(options: NodeOptions, isJob: boolean, onCreated?: (node: HearsayNode) => void): Promise<void> {
+    const { label } = this
     const { ledger, isTrue } = this.#environment
     const warn = (_: string, fields: Readonly<Record<string, unknown>> = {}): void => {
       if (isTrue(String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
-      else ledger.violate('no-warning', `${name} logs ${JSON.stringify(fields)}`)
+      else ledger.violate('no-warning', `${label} logs ${JSON.stringify(fields)}`)
     }
     const logger = { debug() {}, info() {}, warn, error: warn }
     ledger.lastStartAtMs = ledger.now
-    ledger.trace(`${name} starts at ${this.host.address}`)
+    ledger.trace(`${label} starts at ${this.host.address}`)
     const node = await this.#timed(
-      'start',
+      this.#environment.hasOnlyStaleSeeds() ? 'lone start' : 'start',
       'createNode',
-      createNode({ ...options, ...this.#process.options, name, logger }),
+      withFixedHostName(() => createNode({ ...options, ...this.#process.options, logger })),
     )
     this.node = node
+    this.#firstIncarnation = node.member(node.name)!.incarnation
+    if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
+    onCreated?.(node)
     this.#isOnlySeed = this.#environment.isOnlySeed(this.host)
     node.on('member', ({ type, member }) => {
-      ledger.trace(`${name} sees ${type} of ${member.name}`)
+      ledger.trace(`${label} sees ${type} of ${member.name}`)
       if (type === 'fail') ledger.lastVerdictAtMs = ledger.now
     })
     if (isJob) return
     node.on('gap', this.#onGap)
     node.on('message', ({ data }) => this.#received.add(data))
     node.handle('echo', (body) => body)
-    node.presence('online').track(name, {})
+    node.presence('online').track(node.name, {})
     await this.#subscribe('news')
     await this.#timed('call', 'ring.join', node.ring('workers').join({ tokens: 16 }))
     if (this.#environment.hasShardedState) await this.#hostRooms(logger)
     await this.#timed('start', 'announce', node.announce())
     this.state = 'serving'
-    ledger.trace(`${name} is ready`)
+    ledger.trace(`${label} is ready`)
   }
 
   async #hostRooms(logger: Logger): Promise<void> {
-    const { node, name } = this
+    const { node, label } = this
     const { ledger } = this.#environment
     const rooms = await shardedState(node, 'rooms', {
       ...{ logger, system: this.#process.options.system },
@@ -95,11 +103,17 @@ export class Application {
       methods: {
         append: (room: Room, op: string): string => {
           room.ops.push(op)
-          return name
+          return label
         },
       },
     })
     this.#append = (key, op) => rooms.for(key).append(op)
+  }
+
+  /** Whether this member lists that process as alive, and not merely an earlier one with its name. */
+  knows(other: Application): boolean {
+    const member = this.node.member(other.node.name)
+    return member?.status === 'alive' && member.incarnation >= other.#firstIncarnation
   }
 
   /** Makes random calls until {@link rest}. */
@@ -123,11 +137,11 @@ export class Application {
     const sinceMs = ledger.now - DETECTION_MS
     ledger.count(`call: ${kind}`)
     try {
-      await this.#calls[kind](`${this.name}/${++this.#lastId}`)
+      await this.#calls[kind](`${this.label}/${++this.#lastId}`)
     } catch (error) {
       const mayHaveLostOwner = (kind === 'request' || kind === 'append') && ledger.hasCrashSince(sinceMs)
       if (mayHaveLostOwner) ledger.count('calls failed by a crash')
-      else ledger.violate('no-failed-call', `${kind} of ${this.name}: ${error}`)
+      else ledger.violate('no-failed-call', `${kind} of ${this.label}: ${error}`)
     }
   }
 
@@ -136,7 +150,7 @@ export class Application {
     const { ledger } = this.#environment
     await this.finishCalls()
     this.state = 'stopping'
-    ledger.trace(`${this.name} begins to leave`)
+    ledger.trace(`${this.label} begins to leave`)
     // A host hands its keys to their next owners.
     await this.#timed('leave', 'leave', this.node.leave(), this.#append !== undefined)
     this.#end('has left')
@@ -149,7 +163,7 @@ export class Application {
 
   crash(): void {
     const { ledger } = this.#environment
-    ledger.crashes.set(this.name, ledger.now)
+    ledger.crashes.set(this.label, ledger.now)
     this.#end('crashes')
   }
 
@@ -165,7 +179,7 @@ export class Application {
         'kv.update',
         this.node.kv.update(id, register, (held) => held.set(true)),
       )
-      ledger.writes.set(id, { writer: this.name, atMs: ledger.now })
+      ledger.writes.set(id, { writer: this.label, atMs: ledger.now })
     },
     append: async (id) => {
       const { ledger } = this.#environment
@@ -180,7 +194,7 @@ export class Application {
   readonly #onGap = ({ member }: { readonly member: string }): void =>
     this.#skippedBy.has(member)
       ? this.#environment.ledger.count('true: gap of the only seed')
-      : this.#environment.ledger.violate('no-gap', `${this.name} gets a gap from ${member}`)
+      : this.#environment.ledger.violate('no-gap', `${this.label} gets a gap from ${member}`)
 
   #subscribe(topic: string): Promise<unknown> {
     const subscribed = this.node.topic(topic).subscribe((id) => this.#received.add(id), { onGap: this.#onGap })
@@ -190,14 +204,14 @@ export class Application {
   /** Every process that is serving at the time of the call, and still is a moment after it, must have the message. */
   async #sendToAll(what: string, id: string, sent: Promise<unknown>): Promise<void> {
     const { ledger, serving } = this.#environment
-    const skipped = serving().find((each) => each.#isOnlySeed && !this.node.member(each.name))
-    if (skipped) skipped.#skippedBy.add(this.name)
+    const skipped = serving().find((each) => each.#isOnlySeed && !this.knows(each))
+    if (skipped) skipped.#skippedBy.add(this.node.name)
     const receivers = serving().filter((each) => each !== this && each !== skipped)
     await this.#timed('call', what, sent)
     for (const receiver of receivers)
       receiver.#process.options.system.arm(limitsMs.call, () => {
         if (receiver.state === 'serving' && !receiver.#received.has(id))
-          ledger.violate('no-loss', `${receiver.name} has not received the ${what} ${id}`)
+          ledger.violate('no-loss', `${receiver.label} has not received the ${what} ${id}`)
       })
   }
 
@@ -212,7 +226,7 @@ export class Application {
         ? Math.max(DETECTION_MS, ledger.lastVerdictAtMs - startedAtMs)
         : 0
     if (tookMs > limitsMs[kind] + allowanceMs)
-      ledger.violate('no-slow-call', `${what} of ${this.name} took ${tookMs} ms`)
+      ledger.violate('no-slow-call', `${what} of ${this.label} took ${tookMs} ms`)
     return result
   }
 
@@ -222,7 +236,7 @@ export class Application {
 
   #end(how: string): void {
     this.state = 'stopped'
-    this.#environment.ledger.trace(`${this.name} ${how}`)
+    this.#environment.ledger.trace(`${this.label} ${how}`)
     this.#process.crash()
   }
 }

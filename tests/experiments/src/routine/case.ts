@@ -12,13 +12,20 @@ const stepKinds = [
   'crash loop',
   'pause traffic',
 ] as const
+const restartKinds = ['crash and restart', 'repeated crashes', 'quick deploy'] as const
 
-export type Step = (typeof stepKinds)[number] | 'idle for ten minutes'
+/** One seed in this many keeps its basic case. They include those of `failedSeeds` that were found with one. */
+const BASIC_EVERY = 9
+
+export type Step = (typeof stepKinds | typeof restartKinds)[number] | 'idle for ten minutes'
 
 export interface RoutineCase {
   readonly seed: number
   readonly size: number
-  readonly seedKind: (typeof seedKinds)[number]
+  readonly seedKind: (typeof seedKinds)[number] | 'static with one seed'
+  /** The `name` option is omitted, the same for all processes of a host, or different for each process. */
+  readonly names: 'default' | 'fixed' | 'unique'
+  readonly replication: 'direct' | 'gossip'
   readonly hasDataDir: boolean
   readonly hasShardedState: boolean
   readonly startsTogether: boolean
@@ -27,9 +34,30 @@ export interface RoutineCase {
   readonly steps: readonly Step[]
 }
 
+const picker =
+  (random: () => number) =>
+  <Item>(items: readonly Item[]): Item =>
+    items[Math.floor(random() * items.length)]!
+
+/** Varies the basic case with a separate random stream, so that a new dimension does not change the others. */
 export function drawRoutineCase(seed: number): RoutineCase {
+  const basic = drawBasicCase(seed)
+  if (seed % BASIC_EVERY === 1) return basic
+  const random = randomFrom(seedOf('routine restarts', seed))
+  const oneOf = picker(random)
+  return {
+    ...basic,
+    names: oneOf(['default', 'default', 'fixed'] as const),
+    // Sharded state needs direct replication.
+    replication: random() < 0.6 && !basic.hasShardedState ? 'gossip' : 'direct',
+    seedKind: random() < 0.3 && basic.size === 2 ? 'static with one seed' : basic.seedKind,
+    steps: basic.steps.map((step) => (random() < 0.35 ? oneOf(restartKinds) : step)),
+  }
+}
+
+function drawBasicCase(seed: number): RoutineCase {
   const random = randomFrom(seedOf('routine', seed))
-  const oneOf = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!
+  const oneOf = picker(random)
   // Ten members, and ten minutes, each cost as much as many other runs.
   const size = random() < 0.06 ? 10 : oneOf([1, 2, 2, 3, 3])
   const step = (): Step => (size < 10 && random() < 0.015 ? 'idle for ten minutes' : oneOf(stepKinds))
@@ -37,6 +65,8 @@ export function drawRoutineCase(seed: number): RoutineCase {
     seed,
     size,
     seedKind: oneOf(seedKinds),
+    names: 'unique',
+    replication: 'direct',
     hasDataDir: random() < 0.25,
     hasShardedState: random() < 0.6,
     startsTogether: random() < 0.5,

@@ -9,6 +9,8 @@ export interface RoutineViolation extends Violation {
     | 'no-slow-call'
     | 'no-failed-call'
     | 'converges'
+    | 'fails-over'
+    | 'whole-ring'
     | 'no-exception'
 }
 
@@ -22,7 +24,7 @@ export class Ledger {
   readonly appends = new Map<string, { readonly key: string; readonly holder: string; readonly atMs: number }>()
   /** The acknowledged writes to the store. */
   readonly writes = new Map<string, { readonly writer: string; readonly atMs: number }>()
-  /** The names of the processes that have crashed, with the time. */
+  /** The labels of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
   lastStartAtMs = 0
   lastVerdictAtMs = 0
@@ -56,7 +58,7 @@ export class Ledger {
   }
 
   /** Whether a process crashed within `windowMs` after a time, and so may have been the only one with some data. */
-  crashedSoonAfter(name: string, atMs: number, windowMs: number): boolean {
-    return (this.crashes.get(name) ?? Infinity) <= atMs + windowMs
+  crashedSoonAfter(label: string, atMs: number, windowMs: number): boolean {
+    return (this.crashes.get(label) ?? Infinity) <= atMs + windowMs
   }
 }

@@ -1,5 +1,5 @@
-/** Starts and stops the processes of the service, each under a new name, and keeps its seeds up to date. */
-import type { NodeOptions } from '@hearsay/node'
+/** Starts and stops the processes of the service, and keeps its seeds up to date. */
+import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { Host, LoadBalancer, type World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { Application, type Environment } from './application.ts'
@@ -15,7 +15,7 @@ const STALE = ['10.0.1.3:7946', '10.0.1.4:7946']
 
 export class Orchestrator implements Environment {
   readonly ledger: Ledger
-  /** The hosts of the first replicas, which are the static seeds. */
+  /** The hosts of the first replicas. */
   readonly firstHosts: readonly Host[]
   readonly #applications: Application[] = []
   readonly #replicas = new Set<Application>()
@@ -40,7 +40,7 @@ export class Orchestrator implements Environment {
   readonly serving = (): Application[] => this.#applications.filter(({ state }) => state === 'serving')
 
   readonly isTrue = (code: string, { seed, reason, forgotten }: Readonly<Record<string, unknown>>): boolean => {
-    if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.ledger.crashes.has(String(forgotten))
+    if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed().some(({ node }) => node.name === forgotten)
     if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined
     const isBehindSeed = ({ host }: Application): boolean => seed === BALANCER || String(reason).includes(host.address)
     return code === 'HEARSAY_SEED_UNREACHABLE' && (this.serving().length < 2 || !this.serving().some(isBehindSeed))
@@ -55,7 +55,11 @@ export class Orchestrator implements Environment {
   }
 
   isOnlySeed(host: Host): boolean {
-    return this.hasStaticSeeds && this.firstHosts.every((each) => each === host)
+    return this.hasStaticSeeds && this.#seedHosts().every((each) => each === host)
+  }
+
+  hasOnlyStaleSeeds(): boolean {
+    return this.#case.seedKind === 'dns with stale addresses' && this.#addresses().length === 1
   }
 
   newHost(): Host {
@@ -64,7 +68,7 @@ export class Orchestrator implements Environment {
     return host
   }
 
-  async start(host: Host, isJob = false): Promise<Application> {
+  async start(host: Host, isJob = false, onCreated?: (node: HearsayNode) => void): Promise<Application> {
     const application = new Application(`p${this.#applications.length}`, host, this)
     this.#applications.push(application)
     if (!isJob) this.#replicas.add(application)
@@ -73,14 +77,36 @@ export class Orchestrator implements Environment {
       DNS_NAME,
       [...stale, ...this.#addresses()].map((address) => address.split(':')[0]!),
     )
-    await application.start({ join: this.#seeds(), dataDir: this.#case.hasDataDir ? '/data' : undefined }, isJob)
+    const { names, replication, hasDataDir } = this.#case
+    const naming = { default: {}, fixed: { name: `at-${host.address}` }, unique: { name: application.label } }[names]
+    const options = { ...naming, replication, join: this.#seeds(), dataDir: hasDataDir ? '/data' : undefined }
+    await application.start(options, isJob, onCreated)
     return application
+  }
+
+  /** Whether a crashed replica has no successor that takes over its ring entry. */
+  get hasAbandonedEntry(): boolean {
+    const replicas = [...this.#replicas]
+    const hasSuccessor = (crashed: Application): boolean =>
+      this.#case.names !== 'unique' && replicas.findLast(({ host }) => host === crashed.host) !== crashed
+    return !this.#crashed().every(hasSuccessor)
+  }
+
+  #crashed(): Application[] {
+    return [...this.#replicas].filter(({ label }) => this.ledger.crashes.has(label))
+  }
+
+  #seedHosts(): readonly Host[] {
+    return this.#case.seedKind === 'static with one seed' ? this.firstHosts.slice(0, 1) : this.firstHosts
   }
 
   #seeds(): NodeOptions['join'] {
     const { seedKind } = this.#case
     if (this.hasStaticSeeds)
-      return [...this.firstHosts.map(({ address }) => address), ...(seedKind === 'static' ? [] : [SPARE])]
+      return [
+        ...this.#seedHosts().map(({ address }) => address),
+        ...(seedKind === 'static with a spare' ? [SPARE] : []),
+      ]
     if (seedKind === 'provider') return [() => this.#addresses()]
     return [seedKind === 'balancer' ? BALANCER : `dns+${DNS_NAME}:7946`]
   }

@@ -8,6 +8,7 @@ import { type Application, DETECTION_MS } from './application.ts'
 import type { RoutineCase, Step } from './case.ts'
 import { Ledger } from './ledger.ts'
 import { Orchestrator } from './orchestrator.ts'
+import { checkLookups, Failover } from './ring-checks.ts'
 
 /** Time within which a write reaches another member. */
 const REPLICATION_MS = 1000
@@ -33,8 +34,8 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
 
   /** Sends traffic to the replicas once they are ready and have found each other. */
   async function admit(): Promise<void> {
-    const isReady = ({ node }: Application): boolean =>
-      node.joined && serving().every(({ name }) => node.member(name)?.status === 'alive')
+    const isReady = (replica: Application): boolean =>
+      replica.node.joined && serving().every((peer) => replica.knows(peer))
     for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; ) await sleep(50)
     for (const replica of serving()) replica.work()
   }
@@ -45,10 +46,37 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   }
 
   /** Restarts a replica on its host. Without another member, only a `dataDir` keeps the store. */
-  async function restart(replica: Application): Promise<void> {
+  async function restart(replica: Application, start: (host: Host) => Promise<unknown> = add): Promise<void> {
     await replica.stop()
     if (serving().length === 0 && !each.hasDataDir) ledger.writes.clear()
-    await add(replica.host)
+    await start(replica.host)
+  }
+
+  function crash(replica: Application): void {
+    replica.crash()
+    if (serving().length === 0) ledger.writes.clear()
+  }
+
+  /** Crashes one replica several times. A supervisor restarts it on its port, before any member has noticed. */
+  async function crashAndRestart(times: number): Promise<void> {
+    // A crash of another replica that is still undetected would delay the requests.
+    if (service.hasAbandonedEntry) await afterCrashes('suspect')
+    let replica = anyReplica()
+    for (let count = 0; count < times; count++) {
+      crash(replica)
+      await sleep(1000 * random())
+      const failover = new Failover(ledger, serving())
+      replica = await service.start(replica.host, false, (node) => failover.watch(node))
+      await admit()
+      await failover.finished()
+      await sleep(REPLICATION_MS)
+      checkRings()
+      await sleep(2000 * random())
+    }
+  }
+
+  function checkRings(): void {
+    if (!service.hasAbandonedEntry) checkLookups(ledger, serving())
   }
 
   async function idle(durationMs: number): Promise<void> {
@@ -70,6 +98,19 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
         if (service.hasStaticSeeds) await restart(old)
         else await add().then(() => old.stop())
     },
+    /** Restarts each replica as soon as the last is ready, or starts all new ones and stops the old ones together. */
+    async 'quick deploy'() {
+      const old = serving()
+      if (service.hasStaticSeeds) {
+        for (const replica of old) await restart(replica, (host) => service.start(host))
+        return admit()
+      }
+      await Promise.all(old.map(() => service.start(service.newHost())))
+      await admit()
+      await Promise.all(old.map((replica) => replica.call('write').then(() => replica.stop())))
+    },
+    'crash and restart': () => crashAndRestart(1),
+    'repeated crashes': () => crashAndRestart(3),
     'scale up': () => add(),
     async 'scale down'() {
       // The static seeds stay.
@@ -83,11 +124,10 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       await job.stop()
     },
     async crash() {
-      // Overlapping crashes are more than routine: a member that is still listed as dead delays the next verdict.
+      // Without a prompt restart on the same port, a member that is still listed as dead delays the next verdict.
       await afterCrashes('suspect', 'dead')
       const crashed = anyReplica()
-      crashed.crash()
-      if (serving().length === 0) ledger.writes.clear()
+      crash(crashed)
       await sleep(random() * (random() < 0.7 ? 1000 : DETECTION_MS))
       await add(service.hasStaticSeeds ? crashed.host : undefined)
     },
@@ -105,9 +145,9 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     'idle for ten minutes': () => idle(660_000),
   }
 
-  function checkReplica({ name, node }: Application): void {
+  function checkReplica({ label, node }: Application): void {
     const expected = serving()
-      .map((each) => each.name)
+      .map((each) => each.node.name)
       .sort()
       .join()
     const views = {
@@ -120,10 +160,10 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     }
     for (const [view, names] of Object.entries(views))
       if (names.sort().join() !== expected)
-        ledger.violate('converges', `the ${view} of ${name}: ${names}, not ${expected}`)
+        ledger.violate('converges', `the ${view} of ${label}: ${names}, not ${expected}`)
     for (const [key, { writer, atMs }] of ledger.writes)
       if (!node.kv.get(key, register) && !ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS))
-        ledger.violate('no-loss', `${name} lacks the write ${key}`)
+        ledger.violate('no-loss', `${label} lacks the write ${key}`)
   }
 
   async function run(): Promise<void> {
@@ -143,6 +183,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     await afterCrashes('suspect')
     await sleep(2 * REPLICATION_MS)
     serving().forEach(checkReplica)
+    checkRings()
     ledger.trace('FULL STOP')
     if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
     for (const replica of serving()) await replica.stop()
@@ -156,6 +197,8 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   )
   ledger.count(`members: ${String(each.size).padStart(2)}`)
   ledger.count(`seeds: ${each.seedKind}`)
+  ledger.count(`names: ${each.names}`)
+  ledger.count(`replication: ${each.replication}`)
   const { violations, lines, counts } = ledger
   const digest = createHash('sha256')
     .update(JSON.stringify([lines, counts]))

@@ -216,4 +216,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
   { command: 'routine --seed SEED', seeds: [397], reason: 'a replica in a crash loop did not count as replaced' },
   { command: 'routine --seed SEED', seeds: [766], reason: 'queued gossip revived an instance that had left' },
+  { command: 'routine --seed SEED', seeds: [27], reason: 'the only seed did not declare its former name dead' },
+  { command: 'routine --seed SEED', seeds: [71], reason: 'a member that a peer had joined waited for stale seeds' },
 ]
