@@ -83,6 +83,7 @@ export class Registration {
   #stopWatchingClock: (() => void) | undefined
   #predecessors: Predecessors | undefined
   #stopWatchingPredecessors: (() => void) | undefined
+  #stopWatchingFirstMerge: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
   /** The id conflict that rejected the latest edit. Kept here because stores wrap errors thrown by an edit. */
@@ -204,7 +205,24 @@ export class Registration {
     const heartbeatNow = (): void => this.#driver?.input({ kind: 'clock-jumped' })
     this.#stopWatchingClock = watchClockJumps(system, heartbeatNow)
     this.#stopWatchingPredecessors = this.#predecessors?.watch(heartbeatNow)
+    this.#watchFirstMerge(heartbeatNow)
     this.#driver.input({ kind: this.#isLeaving ? 'leave' : 'start' })
+  }
+
+  /**
+   * An instance that registers alone cannot see its previous process's tombstone, which wins if it is from the same
+   * second. Calls `onRemoved` if the change that brings the first other instance removes this one.
+   */
+  #watchFirstMerge(onRemoved: () => void): void {
+    const { key, store, instance, deaths } = this.#options
+    this.#stopWatchingFirstMerge = deaths?.marks?.cluster?.watch(key, (hasRingChanged) => {
+      const ring = hasRingChanged ? store.get(key, ringDesc) : undefined
+      if (ring === undefined) return
+      const isListed = ring.get(instance.id) !== undefined
+      if (ring.size === Number(isListed)) return
+      this.#stopWatchingFirstMerge?.()
+      if (!isListed && this.#entry !== undefined) onRemoved()
+    })
   }
 
   async #leave(keepEntry: boolean | undefined): Promise<void> {
@@ -329,6 +347,7 @@ export class Registration {
     this.#driver?.stop()
     this.#stopWatchingClock?.()
     this.#stopWatchingPredecessors?.()
+    this.#stopWatchingFirstMerge?.()
     this.#claim?.release()
     this.#ended = error ?? new RingError('NOT_JOINED', `${this.#options.instance.id} left ${this.#options.key}`)
     this.#joining.reject(this.#ended)

@@ -218,4 +218,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'routine --seed SEED', seeds: [766], reason: 'queued gossip revived an instance that had left' },
   { command: 'routine --seed SEED', seeds: [27], reason: 'the only seed did not declare its former name dead' },
   { command: 'routine --seed SEED', seeds: [71], reason: 'a member that a peer had joined waited for stale seeds' },
+  {
+    command: 'routine --seed SEED',
+    seeds: [158, 232],
+    reason: 'the only seed lost its ring entry to its own tombstone',
+  },
 ]
