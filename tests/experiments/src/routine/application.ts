@@ -10,7 +10,14 @@ const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
 /** Time within which a crash is detected. Calls for the keys of the crashed member wait that long. */
 export const DETECTION_MS = 12_000
 /** The time allowed for each kind of call. Gossiping the leave message to the last of ten members takes 1.4 s. */
-const limitsMs = { start: 3000, 'lone start': 10_500, call: 1000, 'sharded call': 4000, leave: 2500 }
+const limitsMs = {
+  start: 3000,
+  'lone start': 10_500,
+  call: 1000,
+  'sharded call': 4000,
+  leave: 2500,
+  'gossip leave': 3500,
+}
 
 interface Room {
   ops: string[]
@@ -20,6 +27,7 @@ interface Room {
 export interface Environment {
   readonly ledger: Ledger
   readonly hasShardedState: boolean
+  readonly replication: NodeOptions['replication']
   /** The processes that have started, and have not been told to stop. */
   serving(): readonly Application[]
   isOnlySeed(host: Host): boolean
@@ -152,7 +160,12 @@ export class Application {
     this.state = 'stopping'
     ledger.trace(`${this.label} begins to leave`)
     // A host hands its keys to their next owners.
-    await this.#timed('leave', 'leave', this.node.leave(), this.#append !== undefined)
+    await this.#timed(
+      this.#environment.replication === 'gossip' ? 'gossip leave' : 'leave',
+      'leave',
+      this.node.leave(),
+      this.#append !== undefined,
+    )
     this.#end('has left')
   }
 

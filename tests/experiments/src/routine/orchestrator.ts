@@ -50,6 +50,10 @@ export class Orchestrator implements Environment {
     return this.#case.hasShardedState
   }
 
+  get replication(): RoutineCase['replication'] {
+    return this.#case.replication
+  }
+
   get hasStaticSeeds(): boolean {
     return this.#case.seedKind.startsWith('static')
   }

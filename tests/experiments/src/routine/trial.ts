@@ -31,11 +31,18 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   const { serving } = service
   const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
   const anyReplica = (): Application => serving()[Math.floor(random() * serving().length)]!
+  const isAnyListedAs = (...statuses: string[]): boolean =>
+    serving().some(({ node }) => node.members().some(({ status }) => statuses.includes(status)))
 
   /** Sends traffic to the replicas once they are ready and have found each other. */
   async function admit(): Promise<void> {
     const isReady = (replica: Application): boolean =>
       replica.node.joined && serving().every((peer) => replica.knows(peer))
+    // The others look for a crashed only seed once they have declared it dead.
+    const hasLoneSeed = (): boolean =>
+      serving().some((replica) => service.isOnlySeed(replica.host) && !isReady(replica))
+    while (hasLoneSeed() && (ledger.hasCrashSince(world.now - DETECTION_MS) || isAnyListedAs('suspect')))
+      await sleep(50)
     for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; ) await sleep(50)
     for (const replica of serving()) replica.work()
   }
@@ -88,8 +95,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   /** Waits until no replica lists a member with one of these statuses, and any crash has been noticed. */
   async function afterCrashes(...statuses: string[]): Promise<void> {
     await sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + DETECTION_MS - world.now)))
-    const listsAny = ({ node }: Application): boolean => node.members().some(({ status }) => statuses.includes(status))
-    while (serving().some(listsAny)) await sleep(500)
+    while (isAnyListedAs(...statuses)) await sleep(500)
   }
 
   const steps: Record<Step, () => Promise<void>> = {
