@@ -174,7 +174,7 @@ export const PROGRAMS = {
       state.delta = 0
     }),
   'a negative delta': (db) =>
-    callbacks({
+    callbacks<List & { delta: number }>({
       load: (key) => db.read(key).then(({ ops }) => ({ ops, delta: 0 })),
       async save(key, state) {
         const { ops, delta } = state
@@ -184,7 +184,7 @@ export const PROGRAMS = {
       add: (state, op) => state.ops.push(op) + state.delta--,
     }),
   'a cursor that is put back': (db) =>
-    callbacks({
+    callbacks<List & { saved: number }>({
       load: (key) => db.read(key).then(({ ops }) => ({ ops, saved: ops.length })),
       save(key, state) {
         const { ops, saved } = state
