@@ -299,6 +299,9 @@ export function parseTokensFile(instanceId: string, text: string): Uint32Array {
     throw new RingError('TOKENS_FILE_DAMAGED', `the tokens of ${show(instanceId)} cannot be read: ${why}`, { cause })
   }
   if (instance !== undefined && instance !== instanceId)
-    throw new RingError('TOKENS_FILE_FOREIGN', `the tokens file belongs to ${show(instance)}, not ${show(instanceId)}`)
+    throw new RingError(
+      'TOKENS_FILE_FOREIGN',
+      `the tokens file belongs to ${show(instance)}, not ${show(instanceId)}. Give each instance its own file, or delete it if that instance is gone`,
+    )
   return tokens
 }

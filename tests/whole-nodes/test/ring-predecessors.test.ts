@@ -202,3 +202,16 @@ it("keeps the entry of a crashed host in sharded state's ring, whose id is set t
   await restart(2)
   expect(idsIn(await join())).toHaveLength(2)
 })
+
+it.each(['quick writes', 'a clock that is set back'])('replaces an entry that is dated ahead by %s', async (cause) => {
+  const { world, hosts, members, start, expectSameRing } = await setUp({})
+  const { ring, process } = members[2]!
+  if (cause === 'quick writes')
+    for (let count = 0; count < 10; count++) await world.finish(ring.setReadOnly(count % 2 === 0))
+  await world.advance(100)
+  process.crash()
+  if (cause !== 'quick writes') hosts[2]!.jumpClock(-30_000)
+  members[2] = await start(2)
+  await world.advance(1000)
+  expectSameRing()
+})

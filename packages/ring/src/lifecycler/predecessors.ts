@@ -36,6 +36,8 @@ export class Predecessors {
   /** The linked entries of `#scanned`, whose members may still be alive. */
   readonly #linked = new Map<string, InstanceDesc>()
   #scanned = RingDesc.empty
+  /** The linked entries before this instance registered. */
+  #initial: ReadonlyMap<string, InstanceDesc> | undefined
   /** The latest predecessor whose tokens an edit has used. */
   #donor: InstanceDesc | undefined
 
@@ -78,6 +80,7 @@ export class Predecessors {
   replaceIn(ring: RingDesc, isFirst: boolean): RingDesc {
     const { id, address } = this.#options.instance
     this.#scan(ring)
+    this.#initial ??= new Map(this.#linked)
     const replaced = this.#replaceable()
     const remaining = ring.with(replaced.map(([name]) => [name, undefined]))
     const own = liveEntry(ring, id)
@@ -129,15 +132,20 @@ export class Predecessors {
 
   #replaceable(): [string, InstanceDesc][] {
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = this.#options
-    const started = this.#startedSecond
     return [...this.#linked].filter(([id, entry]) => {
       if (this.#cluster.member(id)?.isLive) return false
       // A process that has written since this one started is no predecessor, even if it is unreachable.
-      if (entry.registeredTimestamp > started || entry.timestamp > started + MAX_LEAD_SECONDS) return false
+      if (this.#hasWrittenSince(id, entry)) return false
       const link = this.#linkOf(id, entry)
       if (link !== 'instance-address') return link !== undefined
       return this.#system.wallNow() - Number(entry.timestamp) * 1000 > heartbeatTimeoutMs
     })
+  }
+
+  /** Clocks decide only for an entry that arrived after this instance had registered. */
+  #hasWrittenSince(id: string, { timestamp, registeredTimestamp }: InstanceDesc): boolean {
+    if (this.#initial?.get(id)?.timestamp === timestamp) return false
+    return registeredTimestamp > this.#startedSecond || timestamp > this.#startedSecond + MAX_LEAD_SECONDS
   }
 
   #linkOf(id: string, entry: InstanceDesc): Link | undefined {
