@@ -98,7 +98,7 @@ const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${a
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
   ...[...interop, ...check].filter(({ hasFullRun }) => hasFullRun).map(inFull),
-  { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 60, lane: 'sleeping' },
+  { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70, lane: 'sleeping' },
   ...inLane('waiting', [
     ...otherNodes.map((node) => ({
       name: `servers under load on Node.js ${node}`,

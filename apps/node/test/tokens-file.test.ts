@@ -56,7 +56,7 @@ describe('tokens in a file', () => {
     await fileOf('a').save(Uint32Array.of(3))
     await expect(fileOf('b').load()).rejects.toMatchObject({
       code: 'TOKENS_FILE_FOREIGN',
-      message: `${join(directory, 'tokens')}: the tokens file belongs to "a", not "b"`,
+      message: `${join(directory, 'tokens')}: the tokens file belongs to "a", not "b". Give each instance its own file, or delete it if that instance is gone`,
     })
     expect(await fileOf('a').load()).toEqual(Uint32Array.of(3))
   })

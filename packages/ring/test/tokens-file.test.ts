@@ -41,6 +41,8 @@ describe('a tokens file', () => {
   it('of another instance is rejected with an error that names both instances', () => {
     const { code, message } = refusal(formatTokensFile('ingester-2', Uint32Array.of(7)))
     expect(code).toBe('TOKENS_FILE_FOREIGN')
-    expect(message).toBe('the tokens file belongs to "ingester-2", not "ingester-1"')
+    expect(message).toBe(
+      'the tokens file belongs to "ingester-2", not "ingester-1". Give each instance its own file, or delete it if that instance is gone',
+    )
   })
 })
