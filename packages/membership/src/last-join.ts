@@ -1,4 +1,4 @@
-/** The final attempt to find a peer, by a member that is about to leave alone. */
+/** The final attempt to find a peer, by a member that is about to leave. */
 import { MAX_REJOIN_SEEDS } from './protocol/missing-seeds.ts'
 
 /** Contacts each address once, as soon as its lookup ends. Resolves when one has been joined, or all have failed. */

@@ -8,18 +8,23 @@ import { namesIn, Scene, seeds } from './dskit-scene.ts'
 import { Cluster, upTo } from './topic-cluster.ts'
 
 const [SEED, OTHER, MOVED] = ['10.0.0.1:7946', '10.0.0.2:7946', '10.0.0.3:7946']
+const FOREIGN = '10.0.0.4:7946'
 const viewsOf = (node: HearsayNode) => node.kv.get('views', counter)?.value
 
 class Service extends Cluster {
   readonly warnings: unknown[] = []
-  readonly hosts = new Map([SEED, OTHER, MOVED].map((at) => [at, new Host(this.world, this.network, at)]))
+  readonly hosts = new Map([SEED, OTHER, MOVED, FOREIGN].map((at) => [at, new Host(this.world, this.network, at)]))
 
   async replica(address: string, options: NodeOptions = {}) {
     const process = this.hosts.get(address)!.spawn()
     const dial = vi.spyOn(process.options.transport, 'dial')
     const warn = (_: string, fields?: Record<string, unknown>) => void this.warnings.push(fields?.code)
     const logger = { debug() {}, info() {}, warn, error: warn }
-    return { dial, node: await this.finish(createNode({ join: [SEED], logger, ...process.options, ...options })) }
+    return {
+      dial,
+      process,
+      node: await this.finish(createNode({ join: [SEED], logger, ...process.options, ...options })),
+    }
   }
 
   async countView(node: HearsayNode): Promise<void> {
@@ -104,6 +109,82 @@ describe('a member that leaves alone', () => {
   })
 })
 
+describe('the only seed, restarted under a new name,', () => {
+  async function start(addresses: string[], options?: NodeOptions) {
+    const service = new Service()
+    const seed = await service.replica(SEED, options)
+    const others: HearsayNode[] = []
+    for (const address of addresses) others.push((await service.replica(address, options)).node)
+    await service.countView(others[0]!)
+    await service.wait(3000)
+    const oldStatus = () => others[0]!.members().find(({ name }) => name === seed.node.name)?.status
+    const untilSuspect = async () =>
+      expect(await runUntil(service.world, () => oldStatus() === 'suspect', 9000)).toBe(true)
+    return { service, seed, others, oldStatus, untilSuspect }
+  }
+
+  it('gets the store of two members that leave together', async () => {
+    const { service, seed, others } = await start([OTHER, MOVED])
+    await service.finish(seed.node.leave())
+    await service.wait(100)
+    const { node } = await service.replica(SEED)
+    await service.finish(Promise.all(others.map((other) => other.leave())))
+    expect(viewsOf(node)).toBe(1)
+  })
+
+  it('gets the store of a member that leaves while the old name is suspect', async () => {
+    const { service, seed, others, untilSuspect } = await start([OTHER])
+    seed.process.crash()
+    await untilSuspect()
+    await service.wait(100)
+    const { node } = await service.replica(SEED)
+    await service.timeLeave(others[0]!)
+    expect(viewsOf(node)).toBe(1)
+  })
+
+  it('is found by a peer that dials the old name', async () => {
+    const { service, seed, others, oldStatus } = await start([OTHER, MOVED])
+    seed.process.crash()
+    const { node } = await service.replica(SEED)
+    await service.countView(others[0]!)
+    await service.wait(500)
+    expect(viewsOf(node)).toBe(2)
+    expect(oldStatus()).toBeOneOf(['dead', undefined])
+  })
+
+  it('is found without connections while the old name is suspect', async () => {
+    const { service, seed, untilSuspect } = await start([OTHER, MOVED], { replication: 'gossip' })
+    seed.process.crash()
+    await untilSuspect()
+    await service.wait(100)
+    const { node } = await service.replica(SEED, { replication: 'gossip' })
+    await service.wait(2100)
+    expect(viewsOf(node)).toBe(1)
+  })
+
+  it('is found promptly despite a long backoff', async () => {
+    const service = new Service()
+    await service.survivor({ joinRetry: { minBackoffMs: 60_000, maxBackoffMs: 60_000 } })
+    const { node } = await service.replica(SEED)
+    await service.wait(2100)
+    expect(viewsOf(node)).toBe(1)
+  })
+
+  it.each(['leave', 'crash'])('is not confused with another cluster at its address after a %s', async (end) => {
+    const { service, seed, others } = await start([OTHER, MOVED])
+    const foreign = await service.replica(FOREIGN, { join: [] })
+    await service.wait(90_000)
+    if (end === 'leave') await service.finish(seed.node.leave())
+    else seed.process.crash()
+    await service.wait(1000)
+    await service.replica(SEED, { join: [FOREIGN] })
+    if (end === 'crash') await service.wait(15_000)
+    await service.finish(Promise.all(others.map((other) => other.leave())))
+    await service.wait(2000)
+    expect([viewsOf(foreign.node), foreign.node.members().length]).toEqual([undefined, 2])
+  })
+})
+
 describe('a joining node', () => {
   it('that is its own seed gets the store although its packets are dropped for 1.7 s', async () => {
     const service = new Service()
@@ -156,12 +237,12 @@ describe('a stopped seed', () => {
     },
   )
 
-  it('is dialled once per backoff after it has left', async () => {
+  it('is dialled at pauses that grow to the backoff after it has left', async () => {
     const service = new Service()
     const { dial } = await service.survivor({ joinRetry })
     dial.mockClear()
     await service.wait(300_000)
-    expect(dial.mock.calls.length).toBeOneOf([4, 5, 6])
+    expect(dial.mock.calls.length).toBeOneOf([6, 7, 8])
   })
 
   it('is dialled at most every 1.6 s by default, and reported once', async () => {

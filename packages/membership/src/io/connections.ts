@@ -66,6 +66,8 @@ export class Connections {
   readonly #handshakes = new Set<(error: Error) => void>()
   /** Called for each chunk of data from a member. */
   onData: (member: string) => void = () => {}
+  /** Called when the process at a member's address ends a handshake without a reply. */
+  onIgnored: (member: string) => void = () => {}
   #handler: ConnectionHandler | undefined
   #seqNo = 0
   #stopped = false
@@ -187,6 +189,7 @@ export class Connections {
           if (isSettled) return
           reader.end()
           read()
+          this.onIgnored(member)
         },
         onClose: (error) => {
           this.#open.delete(stream)
