@@ -93,7 +93,9 @@ export class Undelivered {
     if (this.#hasWarned || this.#closed.signal.aborted || memberlist.self.status === 'left') return
     const peers = this.#peers(messaging.absent())
     const prompt = new Set(messaging.promptMembers())
-    if (peers.length < 2 || peers.some((member) => prompt.has(member) && !this.#released.has(member))) return
+    // A restarted process and its former name are one peer.
+    const addresses = new Set(peers.map((member) => memberlist.member(member)?.address ?? member))
+    if (addresses.size < 2 || peers.some((member) => prompt.has(member) && !this.#released.has(member))) return
     const counts = this.#counts(peers)
     this.#hasWarned = counts.size > 0
     if (this.#hasWarned) reports.unacknowledged(counts)
