@@ -16,6 +16,7 @@ const REPLICATION_MS = 1000
 const SAVE_INTERVAL_MS = 5000
 /** Time for replicas to become ready. The first one behind a load balancer waits for `joinTimeoutMs`. */
 const READY_MS = 11_000
+const PUSH_PULL_MS = 30_000
 const RUN_LIMIT_MS = 3_600_000
 
 export interface RoutineResult extends Pick<Ledger, 'violations' | 'lines' | 'counts'> {
@@ -38,11 +39,6 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   async function admit(): Promise<void> {
     const isReady = (replica: Application): boolean =>
       replica.node.joined && serving().every((peer) => replica.knows(peer))
-    // The others look for a crashed only seed once they have declared it dead.
-    const hasLoneSeed = (): boolean =>
-      serving().some((replica) => service.isOnlySeed(replica.host) && !isReady(replica))
-    while (hasLoneSeed() && (ledger.hasCrashSince(world.now - DETECTION_MS) || isAnyListedAs('suspect')))
-      await sleep(50)
     for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; ) await sleep(50)
     for (const replica of serving()) replica.work()
   }
@@ -151,6 +147,11 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     'idle for ten minutes': () => idle(660_000),
   }
 
+  const lackingWrites = ({ node }: Pick<Application, 'node'>): string[] =>
+    [...ledger.writes].flatMap(([key, { writer, atMs }]) =>
+      node.kv.get(key, register) || ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS) ? [] : [key],
+    )
+
   function checkReplica({ label, node }: Application): void {
     const expected = serving()
       .map((each) => each.node.name)
@@ -167,9 +168,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     for (const [view, names] of Object.entries(views))
       if (names.sort().join() !== expected)
         ledger.violate('converges', `the ${view} of ${label}: ${names}, not ${expected}`)
-    for (const [key, { writer, atMs }] of ledger.writes)
-      if (!node.kv.get(key, register) && !ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS))
-        ledger.violate('no-loss', `${label} lacks the write ${key}`)
+    for (const key of lackingWrites({ node })) ledger.violate('no-loss', `${label} lacks the write ${key}`)
   }
 
   async function run(): Promise<void> {
@@ -188,6 +187,11 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     await Promise.all(serving().map((replica) => replica.finishCalls()))
     await afterCrashes('suspect')
     await sleep(2 * REPLICATION_MS)
+    // Gossip is best effort, and is also spent on dead names. A push/pull brings what it has missed.
+    if (each.replication === 'gossip' && serving().some((replica) => lackingWrites(replica).length > 0)) {
+      ledger.count('waits for a push/pull')
+      await sleep(2 * PUSH_PULL_MS)
+    }
     serving().forEach(checkReplica)
     checkRings()
     ledger.trace('FULL STOP')

@@ -218,6 +218,13 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'routine --seed SEED', seeds: [766], reason: 'queued gossip revived an instance that had left' },
   { command: 'routine --seed SEED', seeds: [27], reason: 'the only seed did not declare its former name dead' },
   { command: 'routine --seed SEED', seeds: [71], reason: 'a member that a peer had joined waited for stale seeds' },
+  { command: 'routine --seed SEED', seeds: [588], reason: 'the only seed was alone until its former name was dead' },
+  { command: 'routine --seed SEED', seeds: [677], reason: 'two names of one peer caused a false warning' },
+  {
+    command: 'routine --seed SEED',
+    seeds: [269, 389],
+    reason: 'invariant: gossip had the time limits of direct replication',
+  },
   {
     command: 'routine --seed SEED',
     seeds: [158, 232],
