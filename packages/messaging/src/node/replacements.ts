@@ -19,7 +19,7 @@ export class Replacements {
       // Gossip about a process that crashed at its start may arrive after its successor has connected.
       const isSuccessor = (other: string): boolean => other !== name && memberlist.member(other)?.address === address
       if (type === 'join') remember(this.#current, name, true)
-      else if ((type === 'suspect' || type === 'fail') && messaging.connected().some(isSuccessor))
+      else if ((type === 'suspect' || type === 'fail') && [memberlist.name, ...messaging.connected()].some(isSuccessor))
         this.#current.delete(name)
     })
   }
