@@ -83,6 +83,15 @@ describe('a member that leaves alone', () => {
     expect(service.warnings).toEqual([])
   })
 
+  it('does not wait for a vanished seed while another seed is alive', async () => {
+    const service = new Service()
+    await service.replica(MOVED)
+    const { node } = await service.survivor({ join: [SEED, MOVED] })
+    service.network.cut(OTHER, SEED, 'both')
+    await service.wait(5000)
+    expect(await service.timeLeave(node)).toBeLessThan(1000)
+  })
+
   it('does not try its seed again if it never had a peer', async () => {
     const service = new Service()
     const { node, dial } = await service.replica(OTHER)
