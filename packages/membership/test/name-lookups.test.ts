@@ -75,7 +75,7 @@ describe('an unresponsive name server', () => {
     const { resolver, asked } = await server(undefined)
     const shared = new SharedLookups(resolver)
     const lookups = Array.from({ length: 5 }, () => shared.addresses('members.internal.').catch(({ code }) => code))
-    await new Promise((resolve) => setTimeout(resolve, 100))
+    await expect.poll(() => asked.length).toBeGreaterThan(1)
     expect(asked.sort()).toEqual(['A members.internal', 'AAAA members.internal'])
     const since = performance.now()
     shared.cancel()
