@@ -58,13 +58,13 @@ export class Successions {
   }
 
   /**
-   * Like {@link joined}, for the first list of a member that its cluster has found, such as the only seed. Only older
-   * members count, because a newcomer that advertises this address by mistake sends such a list too.
+   * Like {@link joined}, for the first list of a member that its cluster has found, such as the only seed. Younger
+   * members are ignored, because a newcomer that advertises this address by mistake sends such a list too.
    */
   found(nodes: Iterable<NodeState>, now: number): void {
     const { self } = this.#context
     const own = this.#localMember.incarnation
-    const older = Array.from(nodes).filter(({ name, incarnation }) => name !== self.name && incarnation < own)
+    const older = Array.from(nodes).filter(({ name, incarnation }) => name !== self.name && incarnation <= own)
     this.joined(older, now)
   }
 

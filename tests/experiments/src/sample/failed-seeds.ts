@@ -216,10 +216,10 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
   { command: 'routine --seed SEED', seeds: [397], reason: 'a replica in a crash loop did not count as replaced' },
   { command: 'routine --seed SEED', seeds: [766], reason: 'queued gossip revived an instance that had left' },
-  { command: 'routine --seed SEED', seeds: [27], reason: 'the only seed did not declare its former name dead' },
+  { command: 'routine --seed SEED', seeds: [27, 173], reason: 'the only seed did not declare its former name dead' },
   { command: 'routine --seed SEED', seeds: [71], reason: 'a member that a peer had joined waited for stale seeds' },
   { command: 'routine --seed SEED', seeds: [588], reason: 'the only seed was alone until its former name was dead' },
-  { command: 'routine --seed SEED', seeds: [677], reason: 'two names of one peer caused a false warning' },
+  { command: 'routine --seed SEED', seeds: [677, 813], reason: 'a former name caused a false warning' },
   {
     command: 'routine --seed SEED',
     seeds: [269, 389],
