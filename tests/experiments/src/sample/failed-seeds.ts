@@ -201,6 +201,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [995],
     reason: 'a failed save was forgotten before its late commit',
   },
+  { command: 'routine --seed SEED', seeds: [151], reason: 'a last join soon after the first one sent no store' },
   { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
   {
     command: 'durability --level memory --seed SEED',
