@@ -46,7 +46,7 @@ const SESSION_CHANGED: ReadonlySet<unknown> = new Set(['26000', '42P05'])
 const INCOMPATIBLE_TABLE: ReadonlySet<unknown> = new Set(['42703', '42P10', '23502', '42804', '42883', '22P02'])
 /** The errors of a serialization failure and a deadlock. The statement has had no effect. */
 const ROLLED_BACK: ReadonlySet<unknown> = new Set(['40001', '40P01'])
-/** The pauses between all attempts add up to less than half of the default `methodTimeoutMs`. */
+/** Attempts of a statement that PostgreSQL rolls back. Their pauses take under half the default `methodTimeoutMs`. */
 const MAX_ATTEMPTS = 50
 const MIN_BACKOFF_MS = 2
 const MAX_BACKOFF_MS = 100
