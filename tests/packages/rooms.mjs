@@ -21,7 +21,7 @@ const WRITERS = 16
 /** The example's own option. */
 const DURABLE = 'durable: true'
 /** Too rare to hide a failed handover. */
-const RARE_SAVES = 'saveIntervalMs: 86_400_000'
+const RARE_SAVES = 'durable: false, saveIntervalMs: 86_400_000'
 /** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 90_000
 /**

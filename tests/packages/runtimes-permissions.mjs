@@ -102,7 +102,7 @@ export async function checkDenials(processes, { offline, online, restrictsNetwor
   const reading = `--allow-fs-read=${file}`
   await assertNames(daemon(online, [`-config.file=${file}`]), reading)
   await assertNames(daemon(online, [`-memberlist.encryption-key-file=${file}`]), reading)
-  await assertNames(daemon(online, [`-data-dir=${file}`]), reading)
+  await assertNames(daemon(online, [`-data-dir=${file}`]), `"${reading}/*"`)
   await assertNames(daemon(online, [], { NOTIFY_SOCKET: file }), '--allow-child-process')
   const options = { transport: 'tcp', tls: { caPath: file } }
   await assertNames(processes.scenario(online, 'visit', { options }), reading)
