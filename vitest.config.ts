@@ -3,49 +3,24 @@ import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { join, relative, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
-import { nightlyFiles } from './scripts/gate/nightly-files.mjs'
-import { isFull } from './vitest.runs.ts'
+import { isFull, nightlyFilesToSkip } from './vitest.runs.ts'
 import { nativeSources, shared, usual } from './vitest.shared.ts'
 
+const withSuffix = (suffix: string): string => `**/test/**/*.${suffix}{,.nightly}.test.ts`
+
 /** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
-const programs = [
-  'apps/daemon/test/{clocks,data-dir,doctor,key-rotation,keys-processes,processes,reach}.test.ts',
-  'apps/node/test/two-copies.test.ts',
-  'scripts/test/*.test.js',
-]
+const programs = [withSuffix('program'), 'scripts/test/*.test.js']
 /** Long runs of clusters on virtual time. */
-const simulations = [
-  'tests/experiments/test/**/*.test.ts',
-  'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash,mass-start}.test.ts',
-  'tests/whole-nodes/test/{presence,presence-cost,ring-predecessors,ring-restarts,topic-laws,topic-stalls,topics}.test.ts',
-  'tests/whole-nodes/test/{broken-zones,cut-off-sender,gossip-replication,large-packets,store-handover}.test.ts',
-  'tests/whole-nodes/test/{broken-links,clock-skew,gaps,leaving,reused-address,routine}.test.ts',
-  'tests/whole-nodes/test/sharding{,-calls,-moves,-saves}.test.ts',
-  'packages/kv/test/{anti-entropy,deletion-log,dissemination}.test.ts',
-  'packages/membership/test/{forged-members,forged-suspicions,invariants,probe-schedule}.test.ts',
-  'packages/messaging/test/{connections,presence-receivers}.test.ts',
-  'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
-]
+const simulations = [withSuffix('sim'), 'tests/experiments/test/**/*.test.ts']
 /** Floods, size limits, outages, restarts and other tests that take seconds of real time. */
-const load = [
-  'apps/daemon/test/{config-file,daemon,key-file}.test.ts',
-  'apps/node/test/{carried-packets,data-dir-lock,label-change,observe,rings,seed-restart}.test.ts',
-  'apps/node/test/{leaving,overload,silent-connections,store-input,topics}.test.ts',
-  'packages/admin/test/mounting.test.ts',
-  'packages/encoding/test/lzw-oracle.test.ts',
-  'packages/kv/test/{accepted-writes,expiry-cost,large-maps,large-values,size-limits,values-in-parts}.test.ts',
-  'packages/lease/test/leases.test.ts',
-  'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
-  'packages/socket.io-adapter/test/{losses,servers}.test.ts',
-  'packages/transport/test/{accept-backlog,contract,tls-contract}.test.ts',
-  'packages/wire/test/{received-states.property,stream}.test.ts',
-]
-const exclude = isFull ? [] : [...nightlyFiles]
+const load = [withSuffix('load')]
 /**
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
  * timers, including those that other files start.
  */
-const heap = ['**/test/{allocations,dormant-peers,ended-streams,packet-reader,ring-cost,value-identity}.test.ts']
+const heap = [withSuffix('heap')]
+/** Folders whose tests have a project or a configuration of their own. */
+const otherSuites = ['{docs,examples}/**', 'tests/!(whole-nodes)/**']
 
 /**
  * Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values.
@@ -92,7 +67,7 @@ function project(
       maxConcurrency: 10,
       ...test,
       include: fromFolder(test.include),
-      exclude: ['**/node_modules', ...fromFolder(test.exclude)],
+      exclude: ['**/node_modules', '**/.*/**', ...nightlyFilesToSkip, ...fromFolder(test.exclude)],
     },
   }
 }
@@ -105,20 +80,19 @@ export default defineConfig({
       project('unit', {
         execArgv: largeHeap,
         include: ['**/test/**/*.test.ts'],
-        exclude: ['{docs,examples}/**', 'tests/!(whole-nodes)/**', ...programs, ...simulations, ...load, ...heap],
+        exclude: [...otherSuites, ...programs, ...simulations, ...load, ...heap],
         testTimeout,
       }),
       project('heap', { include: heap, isolate: true, testTimeout }),
-      project('programs', { include: programs, exclude }),
+      project('programs', { include: programs }),
       project('simulations', {
         include: simulations,
-        exclude,
         execArgv: largeHeap,
         // A worker that has run the large variants of many files keeps gigabytes of heap, which slows the later files.
         isolate: isFull,
         testTimeout,
       }),
-      project('load', { include: load, exclude }),
+      project('load', { include: load }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],

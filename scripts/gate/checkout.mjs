@@ -4,7 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { nightlyFiles } from './nightly-files.mjs'
+
+const stageOf = (testFile) => (testFile.includes('.nightly.') ? 'nightly' : 'gate')
 
 export class Checkout {
   #root
@@ -32,8 +33,7 @@ export class Checkout {
    */
   missedTestFiles(stage, executed) {
     const tests = [...this.#digests.keys()].filter((file) => /\.test\.[cm]?[jt]s$/.test(file))
-    const required = { gate: tests.filter((file) => !nightlyFiles.includes(file)), nightly: nightlyFiles }
-    return (required[stage] ?? []).filter((file) => !executed.has(join(this.#root, file)))
+    return tests.filter((file) => stageOf(file) === stage && !executed.has(join(this.#root, file)))
   }
 
   #digestOf(file) {

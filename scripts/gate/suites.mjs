@@ -50,9 +50,6 @@ const check = [
   ]),
 ]
 
-/** The interop tests that start etcd. */
-const withEtcd = ['doctor-stores', 'harmless', 'ring-store-failures', 'ring-stores', 'server-files', 'store-settings']
-
 /** A shell expression for the test files that name a loopback address or use sockets directly. */
 const socketTests = `$(git grep -lE '127[.]0[.]|node:(net|dgram)' -- 'apps/*.test.ts' 'packages/*.test.ts')`
 
@@ -61,7 +58,7 @@ const interop = [
   ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'setup' },
   ...inLane('waiting', [
-    { name: 'interop', run: `npm run interop -- --exclude 'test/{${withEtcd}}.*'`, shown: 40, hasFullRun: true },
+    { name: 'interop', run: `npm run interop -- --exclude '**/*.etcd.*'`, shown: 40, hasFullRun: true },
     { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 },
     { name: 'real processes', run: 'npx vitest run --root tests/deployment', hasFullRun: true },
     { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
@@ -82,7 +79,7 @@ const interop = [
   ]),
   ...inLane('etcd', [
     { name: 'leases on real servers', run: 'npm run leases', shown: 40, hasFullRun: true },
-    { name: 'interop with etcd', run: `npm run interop -- ${withEtcd.join(' ')}`, hasFullRun: true },
+    { name: 'interop with etcd', run: 'npm run interop -- .etcd.', hasFullRun: true },
   ]),
 ]
 
@@ -102,7 +99,7 @@ const nightly = [
   ...inLane('waiting', [
     ...otherNodes.map((node) => ({
       name: `servers under load on Node.js ${node}`,
-      run: 'npm run test:load -- accept-backlog daemon.test mounting',
+      run: 'npm run test:load -- .server.',
       node,
     })),
     bench('failover beside memberlist', '--failover --quick'),

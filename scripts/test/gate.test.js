@@ -9,7 +9,6 @@ import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { Checkout } from '../gate/checkout.mjs'
 import { execute } from '../gate/execute.mjs'
-import { nightlyFiles } from '../gate/nightly-files.mjs'
 import { hasOnlyFailedDownloads, isRetryable } from '../gate/retry-policy.mjs'
 import { SuiteRunner } from '../gate/runner.mjs'
 import { runInLanes } from '../gate/schedule.mjs'
@@ -201,14 +200,15 @@ it('a stage reports the test files that it did not run, and the tracked files th
 }) => {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-gate-test-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
-  for (const file of ['a.test.ts', 'b.test.js', 'page.md']) writeFileSync(join(cwd, file), '')
+  for (const file of ['a.test.ts', 'b.test.js', 'c.nightly.test.ts', 'd.sim.nightly.test.ts', 'page.md'])
+    writeFileSync(join(cwd, file), '')
   execFileSync('sh', ['-c', 'git init -q && git add .'], { cwd })
   const checkout = new Checkout(cwd)
   for (const file of ['page.md', 'untracked.md']) writeFileSync(join(cwd, file), 'figures')
   expect(checkout.changedFiles()).toEqual(['page.md'])
-  const executed = new Set(['a.test.ts', ...nightlyFiles.slice(1)].map((file) => join(cwd, file)))
+  const executed = new Set(['a.test.ts', 'c.nightly.test.ts'].map((file) => join(cwd, file)))
   expect(checkout.missedTestFiles('gate', executed)).toEqual(['b.test.js'])
-  expect(checkout.missedTestFiles('nightly', executed)).toEqual([nightlyFiles[0]])
+  expect(checkout.missedTestFiles('nightly', executed)).toEqual(['d.sim.nightly.test.ts'])
 })
 
 describe('the retry policy', () => {

@@ -1,8 +1,6 @@
-import { posix } from 'node:path'
 import { defineConfig } from 'vitest/config'
-import { nightlyFiles } from '../../scripts/gate/nightly-files.mjs'
 import { requireHistory } from '../../scripts/releases.mjs'
-import { isFull } from '../../vitest.runs.ts'
+import { nightlyFilesToSkip } from '../../vitest.runs.ts'
 import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
@@ -14,7 +12,7 @@ export default defineConfig({
     ...nativeSources,
     name: 'leases',
     include: ['test/**/*.test.ts'],
-    exclude: isFull ? [] : nightlyFiles.map((file) => posix.relative('tests/leases', file)),
+    exclude: nightlyFilesToSkip,
     globalSetup: ['src/build-peers.ts', 'src/run-folder.ts'],
     maxWorkers: 3,
     isolate: usual.isolate,

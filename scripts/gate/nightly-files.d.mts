@@ -1,1 +1,0 @@
-export const nightlyFiles: readonly string[]
