@@ -1,5 +1,6 @@
 /** Dispatches the commands of `npm run simulate`. */
 import { isUsageError } from './command-line/usage-error.ts'
+import { subjectOf } from './evidence/subjects.ts'
 
 /** The exports of a command's `command.ts`, which is in a folder named after the command. */
 export interface Command {
@@ -27,18 +28,18 @@ const summaries: Readonly<Record<string, string>> = {
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
   replay: 'one run of the swarm again, from what it printed',
   mutants: 'injected bugs, which show that the invariants can fail',
-  e0: 'rate of the simulator, determinism, scale',
-  e1: 'how soon a member that hangs is noticed (Lifeguard, table V)',
-  e2: 'false accusations and load (Lifeguard, tables IV and VI)',
-  e2b: 'what the false accusations of e2 owe to how fast a member reads',
-  e2c: 'the load and false accusations of e2 with the members of memberlist itself (needs Go)',
-  e5: 'how soon a crash is noticed, by size (SWIM, figure 3a)',
-  e7: 'how soon an update is everywhere, by size and loss',
-  e9: 'a thousand members that join at once (Rapid, figure 5)',
-  e13: 'partitions that heal',
-  e14: 'how soon a value of one writer is in every store, with Mimir’s defaults',
-  e21: 'the kernel of the epidemic (Demers, tables 1 to 3)',
-  e23: 'how soon a member is known that is back at another address',
+  'simulator-speed': 'rate of the simulator, determinism, scale',
+  'hang-detection': 'how soon a member that hangs is noticed (Lifeguard, table V)',
+  'false-positives': 'false accusations and load (Lifeguard, tables IV and VI)',
+  'read-rate': 'how false accusations depend on how fast a member reads',
+  'memberlist-baseline': 'false accusations and load with the members of memberlist itself (needs Go)',
+  'crash-detection': 'how soon a crash is noticed, by size (SWIM, figure 3a)',
+  'gossip-spread': 'how soon an update is everywhere, by size and loss',
+  'mass-join': 'a thousand members that join at once (Rapid, figure 5)',
+  'partition-recovery': 'partitions that heal',
+  'store-propagation': 'how soon a value of one writer is in every store, with Mimir’s defaults',
+  epidemics: 'the kernel of the epidemic (Demers, tables 1 to 3)',
+  'address-change': 'how soon a member is known that is back at another address',
   all: 'every experiment, one after the other; --smoke for the small sizes',
 }
 
@@ -48,7 +49,8 @@ export async function main(
   load: (name: string) => Promise<Command> | undefined,
 ): Promise<number> {
   if (name === undefined || name === 'help' || name === '--help') return help(name === undefined ? 2 : 0)
-  const command = Object.hasOwn(summaries, name) ? load(name) : undefined
+  const subject = subjectOf(name)
+  const command = Object.hasOwn(summaries, subject) ? load(subject) : undefined
   if (command === undefined) {
     console.error(`simulate: unknown command "${name}"; npm run simulate -- help lists them`)
     return 2
@@ -63,7 +65,7 @@ export async function main(
 }
 
 function help(status: number): number {
-  const lines = Object.entries(summaries).map(([name, summary]) => `  ${name.padEnd(13)} ${summary}`)
+  const lines = Object.entries(summaries).map(([name, summary]) => `  ${name.padEnd(19)} ${summary}`)
   console.log(['npm run simulate -- COMMAND [options]', '', ...lines].join('\n'))
   return status
 }

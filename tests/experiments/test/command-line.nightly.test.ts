@@ -6,7 +6,7 @@ import { faultKinds } from '@hearsay/simulator'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { readCaseText } from '../src/command-line/case-text.ts'
 import { UsageError } from '../src/command-line/usage-error.ts'
-import { run as e21 } from '../src/e21/command.ts'
+import { run as epidemics } from '../src/epidemics/command.ts'
 import { drawKvCase } from '../src/kv/case.ts'
 import { kvCaseForm } from '../src/kv/case-form.ts'
 import { run as kv } from '../src/kv/command.ts'
@@ -18,7 +18,7 @@ import { drawCase } from '../src/swarm/case.ts'
 import { caseForm } from '../src/swarm/case-form.ts'
 import { run as swarm } from '../src/swarm/command.ts'
 
-const commands = { e21, kv, mutants, replay, sample, swarm }
+const commands = { epidemics, kv, mutants, replay, sample, swarm }
 const load = async (name: string) => ({ run: commands[name as keyof typeof commands] })
 
 afterEach(() => {
@@ -53,9 +53,9 @@ describe('an invalid command line', () => {
     ['mutants', '--of', 'toString'],
     ['mutants', '--only', 'nobody is called so'],
     ['sample', '--only', 'no such simulation'],
-    ['e21', '--share', '0'],
-    ['e21', '--share', 'Infinity'],
-    ['e21', '--workers', ''],
+    ['epidemics', '--share', '0'],
+    ['epidemics', '--share', 'Infinity'],
+    ['epidemics', '--workers', ''],
   ])('%s %s %s %s %s', async (...args) => {
     const told = vi.spyOn(console, 'error').mockImplementation(() => {})
     expect(await main(args, load)).toBe(2)

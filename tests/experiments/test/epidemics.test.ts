@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { pullCounter, pushCoin, pushCounter, pushQueue } from '../src/e21/epidemics.ts'
-import { blindCounterResidue } from '../src/e21/models.ts'
-import type { Spread } from '../src/e21/rounds.ts'
-import { type Choice, makeSites } from '../src/e21/sites.ts'
+import { pullCounter, pushCoin, pushCounter, pushQueue } from '../src/epidemics/epidemics.ts'
+import { blindCounterResidue } from '../src/epidemics/models.ts'
+import type { Spread } from '../src/epidemics/rounds.ts'
+import { type Choice, makeSites } from '../src/epidemics/sites.ts'
 import { randomFrom } from '../src/statistics/random.ts'
 import { mean } from '../src/statistics/summary.ts'
 

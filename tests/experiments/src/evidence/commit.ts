@@ -1,11 +1,12 @@
 /** Identifies the version of the sources that an experiment runs. */
 import { execFileSync } from 'node:child_process'
+import { subjectOf, subjects } from './subjects.ts'
 
 /** Sources that affect the runs of experiments, excluding statistics, checks and reports. */
 const machinery = [
   ...['encoding', 'wire', 'transport', 'membership', 'simulator'].map((name) => `packages/${name}/src`),
   'tests/experiments/src/profiles',
-  ':(glob)tests/experiments/src/e[0-9]*/*.ts',
+  ...[...subjects.values()].map((subject) => `tests/experiments/src/${subject}`),
   ':(exclude,glob)tests/experiments/src/*/command.ts',
   ':(exclude,glob)tests/experiments/src/*/models.ts',
   ':(exclude,glob)tests/experiments/src/*/published.ts',
@@ -14,11 +15,11 @@ const machinery = [
 
 /** Additional sources of individual experiments. */
 const besides: { readonly [id: string]: readonly string[] } = {
-  e14: ['packages/kv/src', 'packages/ring/src'],
+  'store-propagation': ['packages/kv/src', 'packages/ring/src'],
 }
 
 /** Returns the git pathspecs of the sources that an experiment runs. */
-export const sourcesOf = (id: string): readonly string[] => [...machinery, ...(besides[id] ?? [])]
+export const sourcesOf = (id: string): readonly string[] => [...machinery, ...(besides[subjectOf(id)] ?? [])]
 
 /**
  * Returns the last commit that changed an experiment's sources, with `+` if they have uncommitted changes, or `unknown`
