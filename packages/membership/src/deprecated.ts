@@ -1,8 +1,8 @@
 /** Released names that have moved or changed. Each is a declaration, because the build drops a tag on a re-export. */
 
 import { OptionProblems } from '@hearsay/runtime'
+import { NO_PEER } from './contract/members.ts'
 import * as internal from './internal.ts'
-import { NO_PEER } from './protocol/members.ts'
 
 /** @deprecated Import it from `@hearsay/membership/internal`. */
 export const ACCUSATION_CEILING = internal.ACCUSATION_CEILING

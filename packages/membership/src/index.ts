@@ -2,21 +2,32 @@ export type {
   Logger,
   OptionProblem,
 } from '@hearsay/runtime'
-export type { SpreadResult } from './calls.ts'
-export type { Delegate, DelegateHost, MergeRequest, MessageSource } from './delegates.ts'
+export {
+  type Evidence,
+  type FailedProbe,
+  type Member,
+  type MemberEvent,
+  type MemberStatus,
+  NO_PEER,
+  type PeerIndex,
+  type PeerRecord,
+  type PeerTable,
+} from './contract/members.ts'
+export { faithful, improved, type Policy } from './contract/policy.ts'
+export {
+  lan,
+  local,
+  MAX_META_BYTES,
+  MAX_NAME_BYTES,
+  MAX_PING_PAYLOAD_BYTES,
+  MIN_PACKET_BUDGET_BYTES,
+  mimir,
+  type Tuning,
+  wan,
+} from './contract/tuning.ts'
+export type { TuningOverrides } from './contract/tuning-overrides.ts'
 export * from './deprecated.ts'
-export { MemberlistError, type MemberlistErrorCode } from './errors.ts'
-export type { Message } from './events.ts'
-export type { IncarnationStore } from './incarnation.ts'
-export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
-export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
-export type { System } from './io/driver.ts'
-export type { LinkMonitor } from './io/link-hints.ts'
-export { type NodeSystem, nodeSystem } from './io/system.ts'
-export { Memberlist, type WaitOptions } from './memberlist.ts'
-export type { MemberlistMetrics } from './metrics.ts'
-export { MemberlistConfigError, type MemberlistInit, type MemberlistOptions } from './options.ts'
-export type { Broadcast, BroadcastClass, BroadcastEnd, QueueDepth } from './protocol/broadcast-queue.ts'
+export type { Broadcast, BroadcastClass, BroadcastEnd, QueueDepth } from './dissemination/broadcast-queue.ts'
 export {
   decodeZoneMeta,
   encodeZoneMeta,
@@ -28,30 +39,19 @@ export {
   ZoneRole,
   ZoneRouting,
   type ZoneRoutingMetrics,
-} from './protocol/gossip.ts'
-export {
-  type Evidence,
-  type FailedProbe,
-  type Member,
-  type MemberEvent,
-  type MemberStatus,
-  NO_PEER,
-  type PeerIndex,
-  type PeerRecord,
-  type PeerTable,
-} from './protocol/members.ts'
-export { faithful, improved, type Policy } from './protocol/policy.ts'
-export {
-  lan,
-  local,
-  MAX_META_BYTES,
-  MAX_NAME_BYTES,
-  MAX_PING_PAYLOAD_BYTES,
-  MIN_PACKET_BUDGET_BYTES,
-  mimir,
-  type Tuning,
-  wan,
-} from './protocol/tuning.ts'
-export { type JoinedSeed, type JoinResult, type Resolver, resolveSeed, seedProblem } from './seeds.ts'
-export type { MemberProblem } from './self-diagnostics.ts'
-export type { TuningOverrides } from './tuning-overrides.ts'
+} from './dissemination/gossip.ts'
+export { MemberlistError, type MemberlistErrorCode } from './errors.ts'
+export type { SpreadResult } from './io/calls.ts'
+export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
+export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
+export type { Delegate, DelegateHost, MergeRequest, MessageSource } from './io/delegates.ts'
+export type { System } from './io/driver.ts'
+export type { Message } from './io/events.ts'
+export type { IncarnationStore } from './io/incarnation.ts'
+export type { LinkMonitor } from './io/link-hints.ts'
+export type { MemberlistMetrics } from './io/metrics.ts'
+export { MemberlistConfigError, type MemberlistInit, type MemberlistOptions } from './io/options.ts'
+export type { MemberProblem } from './io/self-diagnostics.ts'
+export { type NodeSystem, nodeSystem } from './io/system.ts'
+export { Memberlist, type WaitOptions } from './node/memberlist.ts'
+export { type JoinedSeed, type JoinResult, type Resolver, resolveSeed, seedProblem } from './seeds/seeds.ts'

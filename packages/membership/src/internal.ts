@@ -3,29 +3,8 @@
  * every release.
  */
 
-export { alertmanagerRelay, alertmanagerStateRelay } from './alertmanager-relay.ts'
-export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeDecisionsOptions } from './delegates.ts'
-export { checkEncryptionKeys, encryptionOf } from './encryption-options.ts'
-export { demandListener } from './events.ts'
-export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
-export {
-  checkTags,
-  hasTags,
-  ownMeta,
-  type TaggedMember,
-  type TaggedMemberEvent,
-  TaggedMembers,
-  tagsInMeta,
-} from './member-tags.ts'
-export { checkMemberName, memberlistChecks } from './options.ts'
-export { startedAtMs } from './protocol/clock-incarnation.ts'
-export type { MachineOptions } from './protocol/context.ts'
-export type { Deadline, DeadlineReason } from './protocol/deadlines.ts'
-export { MAX_BURST_BYTES } from './protocol/gossip.ts'
-export * from './protocol/inputs-effects.ts'
-export * from './protocol/machine.ts'
-export { grown, hashEndpoint, mixed } from './protocol/member-index.ts'
-export { PeerColumns, sameVersions, snapshot } from './protocol/member-table.ts'
+export { startedAtMs } from './contract/clock-incarnation.ts'
+export * from './contract/inputs-effects.ts'
 export {
   Circle,
   hostOf,
@@ -36,10 +15,8 @@ export {
   memberOf,
   StateNumber,
   statuses,
-} from './protocol/members.ts'
-export { completePolicy, noResearch, type Research } from './protocol/policy.ts'
-export { MAX_WHOLE_ROUND } from './protocol/probe-schedule.ts'
-export { judge, type Verdict } from './protocol/status-changes.ts'
+} from './contract/members.ts'
+export { completePolicy, noResearch, type Research } from './contract/policy.ts'
 export {
   ACCUSATION_CEILING,
   checkTuning,
@@ -56,8 +33,43 @@ export {
   MAX_UNFINISHED_REQUEST_BYTES,
   MAX_WAITING_NOTICE_BYTES,
   MAX_WAITING_NOTICES,
-} from './protocol/tuning.ts'
-export { noAnswer } from './seeds.ts'
-export { nameInUse } from './self-diagnostics.ts'
-export { completeTuning, type TuningOverrides, tune, type WithTuningOverrides, withMoves } from './tuning-overrides.ts'
-export { checkZone, zonePlace } from './zone-options.ts'
+} from './contract/tuning.ts'
+export {
+  completeTuning,
+  type TuningOverrides,
+  tune,
+  type WithTuningOverrides,
+  withMoves,
+} from './contract/tuning-overrides.ts'
+export { MAX_WHOLE_ROUND } from './detection/probe-schedule.ts'
+export { MAX_BURST_BYTES } from './dissemination/gossip.ts'
+export {
+  Delegates,
+  delegateHost,
+  type MachineHooks,
+  MergeDecisions,
+  type MergeDecisionsOptions,
+} from './io/delegates.ts'
+export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
+export { demandListener } from './io/events.ts'
+export { checkMemberName, memberlistChecks } from './io/options.ts'
+export { nameInUse } from './io/self-diagnostics.ts'
+export * from './machine/machine.ts'
+export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
+export { checkEncryptionKeys, encryptionOf } from './node/encryption-options.ts'
+export {
+  checkTags,
+  hasTags,
+  ownMeta,
+  type TaggedMember,
+  type TaggedMemberEvent,
+  TaggedMembers,
+  tagsInMeta,
+} from './node/member-tags.ts'
+export { checkZone, zonePlace } from './node/zone-options.ts'
+export { noAnswer } from './seeds/seeds.ts'
+export type { MachineOptions } from './status/context.ts'
+export { judge, type Verdict } from './status/status-changes.ts'
+export type { Deadline, DeadlineReason } from './table/deadlines.ts'
+export { grown, hashEndpoint, mixed } from './table/member-index.ts'
+export { PeerColumns, sameVersions, snapshot } from './table/member-table.ts'

@@ -1,8 +1,8 @@
 // A running member that peers record as suspect, dead or left is sent the suspect or dead message to refute, with rate
 // limiting. See also `status-changes.test.ts` for the messages and `tombstones.test.ts` for reaped records.
 import { describe, expect, it } from 'vitest'
-import type { Context } from '../src/protocol/context.ts'
-import { Reminders } from '../src/protocol/suspicion.ts'
+import type { Context } from '../src/status/context.ts'
+import { Reminders } from '../src/status/suspicion.ts'
 import { aliveOf, Bench, Cluster, endpoint, ip, packets, quiet, reasons, stateOf } from './harness.ts'
 
 const peer = endpoint(99)

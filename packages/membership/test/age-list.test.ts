@@ -2,7 +2,7 @@
 // and search steps are counted while old items are sent and new ones arrive.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { AgeList } from '../src/protocol/broadcast-order.ts'
+import { AgeList } from '../src/dissemination/broadcast-order.ts'
 
 class Item {
   static looks = 0

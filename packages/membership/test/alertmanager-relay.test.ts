@@ -1,6 +1,7 @@
 // Tests which messages and states the relays forward. tests/interop runs them against real Alertmanagers.
 import { setImmediate as settle } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
+import { delegateHost } from '../src/io/delegates.ts'
 import {
   alertmanagerRelay,
   alertmanagerStateRelay,
@@ -8,8 +9,7 @@ import {
   MAX_FORWARDED_PARTS,
   MAX_FORWARDED_STATE_BYTES,
   MAX_FORWARDED_STATES,
-} from '../src/alertmanager-relay.ts'
-import { delegateHost } from '../src/delegates.ts'
+} from '../src/node/alertmanager-relay.ts'
 
 function relay() {
   const forwarded: Uint8Array[] = []

@@ -4,6 +4,7 @@ import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import { MAX_QUEUED_ITEMS } from '../src/contract/tuning.ts'
 import {
   type Broadcast,
   type BroadcastClass,
@@ -13,8 +14,7 @@ import {
   MAX_QUEUED_CONTROL_ITEMS,
   type TransmitLimits,
   transmitLimit,
-} from '../src/protocol/broadcast-queue.ts'
-import { MAX_QUEUED_ITEMS } from '../src/protocol/tuning.ts'
+} from '../src/dissemination/broadcast-queue.ts'
 
 const always = (limit: number): TransmitLimits => ({ control: limit, local: limit, relayed: limit, user: limit })
 /** Creates a payload whose encoded part has `sizeBytes` bytes, including the type byte. */

@@ -11,9 +11,9 @@ import {
   StreamReader,
 } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
+import { faithful } from '../src/contract/policy.ts'
 import { MAX_UNREAD_CONNECTION_BYTES, type MemberConnection } from '../src/io/connections.ts'
-import type { Memberlist } from '../src/memberlist.ts'
-import { faithful } from '../src/protocol/policy.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)

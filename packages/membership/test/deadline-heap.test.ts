@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { DeadlineHeap, Deadlines, deadlineOrder, type Timed } from '../src/protocol/deadlines.ts'
+import { DeadlineHeap, Deadlines, deadlineOrder, type Timed } from '../src/table/deadlines.ts'
 
 interface Ticket extends Timed {
   readonly item: number

@@ -3,10 +3,10 @@
 // detection tests.
 import { defaultVersions } from '@hearsay/wire'
 import { describe, expect, it, vi } from 'vitest'
+import type { MemberEvent } from '../src/contract/members.ts'
 import { MembershipDriver, PACKETS_PER_TURN, WAITING_PACKETS_LIMIT } from '../src/io/driver.ts'
 import { nodeSystem } from '../src/io/system.ts'
-import type { DeadlineReason } from '../src/protocol/deadlines.ts'
-import type { MemberEvent } from '../src/protocol/members.ts'
+import type { DeadlineReason } from '../src/table/deadlines.ts'
 import { aliveOf, makeMachine, probing } from './harness.ts'
 import { Host, health, packet, ScriptedEffects, scripted } from './host.ts'
 

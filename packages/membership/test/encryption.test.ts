@@ -3,8 +3,8 @@
 import type { MemoryNetwork, TransportHandler } from '@hearsay/transport'
 import { type Encryption, encodePacket, Keyring, MAX_FRAME_BYTES, Part, sealPacket } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Memberlist } from '../src/memberlist.ts'
-import type { MemberlistOptions } from '../src/options.ts'
+import type { MemberlistOptions } from '../src/io/options.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 const key = (first: number, bytes = 16): Uint8Array => Uint8Array.from({ length: bytes }, (_, index) => first + index)

@@ -2,8 +2,8 @@
 import type { PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { Memberlist } from '../src/memberlist.ts'
-import { ACCUSATION_CEILING } from '../src/protocol/tuning.ts'
+import { ACCUSATION_CEILING } from '../src/contract/tuning.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import {
   ack,
   alive,

@@ -1,8 +1,8 @@
 // A change after an idle period is gossiped immediately, without increasing the number of rounds. Rounds are counted on
 // virtual time.
 import { describe, expect, it } from 'vitest'
-import { MAX_BURST_BYTES, PROMPT_GOSSIP_MS } from '../src/protocol/gossip.ts'
-import { lan } from '../src/protocol/tuning.ts'
+import { lan } from '../src/contract/tuning.ts'
+import { MAX_BURST_BYTES, PROMPT_GOSSIP_MS } from '../src/dissemination/gossip.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, probing, quiet } from './harness.ts'
 
 const peer = endpoint(99)

@@ -11,11 +11,11 @@ import {
   type StreamMessage,
   type Versions,
 } from '@hearsay/wire'
-import type { MachineOptions } from '../src/protocol/context.ts'
-import type { Effect, Input, Outcome } from '../src/protocol/inputs-effects.ts'
-import { Machine } from '../src/protocol/machine.ts'
-import type { MemberEvent, MemberStatus, PeerRecord } from '../src/protocol/members.ts'
-import { lan, type Tuning } from '../src/protocol/tuning.ts'
+import type { Effect, Input, Outcome } from '../src/contract/inputs-effects.ts'
+import type { MemberEvent, MemberStatus, PeerRecord } from '../src/contract/members.ts'
+import { lan, type Tuning } from '../src/contract/tuning.ts'
+import { Machine } from '../src/machine/machine.ts'
+import type { MachineOptions } from '../src/status/context.ts'
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>
 

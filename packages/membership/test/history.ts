@@ -7,10 +7,10 @@ import { defaultVersions, type NodeState, type PacketMessage } from '@hearsay/wi
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { Effect, Input } from '../src/protocol/inputs-effects.ts'
-import type { Member } from '../src/protocol/members.ts'
-import type { Policy } from '../src/protocol/policy.ts'
-import { lan } from '../src/protocol/tuning.ts'
+import type { Effect, Input } from '../src/contract/inputs-effects.ts'
+import type { Member } from '../src/contract/members.ts'
+import type { Policy } from '../src/contract/policy.ts'
+import { lan } from '../src/contract/tuning.ts'
 import { aliveOf, Bench, endpoint, ip, stateOf } from './harness.ts'
 
 export const peer = endpoint(99)

@@ -1,5 +1,6 @@
 /** A host whose clock, event loop and socket buffer are plain variables, and a machine that follows a script. */
 import type { PacketMessage } from '@hearsay/wire'
+import type { Effect, Input } from '../src/contract/inputs-effects.ts'
 import {
   type DrivenMachine,
   type DriverWatcher,
@@ -7,8 +8,7 @@ import {
   type MembershipHost,
   type System,
 } from '../src/io/driver.ts'
-import type { Deadline, DeadlineReason } from '../src/protocol/deadlines.ts'
-import type { Effect, Input } from '../src/protocol/inputs-effects.ts'
+import type { Deadline, DeadlineReason } from '../src/table/deadlines.ts'
 
 /** A fake process with a clock, an event loop, and a socket buffer of unread input. */
 export class Host implements System {

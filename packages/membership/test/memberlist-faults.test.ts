@@ -3,9 +3,8 @@
 import type { TransportStream } from '@hearsay/transport'
 import { defaultVersions, encodePacket, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-
-import { Memberlist } from '../src/memberlist.ts'
-import type { MemberlistOptions } from '../src/options.ts'
+import type { MemberlistOptions } from '../src/io/options.ts'
+import { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 const ignore = { onData() {}, onEnd() {}, onClose() {} }

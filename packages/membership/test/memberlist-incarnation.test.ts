@@ -1,10 +1,10 @@
 // A member never starts below an incarnation that it has used before, regardless of the clock and the store. Runs
 // members on virtual time with an in-memory store that can be slow, failing or corrupt.
 import { describe, expect, it } from 'vitest'
-import { INCARNATIONS_AHEAD, type IncarnationStore, SAVE_INTERVAL_MS } from '../src/incarnation.ts'
-import type { Memberlist } from '../src/memberlist.ts'
-import { clockIncarnation } from '../src/protocol/clock-incarnation.ts'
-import { MAX_INCARNATION } from '../src/protocol/tuning.ts'
+import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
+import { MAX_INCARNATION } from '../src/contract/tuning.ts'
+import { INCARNATIONS_AHEAD, type IncarnationStore, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 const code = (error: unknown) => (error as { code: unknown }).code

@@ -2,11 +2,11 @@
 // every option, which are tried one at a time and then all in one call.
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
+import { faithful, improved } from '../src/contract/policy.ts'
+import { lan, local, mimir, type Tuning, wan } from '../src/contract/tuning.ts'
+import { checkOptions, MemberlistConfigError, type MemberlistOptions } from '../src/io/options.ts'
 import { nodeSystem } from '../src/io/system.ts'
-import { Memberlist } from '../src/memberlist.ts'
-import { checkOptions, MemberlistConfigError, type MemberlistOptions } from '../src/options.ts'
-import { faithful, improved } from '../src/protocol/policy.ts'
-import { lan, local, mimir, type Tuning, wan } from '../src/protocol/tuning.ts'
+import { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 const NOT_NUMBERS = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, '5', null, {}, true]

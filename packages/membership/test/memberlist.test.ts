@@ -4,10 +4,10 @@
 import type { MemoryNetwork, Transport } from '@hearsay/transport'
 import { encodePacket, Part, sealPacket } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
-import type { Message } from '../src/events.ts'
-import type { Memberlist } from '../src/memberlist.ts'
-import { MemberlistConfigError, type MemberlistOptions } from '../src/options.ts'
-import type { MemberEvent } from '../src/protocol/members.ts'
+import type { MemberEvent } from '../src/contract/members.ts'
+import type { Message } from '../src/io/events.ts'
+import { MemberlistConfigError, type MemberlistOptions } from '../src/io/options.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)

@@ -1,8 +1,8 @@
 // Seeds that are not live members are retried for the life of the process: frequently at first, then less often.
 import { describe, expect, it } from 'vitest'
-import { clockIncarnation } from '../src/protocol/clock-incarnation.ts'
-import { MAX_REJOIN_SEEDS, SOON_FOR_MS, SOON_MS } from '../src/protocol/missing-seeds.ts'
-import type { Tuning } from '../src/protocol/tuning.ts'
+import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
+import type { Tuning } from '../src/contract/tuning.ts'
+import { MAX_REJOIN_SEEDS, SOON_FOR_MS, SOON_MS } from '../src/joining/missing-seeds.ts'
 import { aliveOf, Bench, endpoint, quiet, seeded, stateOf, streams } from './harness.ts'
 
 const peer = endpoint(99)

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { addressesInHosts, fullNames, hostsFile } from '../src/io/names.ts'
 import { nameResolver } from '../src/io/system.ts'
-import { resolveSeed, SharedLookups } from '../src/seeds.ts'
+import { resolveSeed, SharedLookups } from '../src/seeds/seeds.ts'
 
 const sockets: Socket[] = []
 const folders: string[] = []

@@ -1,7 +1,7 @@
 // The next deadline of a machine is the earliest one. When several are equal, the first in `deadlineOrder` comes first.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { type DeadlineKind, type DeadlineReason, Deadlines, deadlineOrder } from '../src/protocol/deadlines.ts'
+import { type DeadlineKind, type DeadlineReason, Deadlines, deadlineOrder } from '../src/table/deadlines.ts'
 
 const reasons = Object.keys(deadlineOrder) as DeadlineReason[]
 

@@ -3,9 +3,9 @@
 // events than any queue holds.
 import { encodeStreamMessage } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Notifications } from '../src/events.ts'
-import type { Memberlist } from '../src/memberlist.ts'
-import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../src/protocol/tuning.ts'
+import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../src/contract/tuning.ts'
+import { Notifications } from '../src/io/events.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)

@@ -1,7 +1,7 @@
 // A member recognizes all of its own endpoints, so that it does not join itself. The last test runs complete members on
 // a host with two addresses.
 import { describe, expect, it } from 'vitest'
-import { ownEndpoints } from '../src/protocol/local-member.ts'
+import { ownEndpoints } from '../src/status/local-member.ts'
 import { World } from './virtual-world.ts'
 
 const host = () => ['127.0.0.1', '10.1.2.3', 'fe80::1', '::1']

@@ -3,9 +3,9 @@ import { formatAddress, type Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { hashEndpoint, mixed } from '../src/protocol/member-index.ts'
-import { PeerColumns } from '../src/protocol/member-table.ts'
-import { indices, type MemberStatus, NO_PEER, type PeerRecord } from '../src/protocol/members.ts'
+import { indices, type MemberStatus, NO_PEER, type PeerRecord } from '../src/contract/members.ts'
+import { hashEndpoint, mixed } from '../src/table/member-index.ts'
+import { PeerColumns } from '../src/table/member-table.ts'
 import { ip, versionsOf } from './harness.ts'
 
 type Model = { -readonly [Field in keyof PeerRecord]: PeerRecord[Field] } & { index: number; rttMs: number | undefined }

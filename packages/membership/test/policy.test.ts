@@ -3,10 +3,10 @@
 // `suspect-probes`.
 import type { IndirectPing, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import type { Effect } from '../src/protocol/inputs-effects.ts'
-import { MAX_DIRECT_LEAVE_MESSAGES } from '../src/protocol/name-conflict.ts'
-import { faithful, improved, type Policy } from '../src/protocol/policy.ts'
-import { lan, type Tuning } from '../src/protocol/tuning.ts'
+import type { Effect } from '../src/contract/inputs-effects.ts'
+import { faithful, improved, type Policy } from '../src/contract/policy.ts'
+import { lan, type Tuning } from '../src/contract/tuning.ts'
+import { MAX_DIRECT_LEAVE_MESSAGES } from '../src/status/name-conflict.ts'
 import {
   aliveOf,
   Bench,

@@ -2,8 +2,8 @@
 // transports that report a port range.
 import type { PortRange } from '@hearsay/transport'
 import { expect, it } from 'vitest'
-import type { Memberlist } from '../src/memberlist.ts'
-import { lan } from '../src/protocol/tuning.ts'
+import { lan } from '../src/contract/tuning.ts'
+import type { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 
 const portRange: PortRange = { first: 8000, last: 8015 }

@@ -1,9 +1,9 @@
 // Random choices are uniform. Frequencies are counted over many samples, with a tolerance of six standard deviations.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { pickPeers } from '../src/protocol/gossip.ts'
-import type { PeerTable } from '../src/protocol/members.ts'
-import { RandomOrder } from '../src/protocol/probe-schedule.ts'
+import type { PeerTable } from '../src/contract/members.ts'
+import { RandomOrder } from '../src/detection/probe-schedule.ts'
+import { pickPeers } from '../src/dissemination/gossip.ts'
 import { seeded } from './harness.ts'
 
 const near = (count: number, draws: number, probability: number): boolean =>

@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LargePackets, MAX_WAITING_LARGE_PACKETS, type ReadPacket } from '../src/io/large-packets.ts'
 import { type Arrival, READING_TURN_MS, ReadingTurns } from '../src/io/reading-turns.ts'
 import { nodeSystem } from '../src/io/system.ts'
-import { Memberlist } from '../src/memberlist.ts'
+import { Memberlist } from '../src/node/memberlist.ts'
 import { Host } from './host.ts'
 
 describe('a decoding turn', () => {

@@ -2,7 +2,7 @@
 import { defaultVersions } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { Member } from '../src/protocol/members.ts'
+import type { Member } from '../src/contract/members.ts'
 import {
   aliveOf,
   Bench,

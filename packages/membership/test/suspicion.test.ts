@@ -2,16 +2,16 @@
 // Lifeguard paper.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { MemberStatus } from '../src/protocol/members.ts'
-import { faithful, improved, noResearch, type Policy } from '../src/protocol/policy.ts'
+import type { MemberStatus } from '../src/contract/members.ts'
+import { faithful, improved, noResearch, type Policy } from '../src/contract/policy.ts'
+import { lan, local, type Tuning, wan } from '../src/contract/tuning.ts'
 import {
   LocalHealth,
   Suspicions,
   suspicionTimeoutMs,
   suspicionTimes,
   suspicionTimetable,
-} from '../src/protocol/suspicion.ts'
-import { lan, local, type Tuning, wan } from '../src/protocol/tuning.ts'
+} from '../src/status/suspicion.ts'
 import { aliveOf, Bench, endpoint, events, probing } from './harness.ts'
 
 const tuned = (multiplier: number, maxTimeoutMultiplier: number, intervalMs: number): Tuning => ({

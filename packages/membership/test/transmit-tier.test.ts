@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { TransmitTier } from '../src/protocol/broadcast-order.ts'
+import { TransmitTier } from '../src/dissemination/broadcast-order.ts'
 
 interface Item {
   readonly id: number

@@ -2,8 +2,8 @@
 import type { NodeState, Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type MemberStatus, StateNumber } from '../src/protocol/members.ts'
-import { disagreement as disagreementOf, strictDisagreement } from '../src/protocol/merge-checks.ts'
+import { type MemberStatus, StateNumber } from '../src/contract/members.ts'
+import { disagreement as disagreementOf, strictDisagreement } from '../src/sync/merge-checks.ts'
 
 const fields = [
   'protocolMin',

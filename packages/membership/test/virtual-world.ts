@@ -3,10 +3,10 @@
  * members' clock, timers and event loop, and as the links of a memory network.
  */
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
+import { lan, type Tuning } from '../src/contract/tuning.ts'
+import type { MemberlistOptions } from '../src/io/options.ts'
 import type { NodeSystem } from '../src/io/system.ts'
-import { Memberlist } from '../src/memberlist.ts'
-import type { MemberlistOptions } from '../src/options.ts'
-import { lan, type Tuning } from '../src/protocol/tuning.ts'
+import { Memberlist } from '../src/node/memberlist.ts'
 
 /** Tuning with a tenth of memberlist's LAN intervals and timeouts. */
 export const brisk: Tuning = {

@@ -16,6 +16,8 @@ export {
 } from './instances/instance-desc.ts'
 export type { InstanceJson, RingDescJson } from './instances/json.ts'
 export { ringDesc } from './instances/merge-and-tombstones.ts'
+/** Other dskit value types. */
+export * from './instances/other-dskit-values.ts'
 export { RingDesc, type RingEdit } from './instances/ring-desc.ts'
 /** Lifecycler state machines and their delegates. */
 export * from './lifecycler/classic-lifecycler.ts'
@@ -63,6 +65,17 @@ export {
   takesWork,
 } from './lookup/replicas.ts'
 export {
+  type DeathWatch,
+  Readiness,
+  type ReadinessOptions,
+  RingChange,
+  type RingWaitOptions,
+  type StabilityOptions,
+  type ViewSource,
+  whenInState,
+  whenStable,
+} from './lookup/ring-changes.ts'
+export {
   fnv1a32,
   type GetOptions,
   InstanceView,
@@ -74,8 +87,15 @@ export { GoRandom, shardSeed } from './lookup/shuffle-shards.ts'
 export type { InstanceCounts } from './lookup/topology.ts'
 /** Failure detection for rings. */
 export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
-/** Other dskit value types. */
-export * from './other-dskit-values.ts'
+export * from './node/ring.ts'
+export type {
+  JoinOptions,
+  LeaveOptions,
+  RingInstanceOptions,
+  RingLogger,
+  RingOptions,
+  RingStore,
+} from './options/ring-options.ts'
 /** Partition rings. */
 export { partitionRingDesc } from './partitions/merge-and-tombstones.ts'
 export * from './partitions/partition-lifecycler.ts'
@@ -108,26 +128,6 @@ export * from './requests/batch.ts'
 export * from './requests/client-pool.ts'
 export type { AskInstance, OwnerRequestOptions, RequestTime } from './requests/owner-request.ts'
 export * from './requests/quorum.ts'
-export * from './ring.ts'
-export {
-  type DeathWatch,
-  Readiness,
-  type ReadinessOptions,
-  RingChange,
-  type RingWaitOptions,
-  type StabilityOptions,
-  type ViewSource,
-  whenInState,
-  whenStable,
-} from './ring-changes.ts'
-export type {
-  JoinOptions,
-  LeaveOptions,
-  RingInstanceOptions,
-  RingLogger,
-  RingOptions,
-  RingStore,
-} from './ring-options.ts'
 export type { Disarm, RingSystem } from './system.ts'
 export {
   partitionTokens,
@@ -137,4 +137,4 @@ export {
   type TakenTokens,
   type TokenGenerator,
   type TokenStore,
-} from './tokens.ts'
+} from './tokens/tokens.ts'

@@ -1,19 +1,22 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
-export { type DelayMetrics, DelayTracker, type DelayTrackerOptions, delayTrackerChecks } from './delay-tracker.ts'
 export { decodeRing, MAX_RING_BYTES, MAX_RING_INSTANCES } from './instances/decode.ts'
 export { bytesOf, encodeRing, encodeRingMessage } from './instances/encode.ts'
 export { tokenList } from './instances/instance-desc.ts'
+export { withOrigin, withRandomId } from './instances/marks.ts'
 export { dropTombstones, MAX_SKEW_MS, mergeRings, tombstone } from './instances/merge-and-tombstones.ts'
+export { dskitCodecIds, MAX_BEACONS_BYTES, MAX_REPLICA_BYTES } from './instances/other-dskit-values.ts'
 export { removalDate } from './instances/removal-date.ts'
-export { leaveRing } from './leave-within.ts'
 export { movedRanges } from './lookup/key-ranges.ts'
 export { extendsIn, servesIn } from './lookup/replicas.ts'
+export { endable } from './lookup/ring-changes.ts'
 export { reduceSeed } from './lookup/shuffle-shards.ts'
 export type { NamedInstance } from './lookup/topology.ts'
-export { withOrigin, withRandomId } from './members/marks.ts'
-export type { RingOptions as NodeRingOptions } from './node-ring-options.ts'
-export { dskitCodecIds, MAX_BEACONS_BYTES, MAX_REPLICA_BYTES } from './other-dskit-values.ts'
+export { type DelayMetrics, DelayTracker, type DelayTrackerOptions, delayTrackerChecks } from './node/delay-tracker.ts'
+export { leaveRing } from './node/leave-within.ts'
+export { OwnedKeys } from './node/owned-keys.ts'
+export { RingCache } from './node/ring-cache.ts'
+export type { RingOptions as NodeRingOptions } from './options/node-ring-options.ts'
 export { mergePartitionRings } from './partitions/merge-and-tombstones.ts'
 export {
   isDeletedOwner,
@@ -23,9 +26,6 @@ export {
   partitionStateNumber,
 } from './partitions/partition-ring-desc.ts'
 export { MAX_PARTITION_SHARDS } from './partitions/partition-ring-view.ts'
-export { OwnedKeys } from './requests/owned-keys.ts'
-export { RingCache } from './ring-cache.ts'
-export { endable } from './ring-changes.ts'
 export { nodeSystem } from './system.ts'
 export {
   formatTokensFile,
@@ -36,4 +36,4 @@ export {
   parseTokensFile,
   SPREAD_TOKENS,
   SpreadTable,
-} from './tokens.ts'
+} from './tokens/tokens.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
-import { spreadMinimizingTokens } from '../src/tokens.ts'
+import { spreadMinimizingTokens } from '../src/tokens/tokens.ts'
 import { I, ring } from './rings.ts'
 import { SimulatedLifecycler } from './simulated-lifecycler.ts'
 

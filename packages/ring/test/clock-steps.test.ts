@@ -6,6 +6,8 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { type InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
+import { Ring } from '../src/node/ring.ts'
+import type { RingStore } from '../src/options/ring-options.ts'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../src/partitions/partition-ring.ts'
 import {
@@ -15,8 +17,6 @@ import {
   PartitionState,
   partition,
 } from '../src/partitions/partition-ring-desc.ts'
-import { Ring } from '../src/ring.ts'
-import type { RingStore } from '../src/ring-options.ts'
 import { I, ring as ringOf } from './rings.ts'
 import { VirtualSystem } from './virtual-store.ts'
 

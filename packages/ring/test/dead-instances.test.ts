@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { DeadInstances, type DeathWatch } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { DeadInstances, type DeathWatch } from '../src/ring-changes.ts'
 import { at, I, ring } from './rings.ts'
 
 it('DeadInstances filters out dead instances, and recomputes only once per death', () => {

@@ -1,8 +1,8 @@
 // Goal: a ring instance is dead when the member that runs it is. Method: membership events, and instances as daemons
 // and Go programs register them.
 import { expect, it } from 'vitest'
+import { markOfMember } from '../src/instances/marks.ts'
 import { DeadMembers } from '../src/members/dead-members.ts'
-import { markOfMember } from '../src/members/marks.ts'
 import { VirtualSystem } from './virtual-store.ts'
 
 const OURS = 220_000_000

@@ -5,7 +5,7 @@ import { PartitionRingDesc, partition } from '../src/partitions/partition-ring-d
 import { activePartitionBatchRing, PartitionRingView } from '../src/partitions/partition-ring-view.ts'
 import { type BatchRing, doBatch } from '../src/requests/batch.ts'
 import type { Replicas } from '../src/requests/quorum.ts'
-import { partitionTokens } from '../src/tokens.ts'
+import { partitionTokens } from '../src/tokens/tokens.ts'
 import { settle } from './virtual-store.ts'
 
 interface Server {

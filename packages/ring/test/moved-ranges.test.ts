@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { movedRanges } from '../src/lookup/key-ranges.ts'
+import { RingChange } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { RingChange } from '../src/ring-changes.ts'
 import { anyRing, at, I, NOW, ring } from './rings.ts'
 
 const view = (entries: Parameters<typeof ring>[0]) => new RingView(ring(entries), at(1000))

@@ -11,7 +11,7 @@ import {
   PartitionRingDesc,
   PartitionState,
 } from '../src/partitions/partition-ring-desc.ts'
-import { partitionTokens } from '../src/tokens.ts'
+import { partitionTokens } from '../src/tokens/tokens.ts'
 import { settle, VirtualStore, VirtualSystem } from './virtual-store.ts'
 
 const world = () => {

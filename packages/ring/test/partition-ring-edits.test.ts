@@ -16,7 +16,7 @@ import {
   removeOwner,
   removePartition,
 } from '../src/partitions/partition-ring-desc.ts'
-import { partitionTokens } from '../src/tokens.ts'
+import { partitionTokens } from '../src/tokens/tokens.ts'
 
 const NOW_S = 1_700_000_000
 const NOW = asUnixMs(NOW_S * 1000)

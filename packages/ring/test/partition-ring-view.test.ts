@@ -22,7 +22,7 @@ import {
   PartitionRingView,
   partitionReplicationSets,
 } from '../src/partitions/partition-ring-view.ts'
-import { partitionTokens } from '../src/tokens.ts'
+import { partitionTokens } from '../src/tokens/tokens.ts'
 
 const { Active, Pending, Inactive, Deleted } = PartitionState
 const at = (id: number, state: number = Active, stateTimestamp = 0): PartitionDesc =>

@@ -1,7 +1,7 @@
 // Tests the readiness check that lets an orchestrator continue a rollout.
 import { describe, expect, it } from 'vitest'
+import { Readiness } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { Readiness } from '../src/ring-changes.ts'
 import { at, I, ring } from './rings.ts'
 
 const view = (entries: Parameters<typeof ring>[0]) => new RingView(ring(entries), at(1000))

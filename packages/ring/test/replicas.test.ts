@@ -7,7 +7,7 @@ import { InstanceDesc, InstanceState, type InstanceStateName } from '../src/inst
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { extendsIn, ignoreUnhealthyReplication, makeOperation, operations, servesIn } from '../src/lookup/replicas.ts'
 import { RingView, type RingViewOptions } from '../src/lookup/ring-view.ts'
-import { spreadMinimizingTokens } from '../src/tokens.ts'
+import { spreadMinimizingTokens } from '../src/tokens/tokens.ts'
 import { type NaiveInstance, naiveGet } from './naive-get.ts'
 import { at, I, ring } from './rings.ts'
 

@@ -3,8 +3,8 @@ import { KvStore, orSet } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
+import { Ring } from '../src/node/ring.ts'
 import { PartitionRing } from '../src/partitions/partition-ring.ts'
-import { Ring } from '../src/ring.ts'
 
 const node = (id: string) => {
   const store = new KvStore({ types: [ringDesc] })

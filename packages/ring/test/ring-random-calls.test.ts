@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
-import { Ring } from '../src/ring.ts'
-import type { JoinOptions } from '../src/ring-options.ts'
+import { Ring } from '../src/node/ring.ts'
+import type { JoinOptions } from '../src/options/ring-options.ts'
 import { VirtualStore, VirtualSystem } from './virtual-store.ts'
 
 /** A store that adds delays before and after each update and fails one in ten, all driven by `random`. */

@@ -5,7 +5,7 @@ import { MAX_RING_INSTANCES } from '../src/instances/decode.ts'
 import { InstanceDesc, type InstanceInit } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { spreadMinimizingTokens } from '../src/tokens.ts'
+import { spreadMinimizingTokens } from '../src/tokens/tokens.ts'
 import { at, I, ring } from './rings.ts'
 
 const now = at(1000)

@@ -12,7 +12,7 @@ import {
   type LifecyclerInput,
 } from '../src/lifecycler/lifecycler.ts'
 import { instanceRegister, type LifecyclerDelegate, leaveOnStopping } from '../src/lifecycler/own-entry.ts'
-import { randomTokens } from '../src/tokens.ts'
+import { randomTokens } from '../src/tokens/tokens.ts'
 import { at } from './rings.ts'
 
 type ReportedEffect = Exclude<LifecyclerEffect, { kind: 'edit' | 'written' | 'leaving' }>

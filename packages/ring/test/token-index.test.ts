@@ -1,7 +1,7 @@
 // Checks that a new or updated token index locates keys for any token distribution.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { indexTokens, reindexTokens, type TokenIndex } from '../src/lookup/token-index.ts'
+import { indexTokens, reindexTokens, type TokenIndex } from '../src/instances/token-index.ts'
 
 const MAX = 2 ** 32 - 1
 const token = fc.oneof(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { TokenSet } from '../src/lookup/token-set.ts'
+import { TokenSet } from '../src/tokens/token-set.ts'
 
 it('a token set contains exactly the tokens of its lists', () => {
   // The set is large enough that absent tokens share buckets with present ones.

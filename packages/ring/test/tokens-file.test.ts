@@ -1,7 +1,7 @@
 // Checks that tokens files use dskit's format, and that corrupt files and those of other instances are rejected.
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
-import { formatTokensFile, parseTokensFile } from '../src/tokens.ts'
+import { formatTokensFile, parseTokensFile } from '../src/tokens/tokens.ts'
 
 const parsed = (text: string): number[] => [...parseTokensFile('ingester-1', text)]
 

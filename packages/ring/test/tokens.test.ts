@@ -4,9 +4,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
+import { ownedTokens, sortTokens } from '../src/instances/token-index.ts'
 import { fnv1a32, fnv1a32Bytes } from '../src/lookup/ring-view.ts'
-import { ownedTokens, sortTokens } from '../src/lookup/token-index.ts'
-import { instanceIndexOf, placeToken, randomTokens, SpreadTable, spreadMinimizingTokens } from '../src/tokens.ts'
+import { instanceIndexOf, placeToken, randomTokens, SpreadTable, spreadMinimizingTokens } from '../src/tokens/tokens.ts'
 import { I, ring } from './rings.ts'
 
 const none = { has: () => false }

@@ -2,7 +2,7 @@
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
-import type { RingStore } from '../src/ring-options.ts'
+import type { RingStore } from '../src/options/ring-options.ts'
 import type { RingSystem } from '../src/system.ts'
 
 /** A manually advanced clock. Timers fire in order of due time, then of creation. */

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import { operations } from '../src/lookup/replicas.ts'
+import { whenInState, whenStable } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { whenInState, whenStable } from '../src/ring-changes.ts'
 import { at, I, ring } from './rings.ts'
 
 /** Creates a ring source that switches to each version at the given time. */

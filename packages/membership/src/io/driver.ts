@@ -3,8 +3,8 @@
  * loop turn, and drains pending input before the machine suspects a member or declares it dead.
  */
 import { Driver, type DriverSystem } from '@hearsay/runtime'
-import { type Deadline, isVerdict } from '../protocol/deadlines.ts'
-import type { Effect, Input } from '../protocol/inputs-effects.ts'
+import type { Effect, Input } from '../contract/inputs-effects.ts'
+import { type Deadline, isVerdict } from '../table/deadlines.ts'
 
 /** The clock, timers and event loop access that the driver needs. */
 export interface System extends DriverSystem {

@@ -18,15 +18,14 @@ import {
   type StreamMessage,
   sealPacket,
 } from '@hearsay/wire'
-
-import type { Counters } from '../metrics.ts'
-import type { MemberlistSettings } from '../options.ts'
-import type { Input } from '../protocol/inputs-effects.ts'
-import { hashBytes } from '../protocol/member-index.ts'
-import { hostOf } from '../protocol/members.ts'
+import type { Input } from '../contract/inputs-effects.ts'
+import { hostOf } from '../contract/members.ts'
+import { hashBytes } from '../table/member-index.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
+import type { Counters } from './metrics.ts'
+import type { MemberlistSettings } from './options.ts'
 import { isNotice, noticePart } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { PROGRESS_NOTICE } from './state-transfers.ts'

@@ -13,14 +13,14 @@ import {
   StreamReader,
   type StreamRole,
 } from '@hearsay/wire'
-import type { Counters } from '../metrics.ts'
-import type { Effect, ExchangeId, Input } from '../protocol/inputs-effects.ts'
+import type { Effect, ExchangeId, Input } from '../contract/inputs-effects.ts'
 import {
   MAX_INBOUND_PUSH_PULLS,
   MAX_RECEIVED_STATES,
   MAX_UNFINISHED_REQUEST_BYTES,
   PUSH_PULL_GRACE_MS,
-} from '../protocol/tuning.ts'
+} from '../contract/tuning.ts'
+import type { Counters } from './metrics.ts'
 import type { Network, NetworkSettings } from './network.ts'
 import type { Arrival } from './reading-turns.ts'
 import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
 import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
-import type { Resolver } from '../seeds.ts'
+import type { Resolver } from '../seeds/seeds.ts'
 import type { System } from './driver.ts'
 import { addressesInHosts, fullNames, hostsFile } from './names.ts'
 

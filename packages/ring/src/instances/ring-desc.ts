@@ -2,8 +2,8 @@
 
 import { compareText } from '@hearsay/encoding'
 import { brandValue } from '@hearsay/runtime/internal'
-import { firstWhere } from '../lookup/token-index.ts'
 import type { InstanceDesc } from './instance-desc.ts'
+import { firstWhere } from './token-index.ts'
 
 /** Entries per chunk. A write copies one chunk in 0.08 µs, whereas copying a Map with 1000 entries takes 48 µs. */
 const CHUNK_SIZE = 32

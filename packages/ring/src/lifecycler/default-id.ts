@@ -3,9 +3,9 @@
  * name.
  */
 import { RingError } from '../errors.ts'
+import { isOfHearsay } from '../instances/marks.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { isOfHearsay } from '../members/marks.ts'
-import type { RingOptions } from '../ring-options.ts'
+import type { RingOptions } from '../options/ring-options.ts'
 
 /**
  * Returns the error for a join that would take over another program's entry, or `undefined` if the join may proceed.

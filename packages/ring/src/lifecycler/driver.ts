@@ -3,7 +3,7 @@ import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { type DeadlineInput, Driver } from '@hearsay/runtime'
 import { causeOf, codeOf, detached, isInstance } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import type { RingStore } from '../ring-options.ts'
+import type { RingStore } from '../options/ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 
 /** The inputs common to all lifecyclers. */

@@ -4,10 +4,10 @@
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { isOfHearsay } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { isOfHearsay } from '../members/marks.ts'
-import { type RingOptions, ringLoggerOf } from '../ring-options.ts'
+import { type RingOptions, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem } from '../system.ts'
 import { autoForget, type LifecyclerDelegate } from './own-entry.ts'
 import { SilenceWatch } from './silence-watch.ts'

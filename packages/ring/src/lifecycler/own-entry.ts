@@ -12,10 +12,10 @@ import {
 } from '../instances/instance-desc.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { TokenSet } from '../lookup/token-set.ts'
 import { winsTokenConflict } from '../lookup/topology.ts'
-import type { RingInstanceOptions } from '../ring-options.ts'
-import type { TokenGenerator } from '../tokens.ts'
+import type { RingInstanceOptions } from '../options/ring-options.ts'
+import { TokenSet } from '../tokens/token-set.ts'
+import type { TokenGenerator } from '../tokens/tokens.ts'
 
 /** Options that define an instance's entry. */
 export interface OwnEntryOptions {

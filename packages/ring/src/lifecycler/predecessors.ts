@@ -4,11 +4,11 @@
  */
 import { pause, stableName } from '@hearsay/runtime/internal'
 import { InstanceDesc, InstanceState, sameTokens } from '../instances/instance-desc.ts'
+import { type ClusterView, isOfHearsay, markOfMember, randomIdMarkIn } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/ring-view.ts'
-import { type ClusterView, isOfHearsay, markOfMember, randomIdMarkIn } from '../members/marks.ts'
-import { DEFAULT_TOKENS, type JoinOptions, type RingOptions } from '../ring-options.ts'
+import { DEFAULT_TOKENS, type JoinOptions, type RingOptions } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { liveEntry, someTokens } from './own-entry.ts'
 

@@ -13,8 +13,8 @@ import {
 import { type Deferred, deferred, detached, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
+import { type MemberMarks, withMark } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
-import { type MemberMarks, withMark } from '../members/marks.ts'
 import {
   DEFAULT_TOKENS,
   heartbeatPeriodOf,
@@ -22,9 +22,10 @@ import {
   type LeaveOptions,
   type RingOptions,
   ringLoggerOf,
-} from '../ring-options.ts'
+} from '../options/ring-options.ts'
 import { nodeSystem } from '../system.ts'
-import { randomTokens } from '../tokens.ts'
+import { TokenSaver } from '../tokens/token-saver.ts'
+import { randomTokens } from '../tokens/tokens.ts'
 import { ClassicLifecycler } from './classic-lifecycler.ts'
 import { defaultIdConflict } from './default-id.ts'
 import { driveLifecycler, joinAdvice } from './driver.ts'
@@ -39,7 +40,6 @@ import {
   withTombstoneOf,
 } from './own-entry.ts'
 import { Predecessors } from './predecessors.ts'
-import { TokenSaver } from './token-saver.ts'
 
 /** Counters since the instance joined. */
 export interface LifecyclerMetrics {

@@ -4,8 +4,8 @@
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { Int64 } from '../instances/instance-desc.ts'
+import { type MemberMarks, markIn } from '../instances/marks.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { type MemberMarks, markIn } from '../members/marks.ts'
 import type { RingSystem } from '../system.ts'
 
 interface Heartbeat {

@@ -1,8 +1,8 @@
 /** Decides whether an instance's heartbeat is healthy, and when that can next change. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { markIn } from '../instances/marks.ts'
 import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
-import { markIn } from '../members/marks.ts'
 import type { ViewRules } from './ring-view.ts'
 
 /**

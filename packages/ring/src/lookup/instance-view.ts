@@ -1,5 +1,5 @@
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
-import { markIn, withMark } from '../members/marks.ts'
+import { markIn, withMark } from '../instances/marks.ts'
 import { type Operation, servesIn } from './replicas.ts'
 
 /** A snapshot of one instance in a ring. */

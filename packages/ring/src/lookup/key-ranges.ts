@@ -3,9 +3,9 @@
  * snapshots.
  */
 
+import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
 import { takesWork } from './replicas.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
-import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from './token-index.ts'
 import type { Topology } from './topology.ts'
 
 export const RING_SIZE = 2 ** 32

@@ -1,8 +1,8 @@
 /** Replica lookup for one key or all keys: operations, replication strategies, and the walk through the tokens. */
 import { RingError } from '../errors.ts'
+import type { TokenIndex } from '../instances/token-index.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
 import type { Roster } from './roster.ts'
-import type { TokenIndex } from './token-index.ts'
 import type { Topology } from './topology.ts'
 
 /**

@@ -2,9 +2,6 @@
 import { compareText } from '@hearsay/encoding'
 import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
 import { insertionPoint } from '../instances/ring-desc.ts'
-import { type OwnershipShare, ownershipShares } from './key-ranges.ts'
-import { ReplicaSearch } from './replicas.ts'
-import { ShardCache } from './shuffle-shards.ts'
 import {
   chosenTokens,
   firstWhere,
@@ -16,7 +13,10 @@ import {
   type TokenChange,
   type TokenIndex,
   tokenCount,
-} from './token-index.ts'
+} from '../instances/token-index.ts'
+import { type OwnershipShare, ownershipShares } from './key-ranges.ts'
+import { ReplicaSearch } from './replicas.ts'
+import { ShardCache } from './shuffle-shards.ts'
 
 /** An instance with its entry's name, which serves as its id because older writers leave the `id` field empty. */
 export type NamedInstance = readonly [name: string, entry: InstanceDesc]

@@ -1,8 +1,8 @@
 /** Maps ring instances to the members that run them, and tracks whether those members are dead. */
 import { stableName } from '@hearsay/runtime/internal'
+import { type ClusterView, ENDED_MARK, markOfMember } from '../instances/marks.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { Disarm, RingSystem } from '../system.ts'
-import { type ClusterView, ENDED_MARK, markOfMember } from './marks.ts'
 
 /** The fields of a membership event that rings use. */
 export interface MemberEvent {

@@ -3,10 +3,11 @@
  * heartbeat to clock skew unless its member is suspect, and after a mass failure the regular probes would take minutes
  * to reach every member.
  */
+
+import { markIn } from '../instances/marks.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import type { DeadMembers, MemberEvent } from './dead-members.ts'
-import { markIn } from './marks.ts'
 
 /**
  * Heartbeat age that triggers a probe. With the check period and the probe, it stays below the 30 s after which views

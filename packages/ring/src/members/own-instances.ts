@@ -4,11 +4,11 @@
  * are stale.
  */
 import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { ENDED_MARK, type MemberMarks, markIn, withMark } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import type { RingStore } from '../ring-options.ts'
+import type { RingStore } from '../options/ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
-import { ENDED_MARK, type MemberMarks, markIn, withMark } from './marks.ts'
 
 /**
  * Delay between a ring change and the check for stale entries. A process that restarts and rejoins within it never

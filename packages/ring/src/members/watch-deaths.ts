@@ -13,15 +13,15 @@ import {
   required,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
+import { markOfMember } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
+import type { DeathWatch } from '../lookup/ring-changes.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
-import type { DeathWatch } from '../ring-changes.ts'
-import { type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
+import { type RingLogger, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { DeadMembers, type MemberEvent } from './dead-members.ts'
 import { LateHeartbeats } from './late-heartbeats.ts'
-import { markOfMember } from './marks.ts'
 import { OwnInstances } from './own-instances.ts'
 import { RingMerges } from './ring-merges.ts'
 

@@ -7,8 +7,8 @@ import { MapField } from '../instances/encode.ts'
 import { type Int64, tokenList } from '../instances/instance-desc.ts'
 import { boolean, fail, int32, int64ToJson, mapOf, object, show, text, timestamp, tokens } from '../instances/json.ts'
 import { nextSecond } from '../instances/merge-and-tombstones.ts'
-import { readMapEntry, recordCodec } from '../protobuf-record.ts'
-import { partitionTokens } from '../tokens.ts'
+import { readMapEntry, recordCodec } from '../instances/protobuf-record.ts'
+import { partitionTokens } from '../tokens/tokens.ts'
 
 /** A partition ring as stored, and the edits that operators and lifecyclers apply to it. */
 

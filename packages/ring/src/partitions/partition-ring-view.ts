@@ -4,11 +4,11 @@
 import { compareText } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { assertCompatible, RingError } from '../errors.ts'
+import { firstWhere, indexTokens, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
 import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation, ReplicationSet } from '../lookup/replicas.ts'
 import { type InstanceView, type RingView, tokenOf } from '../lookup/ring-view.ts'
 import { GoRandom, RecentMap, shardSeed } from '../lookup/shuffle-shards.ts'
-import { firstWhere, indexTokens, type OwnedTokens, ownedTokens, type TokenIndex } from '../lookup/token-index.ts'
 import type { BatchRing } from '../requests/batch.ts'
 import type { Replicas } from '../requests/quorum.ts'
 import {

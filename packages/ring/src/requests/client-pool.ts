@@ -16,7 +16,7 @@ import {
 import { invalidOptions, RingError } from '../errors.ts'
 import { operations } from '../lookup/replicas.ts'
 import type { RingView } from '../lookup/ring-view.ts'
-import { type RingLogger, ringLoggerOf } from '../ring-options.ts'
+import { type RingLogger, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 
 /** Options of a {@link ClientPool}. Times are in milliseconds. */

@@ -5,7 +5,10 @@
 import type { KvSystem } from '../../../../packages/kv/src/contract/system.ts'
 import { decodePair, encodePair } from '../../../../packages/kv/src/replication/codec.ts'
 import { KvStore } from '../../../../packages/kv/src/store/kv-store.ts'
-import { BroadcastQueue, type TransmitLimits } from '../../../../packages/membership/src/protocol/broadcast-queue.ts'
+import {
+  BroadcastQueue,
+  type TransmitLimits,
+} from '../../../../packages/membership/src/dissemination/broadcast-queue.ts'
 import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'

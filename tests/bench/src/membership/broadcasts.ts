@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { equalBytes } from '@hearsay/encoding'
 import { MAX_COMPOUND_PARTS, Part } from '@hearsay/wire'
-import { BroadcastQueue, transmitLimit } from '../../../../packages/membership/src/protocol/broadcast-queue.ts'
+import { BroadcastQueue, transmitLimit } from '../../../../packages/membership/src/dissemination/broadcast-queue.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily } from './member.ts'

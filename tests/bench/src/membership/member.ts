@@ -1,8 +1,8 @@
 /** Members without a network, identical to those that `go/memberlist/membership_test.go` creates. */
 import { defaultVersions, type PacketMessage } from '@hearsay/wire'
+import { lan, type Tuning } from '../../../../packages/membership/src/contract/tuning.ts'
 import { nodeSystem } from '../../../../packages/membership/src/io/system.ts'
-import { Machine } from '../../../../packages/membership/src/protocol/machine.ts'
-import { lan, type Tuning } from '../../../../packages/membership/src/protocol/tuning.ts'
+import { Machine } from '../../../../packages/membership/src/machine/machine.ts'
 import { aliveOf } from '../inputs.ts'
 
 export const selfName = 'member-27-bytes-long-name-0'

@@ -1,8 +1,8 @@
 /** Benchmarks picking a few random members from a large cluster. */
 import { defaultVersions } from '@hearsay/wire'
-import { pickPeers } from '../../../../packages/membership/src/protocol/gossip.ts'
-import { PeerColumns } from '../../../../packages/membership/src/protocol/member-table.ts'
-import { isLivePeer } from '../../../../packages/membership/src/protocol/members.ts'
+import { isLivePeer } from '../../../../packages/membership/src/contract/members.ts'
+import { pickPeers } from '../../../../packages/membership/src/dissemination/gossip.ts'
+import { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, random, selfName } from './member.ts'

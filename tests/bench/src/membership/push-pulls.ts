@@ -1,7 +1,7 @@
 /** Benchmarks sending and merging push/pull states. */
 import { equalBytes } from '@hearsay/encoding'
 import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
-import type { Machine } from '../../../../packages/membership/src/protocol/machine.ts'
+import type { Machine } from '../../../../packages/membership/src/machine/machine.ts'
 import { stateOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { from, label, lazily, machineOf, viewOf, whenDone } from './member.ts'

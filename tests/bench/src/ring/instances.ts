@@ -2,13 +2,13 @@
 
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
+import { indexTokens } from '../../../../packages/ring/src/instances/token-index.ts'
 import {
   ignoreUnhealthyReplication,
   operations,
   quorumReplication,
 } from '../../../../packages/ring/src/lookup/replicas.ts'
 import { RingView, type RingViewOptions } from '../../../../packages/ring/src/lookup/ring-view.ts'
-import { indexTokens } from '../../../../packages/ring/src/lookup/token-index.ts'
 import { randomBytes } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, whenDone } from '../membership/member.ts'

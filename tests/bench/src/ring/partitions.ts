@@ -18,7 +18,7 @@ import {
   PartitionRingView,
   partitionReplicationSets,
 } from '../../../../packages/ring/src/partitions/partition-ring-view.ts'
-import { partitionTokens } from '../../../../packages/ring/src/tokens.ts'
+import { partitionTokens } from '../../../../packages/ring/src/tokens/tokens.ts'
 import { randomBytes } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily } from '../membership/member.ts'

@@ -1,4 +1,7 @@
 /** Internals of the membership package that this experiment tests: peer selection and the broadcast queue. */
-export { BroadcastQueue, type TransmitLimits } from '../../../../packages/membership/src/protocol/broadcast-queue.ts'
-export { pickPeers } from '../../../../packages/membership/src/protocol/gossip.ts'
-export { PeerColumns } from '../../../../packages/membership/src/protocol/member-table.ts'
+export {
+  BroadcastQueue,
+  type TransmitLimits,
+} from '../../../../packages/membership/src/dissemination/broadcast-queue.ts'
+export { pickPeers } from '../../../../packages/membership/src/dissemination/gossip.ts'
+export { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'

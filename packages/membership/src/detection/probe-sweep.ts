@@ -1,0 +1,247 @@
+/**
+ * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one
+ * member at a time, slows down as its relays stop responding, and has no members left to confirm its suspicions.
+ *
+ * A member that all others refuse cannot tell whether they crashed or its own network failed. So it gossips only
+ * ordinary suspicions, and any packet from a member that refused cancels the verdicts that are still pending.
+ */
+
+import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex } from '../contract/members.ts'
+import { pickPeers } from '../dissemination/gossip.ts'
+import type { Context } from '../status/context.ts'
+import type { LocalMember } from '../status/local-member.ts'
+import type { StatusChanges } from '../status/status-changes.ts'
+import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+
+/** Members probed concurrently when a mass failure is suspected. In a larger cluster, a random subset is probed. */
+export const MAX_SWEEP_TARGETS = 128
+/** Minimum number of responsive peers for a single crash to be handled by the regular failure detector. */
+export const ENOUGH_WITNESSES = 2
+
+interface Target {
+  readonly name: string
+  readonly endpoint: string
+  /**
+   * The target's incarnation when the sweep began, so that the suspect message cannot affect a process that has
+   * restarted since.
+   */
+  readonly incarnation: number
+  readonly seqNo: number
+  readonly relays: string[]
+  nackCount: number
+  exchange: number | undefined
+  outcome: 'silent' | 'refused' | 'answered'
+  /** Whether any packet has arrived from the target's address during the sweep. */
+  isHeard: boolean
+}
+
+interface Sweep {
+  readonly targets: readonly Target[]
+  readonly startedAtMs: number
+  /**
+   * Whether a missing response is enough to suspect a target. True only if the caller has other evidence against each
+   * target.
+   */
+  readonly suspectsSilent: boolean
+  phase: 'direct' | 'stream' | 'indirect'
+  hasLagged: boolean
+}
+
+/**
+ * Runs one probe sweep at a time. Each target is pinged directly, then over a stream, then indirectly through members
+ * that responded, so that a firewall rejecting one link does not cause a suspicion. A sweep never changes the local
+ * health score.
+ */
+export class ProbeSweeps {
+  readonly #context: Context
+  readonly #changes: StatusChanges
+  readonly #localMember: LocalMember
+  #sweep: Sweep | undefined
+  /** The endpoints whose suspicions the latest sweep has shortened. */
+  #accused: ReadonlySet<string> | undefined
+
+  constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
+    this.#context = context
+    this.#changes = changes
+    this.#localMember = localMember
+  }
+
+  /** Starts a sweep for members whose process has exited. The resulting suspicions end at their minimum timeout. */
+  findCrashed(now: number): void {
+    this.#begin(() => true, false, now)
+  }
+
+  /**
+   * Probes members from which the application has stopped receiving traffic, and suspects those that do not respond.
+   */
+  check(names: readonly string[], now: number): void {
+    const { table } = this.#context
+    const wanted = new Set(names)
+    this.#begin((peer) => wanted.has(table.name(peer)), true, now)
+  }
+
+  /**
+   * Records a packet. If its sender was presumed crashed, refused connections are unreliable evidence, so all shortened
+   * suspicions get their normal timeouts back.
+   */
+  heardFrom(endpoint: string, now: number): void {
+    const target = this.#sweep?.targets.find((each) => each.endpoint === endpoint)
+    if (target) target.isHeard = true
+    if (!this.#accused?.has(endpoint)) return
+    this.#accused = undefined
+    if (this.#context.suspicions.restoreShortened(now)) this.findCrashed(now)
+  }
+
+  /** Handles an ack. Returns true if it belongs to the sweep. */
+  acked(seqNo: number): boolean {
+    const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo)
+    if (target) target.outcome = 'answered'
+    return target !== undefined
+  }
+
+  /** Handles a nack. Returns true if it belongs to the sweep. */
+  nacked(seqNo: number): boolean {
+    const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo && each.nackCount < each.relays.length)
+    if (target) target.nackCount++
+    return target !== undefined
+  }
+
+  /**
+   * Handles the end of a stream ping. `seqNo` is that of its ack, if any. Returns true if the stream belongs to the
+   * sweep.
+   */
+  streamEnded(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
+    const target = this.#sweep?.targets.find((each) => each.exchange === exchange)
+    if (!target) return false
+    if (seqNo === target.seqNo) target.outcome = 'answered'
+    else if (isRefused && target.outcome === 'silent') target.outcome = 'refused'
+    return true
+  }
+
+  /** Records event loop lag. A long lag makes the sweep inconclusive, since acks may have been missed. */
+  lagged(lagMs: number): void {
+    if (this.#sweep && lagMs > this.#context.tuning.probe.timeoutMs / 2) this.#sweep.hasLagged = true
+  }
+
+  /** Handles the timeout of the current phase: starts the next phase, or evaluates the sweep. */
+  expire(now: number): void {
+    const sweep = this.#sweep
+    if (!sweep) return
+    const { timeoutMs, intervalMs } = this.#context.tuning.probe
+    const missing = sweep.targets.filter((target) => target.outcome !== 'answered' && this.#peerOf(target) !== NO_PEER)
+    if (missing.length === 0 || sweep.phase === 'indirect') {
+      this.stop()
+      if (!sweep.hasLagged && !this.#localMember.hasLeft) this.#judge(sweep, missing, now)
+    } else if (sweep.phase === 'direct') {
+      sweep.phase = 'stream'
+      this.#continueAt(now + intervalMs - timeoutMs)
+      for (const target of missing) this.#pingAgain(target, 2 * intervalMs - timeoutMs)
+    } else {
+      sweep.phase = 'indirect'
+      this.#continueAt(now + intervalMs)
+      this.#sendIndirectPings(sweep, missing)
+    }
+  }
+
+  stop(): void {
+    this.#sweep = undefined
+    this.#continueAt(NEVER)
+  }
+
+  #begin(isWanted: (peer: PeerIndex) => boolean, suspectsSilent: boolean, now: number): void {
+    const { table, tuning, policy, random } = this.#context
+    if (this.#sweep || !policy.hearings || tuning.probe.intervalMs <= 0 || this.#localMember.hasLeft) return
+    const peers = pickPeers(table, MAX_SWEEP_TARGETS, (peer) => isLivePeer(table, peer) && isWanted(peer), random)
+    const targets = peers.map(
+      (peer): Target => ({
+        name: table.name(peer),
+        endpoint: table.endpoint(peer),
+        incarnation: table.incarnation(peer),
+        seqNo: this.#context.nextSeqNo(),
+        relays: [],
+        nackCount: 0,
+        exchange: undefined,
+        outcome: 'silent',
+        isHeard: false,
+      }),
+    )
+    this.#sweep = { targets, startedAtMs: now, suspectsSilent, phase: 'direct', hasLagged: false }
+    this.#continueAt(now + tuning.probe.timeoutMs)
+    for (const target of targets) this.#ping(target)
+  }
+
+  /** Pings a target without piggybacked gossip, whose limited transmissions would be wasted on dead members. */
+  #ping({ name, endpoint, seqNo }: Target): void {
+    this.#context.out.send(endpoint, [this.#context.ping(name, seqNo)], 'probe')
+  }
+
+  #pingAgain(target: Target, timeoutMs: number): void {
+    const { table, tuning, out } = this.#context
+    this.#ping(target)
+    if (!tuning.probe.streamFallback || (table.versions(this.#peerOf(target))?.protocolMax ?? 0) < 3) return
+    const exchange = this.#context.nextExchange()
+    target.exchange = exchange
+    const message = this.#context.ping(target.name, target.seqNo)
+    out.push({ kind: 'open-stream', exchange, to: target.endpoint, message, expectReply: true, timeoutMs })
+  }
+
+  #sendIndirectPings({ targets }: Sweep, missing: readonly Target[]): void {
+    const { table, tuning, out, random } = this.#context
+    const { indirectChecks } = tuning.probe
+    const relays = targets
+      .filter(({ outcome }) => outcome === 'answered')
+      .map((target) => this.#peerOf(target))
+      .filter((peer) => peer !== NO_PEER)
+    const probed = new Set(targets.map(({ name }) => name))
+    const isOther = (peer: PeerIndex): boolean => isAlivePeer(table, peer) && !probed.has(table.name(peer))
+    if (relays.length < indirectChecks)
+      relays.push(...pickPeers(table, indirectChecks - relays.length, isOther, random))
+    let turn = 0
+    for (const target of missing) {
+      const peer = this.#peerOf(target)
+      const ping = this.#context.ping(target.name, target.seqNo)
+      const where = { target: table.address(peer).slice(), port: table.port(peer) }
+      for (let count = Math.min(indirectChecks, relays.length); count > 0; count--) {
+        const relay = relays[turn++ % relays.length]!
+        const nack = (table.versions(relay)?.protocolMax ?? 0) >= 4
+        target.relays.push(table.name(relay))
+        out.send(table.endpoint(relay), [{ ...ping, ...where, type: 'indirect-ping', nack }], 'probe')
+      }
+    }
+  }
+
+  #judge({ targets, startedAtMs, suspectsSilent }: Sweep, missing: readonly Target[], now: number): void {
+    const count = (wanted: Target['outcome']): number => targets.filter(({ outcome }) => outcome === wanted).length
+    const isMassCrash = !suspectsSilent && (count('refused') > 1 || count('answered') < ENOUGH_WITNESSES)
+    const crashed = isMassCrash ? missing.filter(({ outcome }) => outcome === 'refused') : []
+    if (crashed.some(({ isHeard }) => isHeard)) return this.findCrashed(now)
+    if (crashed.length > 0) this.#accused = new Set(crashed.map(({ endpoint }) => endpoint))
+    const { self, table, suspicions } = this.#context
+    for (const target of suspectsSilent ? missing : crashed) {
+      const { name: node, incarnation, relays, nackCount, exchange } = target
+      const probe = { durationMs: now - startedAtMs, relays, nackCount, triedStream: exchange !== undefined }
+      this.#changes.suspect(
+        { type: 'suspect', incarnation, node, from: self.name },
+        'probe',
+        now,
+        undefined,
+        false,
+        probe,
+      )
+      const peer = this.#peerOf(target)
+      const suspicion = suspicions.get(peer)
+      if (!suspectsSilent && suspicion && table.incarnation(peer) === incarnation) suspicions.shorten(suspicion, now)
+    }
+  }
+
+  /** Returns the target's record, or {@link NO_PEER} if it has died, left or moved since the sweep began. */
+  #peerOf({ name, endpoint }: Target): PeerIndex {
+    const { table } = this.#context
+    const peer = table.find(name)
+    return peer !== NO_PEER && isLivePeer(table, peer) && table.endpoint(peer) === endpoint ? peer : NO_PEER
+  }
+
+  #continueAt(at: number): void {
+    this.#context.deadlines.set(deadlineOrder['probe-sweep'], at)
+  }
+}

@@ -1,0 +1,494 @@
+/**
+ * The failure detector. It probes one member at a time: with a direct ping, then through other members and over a
+ * stream. A member that does not respond in time becomes suspect. This file also acknowledges pings and relays indirect
+ * pings.
+ */
+import { type Ack, type Bytes, formatAddress, type IndirectPing, isAddressText, type Ping } from '@hearsay/wire'
+import { type FailedProbe, hostOf, isAlivePeer, isLive, NO_PEER, type PeerIndex } from '../contract/members.ts'
+import { MAX_RELAYS } from '../contract/tuning.ts'
+import { pickPeers } from '../dissemination/gossip.ts'
+import type { Context } from '../status/context.ts'
+import type { LocalMember } from '../status/local-member.ts'
+import { portOf, type StatusChanges } from '../status/status-changes.ts'
+import { lacksConfirmers } from '../status/suspicion.ts'
+import { DeadlineHeap, deadlineOrder, NEVER, type Timed } from '../table/deadlines.ts'
+import { snapshot } from '../table/member-table.ts'
+import { ProbeTargets } from './probe-schedule.ts'
+import { ENOUGH_WITNESSES, type ProbeSweeps } from './probe-sweep.ts'
+
+/** Allowance for the network delay of a nack, as a fraction of the probe timeout, on top of two probe timeouts. */
+const NACK_GRACE = 0.2
+
+const noBytes = new Uint8Array(0)
+
+/** The nacks expected and received for one probe. */
+interface ExpectedNacks {
+  readonly seqNo: number
+  expectedNacks: number
+  readonly nackedBy: Set<string>
+}
+
+/** The current probe. */
+interface Probe extends ExpectedNacks {
+  /** Index of the target when the probe began. */
+  readonly index: PeerIndex
+  readonly name: string
+  /**
+   * The target's incarnation when the probe began, so that the suspect message is stale if the incarnation has
+   * increased since.
+   */
+  readonly incarnation: number
+  readonly isDecisive: boolean
+  readonly startedAtMs: number
+  readonly directUntilMs: number
+  readonly deadlineMs: number
+  phase: 'direct' | 'indirect'
+  relays: readonly string[]
+  /** The ID of the fallback stream ping, and whether the target acknowledged it. */
+  exchange: number | undefined
+  streamContact: boolean
+  isRefused: boolean
+}
+
+/** A failed probe whose last nacks may still arrive. */
+interface Settlement extends ExpectedNacks {
+  readonly at: number
+}
+
+/** Probes members one at a time. */
+export class FailureDetector {
+  readonly #context: Context
+  readonly #changes: StatusChanges
+  readonly #localMember: LocalMember
+  readonly #sweeps: ProbeSweeps
+  readonly #targets: ProbeTargets
+  readonly #settlements: Settlement[] = []
+  /** Members that answered their latest successful probe only through a relay or on a stream. */
+  readonly #withoutPackets = new Set<PeerIndex>()
+  #probe: Probe | undefined
+  #tickAt = NEVER
+  #tickMissed = false
+  #lagMs = 0
+
+  constructor(context: Context, changes: StatusChanges, localMember: LocalMember, sweeps: ProbeSweeps) {
+    this.#context = context
+    this.#changes = changes
+    this.#localMember = localMember
+    this.#sweeps = sweeps
+    this.#targets = new ProbeTargets(context)
+  }
+
+  start(now: number): void {
+    const { tuning, policy, research, random } = this.#context
+    const { intervalMs } = tuning.probe
+    if (intervalMs <= 0) return
+    const first = this.#targets.plan(now)
+    if (first !== undefined) this.#tickNext(first)
+    else if (research.synchronousPhases) this.#tickNext((Math.floor(now / intervalMs) + 1) * intervalMs)
+    else this.#tickNext(now + (policy.trueStagger ? intervalMs * (0.5 + random()) : intervalMs))
+  }
+
+  stop(): void {
+    this.#tickNext(NEVER)
+    this.#probe = undefined
+    this.#settlements.length = 0
+    this.#plan()
+  }
+
+  /**
+   * Starts the regular probe that is due. If a probe is still in flight, the new one is deferred; at most one is
+   * deferred.
+   */
+  tick(now: number): void {
+    const { intervalMs } = this.#context.tuning.probe
+    this.#tickNext(this.#targets.plan(now) ?? Math.max(this.#tickAt + intervalMs, now + intervalMs / 2))
+    if (this.#probe) this.#tickMissed = true
+    else this.#begin(now, true)
+  }
+
+  /** Probes a member ahead of schedule, because another member announced the same name or address. */
+  probeSoon(index: PeerIndex, now: number): void {
+    if (this.#tickAt !== NEVER && this.#targets.addUrgent(index) && !this.#probe) this.#begin(now, false)
+  }
+
+  /** Handles the timeout of the direct ping by sending indirect pings and a fallback ping over a stream. */
+  goIndirect(now: number): void {
+    const probe = this.#probe
+    if (!probe) return
+    probe.phase = 'indirect'
+    this.#plan()
+    const { table, tuning, out, policy } = this.#context
+    const target = this.#targetOf(probe)
+    // Go relays piggyback gossip on their pings, and gossip must not go to the address of a member that is no longer
+    // live.
+    if (target < 0 || (policy.guardedGossip && !isLive(table, target))) return
+    this.#sendIndirectPings(probe, target)
+    if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
+    probe.exchange = this.#context.nextExchange()
+    out.push({
+      kind: 'open-stream',
+      exchange: probe.exchange,
+      to: table.endpoint(target),
+      message: this.#context.ping(probe.name, probe.seqNo),
+      expectReply: true,
+      timeoutMs: Math.max(1, probe.deadlineMs - now),
+    })
+  }
+
+  /** Handles an ack. Returns true if it acknowledges the current probe, directly or through a relay. */
+  acked(seqNo: number, payload: Bytes, now: number): boolean {
+    const probe = this.#probe
+    if (!probe || probe.seqNo !== seqNo) return false
+    const { table, out } = this.#context
+    const target = this.#targetOf(probe)
+    if (target >= 0) this.#changes.answered(target)
+    if (probe.phase === 'direct') this.#withoutPackets.delete(probe.index)
+    else this.#withoutPackets.add(probe.index)
+    // A late ack shows how long this process was busy, not the round-trip time.
+    if (target >= 0 && probe.phase === 'direct' && now <= probe.directUntilMs) {
+      const rttMs = now - probe.startedAtMs
+      table.setRtt(target, rttMs)
+      if (this.#context.tellsPings)
+        out.push({
+          kind: 'ping-complete',
+          member: snapshot(table, target),
+          rttMs,
+          payload: payload?.slice() ?? noBytes,
+        })
+    }
+    this.#finish(-1, now)
+    return true
+  }
+
+  /**
+   * Handles a nack from a relay that could not reach the target, counting each relay once. Returns true if it was
+   * expected.
+   */
+  nacked(seqNo: number, from: string): boolean {
+    const waiting = [this.#probe, ...this.#settlements].find((each) => each?.seqNo === seqNo)
+    if (!waiting || waiting.nackedBy.size >= waiting.expectedNacks) return false
+    waiting.nackedBy.add(from)
+    return true
+  }
+
+  /** Handles the result of a fallback stream ping. Returns true if the stream belongs to the current probe. */
+  streamAnswered(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
+    if (this.#probe?.exchange !== exchange) return false
+    if (seqNo === this.#probe.seqNo) this.#probe.streamContact = true
+    this.#probe.isRefused = isRefused
+    return true
+  }
+
+  /** Whether {@link lacksPackets} holds for any live member. */
+  get hasBrokenLinks(): boolean {
+    const { table } = this.#context
+    return [...this.#withoutPackets].some((peer) => table.has(peer) && isLive(table, peer))
+  }
+
+  /** Whether packets may not pass between this member and another, although it could be reached. */
+  lacksPackets(peer: PeerIndex): boolean {
+    return this.#withoutPackets.has(peer)
+  }
+
+  /** Records event loop lag during the current probe. */
+  lagged(lagMs: number): void {
+    this.#lagMs = Math.max(this.#lagMs, lagMs)
+  }
+
+  /** Handles the end of a probe that received no ack by packet. */
+  expire(now: number): void {
+    const probe = this.#probe
+    if (!probe) return
+    const { self, tuning, policy, health, reachability } = this.#context
+    if (probe.streamContact) {
+      reachability.missed(now)
+      this.#withoutPackets.add(probe.index)
+      return this.#finish(-1, now)
+    }
+    if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)
+    // An ack may have been missed while the event loop was blocked, so raise the health score instead of suspecting the
+    // target.
+    if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
+      // A name or address conflict triggers only one early probe. Repeat it, or a dead member would get the maximum
+      // suspicion timeout.
+      const target = probe.isDecisive ? this.#targetOf(probe) : -1
+      if (target >= 0) this.#targets.addUrgent(target)
+      return this.#finish(1, now)
+    }
+    const { name, incarnation, expectedNacks, nackedBy } = probe
+    this.#changes.suspect(
+      { type: 'suspect', incarnation, node: name, from: self.name },
+      'probe',
+      now,
+      undefined,
+      probe.isDecisive,
+      {
+        durationMs: now - probe.startedAtMs,
+        relays: probe.relays,
+        nackCount: nackedBy.size,
+        triedStream: probe.exchange !== undefined,
+      } satisfies FailedProbe,
+    )
+    const settlesAt = probe.startedAtMs + (2 + NACK_GRACE) * tuning.probe.timeoutMs
+    if (policy.earlyNacks && expectedNacks > 0 && settlesAt > probe.deadlineMs) {
+      this.#settlements.push({ seqNo: probe.seqNo, expectedNacks, nackedBy, at: settlesAt })
+      return this.#finish(0, now)
+    }
+    this.#finish(health.costOfFailure(expectedNacks, nackedBy.size), now)
+  }
+
+  /** Applies a failed probe's missing nacks to the health score once their grace period has ended. */
+  settle(): void {
+    const settlement = this.#settlements.shift()
+    this.#plan()
+    if (settlement)
+      this.#addToScore(this.#context.health.costOfFailure(settlement.expectedNacks, settlement.nackedBy.size))
+  }
+
+  #begin(now: number, isRegular: boolean): void {
+    const target = this.#targets.next(isRegular)
+    if (isRegular) this.#tickMissed = target?.isDecisive === true
+    if (!target) return
+    const { table, tuning, health, self, out, research } = this.#context
+    const { index, isDecisive } = target
+    const name = table.name(index)
+    const incarnation = table.incarnation(index)
+    const seqNo = this.#context.nextSeqNo()
+    this.#lagMs = 0
+    this.#probe = {
+      seqNo,
+      index,
+      name,
+      incarnation,
+      isDecisive,
+      startedAtMs: now,
+      directUntilMs: now + health.probeTimeoutMs(tuning.probe.timeoutMs),
+      deadlineMs: now + health.scale(tuning.probe.intervalMs), // mutant: probe-window
+      phase: 'direct',
+      relays: [],
+      expectedNacks: 0,
+      nackedBy: new Set(),
+      exchange: undefined,
+      streamContact: false,
+      isRefused: false,
+    }
+    this.#plan()
+    const ping = this.#context.ping(name, seqNo)
+    const to = table.endpoint(index)
+    if (table.status(index) === 'alive' || !research.buddy)
+      out.sendWithBroadcasts(to, ping, 'probe', this.#localMember.introduction())
+    // Lifeguard's buddy system: a ping to a suspect carries the suspect message, so that it can refute it.
+    else out.send(to, [ping, { type: 'suspect', incarnation, node: name, from: self.name }], 'probe')
+  }
+
+  /**
+   * Returns whether the target refused the connection while too few relays sent nacks. Always false in the smallest
+   * clusters, whose suspicions need no confirmations anyway.
+   */
+  #suggestsMassCrash(probe: Probe): boolean {
+    return (
+      probe.isRefused &&
+      probe.nackedBy.size < Math.max(probe.expectedNacks, ENOUGH_WITNESSES) &&
+      !lacksConfirmers(this.#context, this.#targetOf(probe))
+    )
+  }
+
+  #sendIndirectPings(probe: Probe, target: PeerIndex): void {
+    const { table, tuning, out, random } = this.#context
+    const isRelay = (peer: PeerIndex): boolean => isAlivePeer(table, peer) && peer !== target
+    const relays = pickPeers(table, tuning.probe.indirectChecks, isRelay, random)
+    probe.relays = relays.map((relay) => table.name(relay))
+    const ping = this.#context.ping(probe.name, probe.seqNo)
+    const address = table.address(target).slice()
+    for (const relay of relays) {
+      const nack = (table.versions(relay)?.protocolMax ?? 0) >= 4
+      if (nack) probe.expectedNacks++
+      out.sendWithBroadcasts(
+        table.endpoint(relay),
+        { ...ping, type: 'indirect-ping', target: address, port: table.port(target), nack },
+        'probe',
+      )
+    }
+  }
+
+  /** Ends the current probe. Its stream stays open: the target would count one that ends early as an error. */
+  #finish(scoreChange: number, now: number): void {
+    this.#probe = undefined
+    this.#plan()
+    this.#addToScore(scoreChange)
+    // If a regular probe is due right now, merge it with the deferred one instead of running both.
+    if (this.#tickMissed && this.#tickAt <= now)
+      this.#tickNext(this.#targets.plan(now) ?? this.#tickAt + this.#context.tuning.probe.intervalMs)
+    if (this.#tickMissed || this.#targets.hasUrgent) this.#begin(now, this.#tickMissed)
+  }
+
+  #tickNext(at: number): void {
+    this.#tickAt = at
+    this.#context.deadlines.set(deadlineOrder['probe-tick'], at)
+  }
+
+  #plan(): void {
+    const { deadlines } = this.#context
+    const probe = this.#probe
+    const isDirect = probe !== undefined && probe.phase === 'direct' && probe.directUntilMs < probe.deadlineMs
+    deadlines.set(deadlineOrder['probe-direct'], isDirect ? probe.directUntilMs : NEVER)
+    deadlines.set(deadlineOrder['probe-deadline'], probe !== undefined && !isDirect ? probe.deadlineMs : NEVER)
+    deadlines.set(deadlineOrder['nack-settle'], this.#settlements[0]?.at ?? NEVER)
+  }
+
+  #addToScore(change: number): void {
+    const { health, out } = this.#context
+    if (health.apply(change)) out.push({ kind: 'health', score: health.score })
+  }
+
+  /** Returns the current index of the target's record. Its original index may have been reused for another member. */
+  #targetOf({ index, name }: Probe): PeerIndex {
+    const { table } = this.#context
+    return table.has(index) && table.name(index) === name ? index : table.find(name)
+  }
+}
+
+/**
+ * Acknowledges a ping. `isAccused` is true if the packet also accused the local member. `payload` supplies the ack's
+ * application data.
+ */
+export function answerPing(
+  context: Context,
+  localMember: LocalMember,
+  payload: (() => Uint8Array) | undefined,
+  ping: Ping,
+  from: string,
+  isAccused: boolean,
+): void {
+  const { out, policy, self } = context
+  if (ping.node !== '' && ping.node !== self.name) return out.ignored('ping-for-another', from)
+  const to = replyAddress(context, ping, from)
+  if (to === undefined) return out.ignored('source-address', from)
+  const ack: Ack = { type: 'ack', seqNo: ping.seqNo, payload: payload?.() ?? null }
+  // Piggyback this member's leave message or refutation on the ack, because the sender's view is outdated.
+  const isOutdated = policy.hearings && (isAccused || localMember.hasLeft)
+  out.sendWithBroadcasts(to, ack, 'probe', isOutdated ? localMember.unqueuedStatement() : undefined)
+}
+
+/**
+ * Returns the reply address for a request: its stated source address if that is trusted, otherwise its sender. Returns
+ * `undefined` if the stated address is malformed.
+ */
+export function replyAddress(
+  { policy, table }: Context,
+  request: Pick<Ping, 'sourceAddress' | 'sourcePort'>,
+  from: string,
+): string | undefined {
+  const { sourceAddress, sourcePort } = request
+  if (sourceAddress === null || sourceAddress.length === 0 || sourcePort === 0) return from
+  if (sourceAddress.length !== 4 && sourceAddress.length !== 16) return undefined
+  // Fast path for the usual case, in which the stated address is the sender's.
+  if (isAddressText(from, sourceAddress, sourcePort)) return from
+  const named = formatAddress(sourceAddress, sourcePort)
+  if (!policy.verifyReplyAddress || hostOf(named) === hostOf(from)) return named
+  return table.findEndpoint(named) === NO_PEER ? from : named
+}
+
+/** When a relay sends its nack, as a fraction of the time available. */
+const NACK_SHARE = 0.8
+
+interface Relay extends Timed {
+  readonly seqNo: number
+  readonly originSeqNo: number
+  readonly origin: string
+  readonly expiresAtMs: number
+  /** Whether a nack still has to be sent. */
+  owesNack: boolean
+}
+
+/** Pings members on behalf of others. This changes neither records nor the health score. */
+export class Relays {
+  readonly #context: Context
+  readonly #bySeqNo = new Map<number, Relay>()
+  readonly #deadlines: DeadlineHeap<Relay>
+
+  constructor(context: Context) {
+    this.#context = context
+    this.#deadlines = new DeadlineHeap(context.deadlines, deadlineOrder.relay)
+  }
+
+  get size(): number {
+    return this.#bySeqNo.size
+  }
+
+  /** Pings the target of an indirect ping. The ack or nack is sent to `origin`. */
+  start(request: IndirectPing, origin: string, now: number): void {
+    const { out, tuning, table, policy } = this.#context
+    if (request.target === null || (request.target.length !== 4 && request.target.length !== 16))
+      return out.ignored('address-length', origin)
+    // Without this check, an unauthenticated sender could make this member send packets to any address.
+    if (this.#context.isAllowed?.(request.target) === false && !this.#context.isAuthenticated())
+      return out.ignored('address-not-allowed', origin)
+    if (this.#bySeqNo.size >= MAX_RELAYS) return out.ignored('too-many-relays', origin)
+    const seqNo = this.#context.nextSeqNo()
+    const expiresAtMs = now + tuning.probe.timeoutMs
+    const relay: Relay = {
+      at: request.nack ? now + this.#nackAfterMs : expiresAtMs,
+      order: 0,
+      position: -1,
+      seqNo,
+      originSeqNo: request.seqNo,
+      origin,
+      expiresAtMs,
+      owesNack: request.nack,
+    }
+    this.#bySeqNo.set(seqNo, relay)
+    this.#deadlines.add(relay)
+    const to = formatAddress(request.target, portOf(this.#context, request.port))
+    const ping = this.#context.ping(request.node, seqNo)
+    // The address of a member that is dead, left or unknown locally may belong to another cluster.
+    const target = table.findEndpoint(to)
+    if (policy.guardedGossip && (target === NO_PEER || !isLive(table, target))) out.send(to, [ping], 'probe')
+    else out.sendWithBroadcasts(to, ping, 'probe')
+  }
+
+  /**
+   * Forwards the target's ack to the origin, without its payload. Returns true if the ack belongs to a relayed ping.
+   */
+  acked(seqNo: number): boolean {
+    const relay = this.#bySeqNo.get(seqNo)
+    if (!relay) return false
+    this.#end(relay)
+    const ack = { type: 'ack', seqNo: relay.originSeqNo, payload: null } as const
+    this.#context.out.sendWithBroadcasts(relay.origin, ack, 'probe') // mutant: relay-ack
+    return true
+  }
+
+  /** Sends the nack that is due, or ends the relayed ping. An ack that arrives between the two is still forwarded. */
+  expire(now: number): void {
+    const relay = this.#deadlines.first
+    if (!relay || relay.at > now) return
+    if (relay.owesNack) {
+      relay.owesNack = false
+      this.#context.out.sendWithBroadcasts(relay.origin, { type: 'nack', seqNo: relay.originSeqNo }, 'probe')
+      if (relay.at < relay.expiresAtMs) return this.#deadlines.move(relay, relay.expiresAtMs)
+    }
+    this.#end(relay)
+  }
+
+  stop(): void {
+    this.#bySeqNo.clear()
+    this.#deadlines.clear()
+  }
+
+  #end(relay: Relay): void {
+    this.#deadlines.remove(relay)
+    this.#bySeqNo.delete(relay.seqNo)
+  }
+
+  /**
+   * Delay before a nack, short enough for it to arrive before the origin's probe ends. memberlist waits for the whole
+   * timeout.
+   */
+  get #nackAfterMs(): number {
+    const { policy, tuning } = this.#context
+    const { timeoutMs, intervalMs } = tuning.probe
+    if (!policy.earlyNacks) return timeoutMs
+    return NACK_SHARE * (intervalMs > timeoutMs ? Math.min(timeoutMs, intervalMs - timeoutMs) : timeoutMs)
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Detects a restart under a new name. Only one process can receive at an address, so a member that is pinged for a name
+ * that had its address before it joined declares that name dead. Advertising an address proves nothing, since a member
+ * may do so by mistake: both the successor and its peers act only after a ping to the address has reached it.
+ */
+import { OrderedMap } from '@hearsay/runtime'
+import type { Dead, NodeState, Ping } from '@hearsay/wire'
+import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
+import { ACCUSATION_CEILING } from '../contract/tuning.ts'
+import { pickPeers } from '../dissemination/gossip.ts'
+import type { Context } from '../status/context.ts'
+import type { LocalMember } from '../status/local-member.ts'
+import { remember } from '../status/reaping.ts'
+import { portOf, type StatusChanges } from '../status/status-changes.ts'
+import { replyAddress } from './probe.ts'
+
+/** Maximum number of earlier names at its own address that a joining member declares dead. */
+const MAX_PREDECESSORS = 16
+/** Maximum number of members that a restarted member notifies directly of its old name's death. The rest get gossip. */
+const MAX_DEATH_NOTICES = 64
+/** How long after its join a member answers for a predecessor. */
+const PREDECESSOR_MEMORY_MS = 60_000
+
+interface Predecessor {
+  readonly incarnation: number
+  readonly untilMs: number
+  isAnnounced: boolean
+}
+
+/** Declares the local member's predecessors dead, and verifies such messages from other members. */
+export class Successions {
+  readonly #context: Context
+  readonly #changes: StatusChanges
+  readonly #localMember: LocalMember
+  /** Kept apart from the member table, which has no record of a name that was already suspect at the join. */
+  #predecessors: Map<string, Predecessor> | undefined
+  /** Dead messages whose author has been pinged, by the sequence number of that ping. */
+  #checks: OrderedMap<string, { readonly message: Dead; readonly untilMs: number }> | undefined
+
+  constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
+    this.#context = context
+    this.#changes = changes
+    this.#localMember = localMember
+  }
+
+  /** Finds predecessors in the member list of a cluster that does not know the local member yet. */
+  joined(nodes: Iterable<NodeState>, now: number): void {
+    const { table, policy } = this.#context
+    if (!policy.provenTakeover) return
+    for (const { name, state, address, port, incarnation } of nodes) {
+      if (state !== StateNumber.alive && state !== StateNumber.suspect) continue
+      if (address === null || !table.isAt(table.selfIndex, address, portOf(this.#context, port))) continue
+      this.#predecessors ??= new Map()
+      if (this.#predecessors.has(name) || this.#predecessors.size >= MAX_PREDECESSORS) continue
+      this.#predecessors.set(name, { incarnation, untilMs: now + PREDECESSOR_MEMORY_MS, isAnnounced: false })
+      this.#requestPings(name)
+    }
+  }
+
+  /**
+   * Like {@link joined}, for the first list of a member that its cluster has found, such as the only seed. Younger
+   * members are ignored, because a newcomer that advertises this address by mistake sends such a list too.
+   */
+  found(nodes: Iterable<NodeState>, now: number): void {
+    const { self } = this.#context
+    const own = this.#localMember.incarnation
+    const older = Array.from(nodes).filter(({ name, incarnation }) => name !== self.name && incarnation <= own)
+    this.joined(older, now)
+  }
+
+  /** Answers a ping for a predecessor with its death. The first such ping also notifies the other members. */
+  pinged(ping: Ping, from: string, now: number): void {
+    const { table, self, out } = this.#context
+    const { node } = ping
+    const predecessor = this.#predecessors?.get(node)
+    // A member's own ping proves nothing: a loopback or container address leads to a different process on each host.
+    if (!predecessor || now > predecessor.untilMs || ping.sourceNode === self.name) return
+    const { incarnation } = predecessor
+    const peer = table.find(node)
+    // A name that has moved, left or refuted since the join has spoken for itself.
+    if (peer !== NO_PEER && !this.#isUnchanged(peer, incarnation)) return
+    const message: Dead = { type: 'dead', incarnation, node, from: self.name }
+    const recipients = new Set([replyAddress(this.#context, ping, from) ?? from])
+    if (!predecessor.isAnnounced) {
+      predecessor.isAnnounced = true
+      if (peer !== NO_PEER) this.#changes.dead(message, 'probe', now)
+      for (const to of this.#pickOthers(MAX_DEATH_NOTICES, isLivePeer)) recipients.add(to)
+    }
+    for (const to of recipients) {
+      // An alive message would merge the clusters if the sender belongs to another one.
+      const isMember = table.findEndpoint(to) !== NO_PEER
+      out.send(to, isMember ? [this.#localMember.statement(), message] : [message], 'probe')
+    }
+  }
+
+  /** Pings the author of a dead message about a suspect, if both are listed at the same address. */
+  verify(message: Dead, now: number): void {
+    const { policy, table, tuning, out } = this.#context
+    const successor = policy.provenTakeover ? this.#successorIn(message) : NO_PEER
+    if (successor === NO_PEER) return
+    const seqNo = this.#context.nextSeqNo()
+    this.#checks ??= new OrderedMap()
+    remember(this.#checks, String(seqNo), { message, untilMs: now + tuning.probe.intervalMs }, now)
+    out.send(table.endpoint(successor), [this.#context.ping(message.from, seqNo)], 'probe')
+  }
+
+  /** Accepts a dead message once its author has answered at the address. Returns true if the ack belongs to a check. */
+  acked(seqNo: number, now: number): boolean {
+    const check = this.#checks?.get(String(seqNo))
+    if (!check) return false
+    this.#checks?.delete(String(seqNo))
+    if (this.#successorIn(check.message) !== NO_PEER) this.#changes.dead(check.message, 'probe', now)
+    return true
+  }
+
+  /** Returns the author of a current dead message about a suspect at the author's own address, or {@link NO_PEER}. */
+  #successorIn({ node, from, incarnation }: Dead): PeerIndex {
+    const { table } = this.#context
+    const peer = table.find(node)
+    if (peer === NO_PEER || table.status(peer) !== 'suspect') return NO_PEER
+    if (incarnation < table.incarnation(peer) || incarnation >= ACCUSATION_CEILING) return NO_PEER
+    const author = table.find(from)
+    if (author === NO_PEER || !isLivePeer(table, author) || this.#isAtOwnAddress(author)) return NO_PEER
+    return table.endpoint(author) === table.endpoint(peer) ? author : NO_PEER
+  }
+
+  /** Asks other members to ping a predecessor now, since their next probe of it may be seconds away. */
+  #requestPings(name: string): void {
+    const { self, tuning, out } = this.#context
+    const ping = this.#context.ping(name, this.#context.nextSeqNo())
+    for (const to of this.#pickOthers(Math.max(1, tuning.probe.indirectChecks), isAlivePeer))
+      out.send(to, [{ ...ping, type: 'indirect-ping', target: self.address, port: self.port, nack: false }], 'probe')
+  }
+
+  /** Returns the endpoints of random members at other addresses. */
+  #pickOthers(count: number, isIncluded: typeof isLivePeer): string[] {
+    const { table, random } = this.#context
+    const isCandidate = (peer: PeerIndex): boolean => isIncluded(table, peer) && !this.#isAtOwnAddress(peer)
+    return pickPeers(table, count, isCandidate, random).map((peer) => table.endpoint(peer))
+  }
+
+  #isUnchanged(peer: PeerIndex, incarnation: number): boolean {
+    const { table } = this.#context
+    return this.#isAtOwnAddress(peer) && table.status(peer) !== 'left' && table.incarnation(peer) <= incarnation
+  }
+
+  #isAtOwnAddress(peer: PeerIndex): boolean {
+    const { table, self } = this.#context
+    return table.isAt(peer, self.address, self.port)
+  }
+}

@@ -1,0 +1,135 @@
+/** Chooses a member's initial incarnation and persists it across restarts. */
+import { messageOf, stringOf, TimeLimit } from '@hearsay/runtime/internal'
+import { MAX_INCARNATION } from '../contract/tuning.ts'
+import { MemberlistError } from '../errors.ts'
+import type { Counters } from './metrics.ts'
+import type { MemberlistSettings } from './options.ts'
+
+/**
+ * Persists the incarnation across restarts. If either method rejects, its error becomes the `cause` of the resulting
+ * `MemberlistError`.
+ */
+export interface IncarnationStore {
+  /** Returns the last saved incarnation, or `undefined` if there is no usable one. */
+  load(): Promise<number | undefined>
+  /** Saves an incarnation durably: once the promise resolves, `load` must return it even after a crash. */
+  save(incarnation: number): Promise<void>
+}
+
+/** How often a changed incarnation is saved. */
+export const SAVE_INTERVAL_MS = 5000
+/**
+ * How far ahead of the current incarnation the saved value is. The margin avoids a write per change and survives a
+ * crash.
+ */
+export const INCARNATIONS_AHEAD = 256
+/** Timeout for the final save of the incarnation on close. */
+const CLOSING_SAVE_MS = 5000
+
+/**
+ * Persists the incarnation. The incarnation starts above the previously saved value and stays below the currently saved
+ * one, unless it changes more than {@link INCARNATIONS_AHEAD} times within {@link SAVE_INTERVAL_MS}. `close` saves the
+ * exact value.
+ */
+export class IncarnationKeeper {
+  readonly #store: IncarnationStore
+  readonly #settings: Pick<MemberlistSettings, 'logger' | 'system'>
+  readonly #counters: Counters
+  #current: (() => number) | undefined
+  #saved = 0
+  #saving: Promise<void> | undefined
+  #disarm: (() => void) | undefined
+  #closed = false
+
+  constructor(store: IncarnationStore, settings: Pick<MemberlistSettings, 'logger' | 'system'>, counters: Counters) {
+    this.#store = store
+    this.#settings = settings
+    this.#counters = counters
+  }
+
+  /**
+   * Chooses the first incarnation, above the saved one and at least `floor`, and saves it before announcing it.
+   * Rejects with `INCARNATION_STORE` when the store can be neither read nor written.
+   */
+  async first(floor: number): Promise<number> {
+    const { logger } = this.#settings
+    const saved = await this.#attempt('read', () => this.#store.load())
+    const usable = saved !== undefined && Number.isSafeInteger(saved) && saved >= 0 && saved <= MAX_INCARNATION
+    if (saved !== undefined && !usable)
+      logger?.warn('ignoring the saved incarnation: it is not an integer', {
+        saved,
+        code: 'HEARSAY_INCARNATION_INVALID',
+      })
+    const first = Math.min(MAX_INCARNATION, usable ? Math.max(saved + 1, floor) : floor)
+    if (first === MAX_INCARNATION)
+      logger?.error(
+        'the incarnation numbers for this name are exhausted, so peers will ignore its updates; choose another name',
+        {
+          code: 'HEARSAY_INCARNATION_EXHAUSTED',
+        },
+      )
+    await this.#attempt('written', () => this.#store.save(ahead(first)))
+    this.#saved = ahead(first)
+    return first
+  }
+
+  /** Starts saving the incarnation returned by `current` periodically. */
+  follow(current: () => number): void {
+    this.#current = current
+    if (!this.#closed) this.#arm()
+  }
+
+  /** Saves the final incarnation, waiting at most {@link CLOSING_SAVE_MS}. A failure is logged. */
+  async close(): Promise<void> {
+    if (this.#closed) return
+    this.#closed = true
+    this.#disarm?.()
+    const saveLast = async (): Promise<void> => {
+      await this.#saving
+      if (this.#current) await this.#save(this.#current())
+    }
+    await new TimeLimit(this.#settings.system, CLOSING_SAVE_MS).allows(saveLast())
+  }
+
+  #arm(): void {
+    this.#disarm = this.#settings.system.arm(SAVE_INTERVAL_MS, () => {
+      const incarnation = this.#current?.() ?? 0
+      // Never start a second write while one is in flight, as can happen on a slow disk.
+      if (!this.#saving && incarnation > this.#saved - INCARNATIONS_AHEAD / 2) void this.#save(ahead(incarnation))
+      this.#arm()
+    })
+  }
+
+  #save(incarnation: number): Promise<void> {
+    if (incarnation === this.#saved) return Promise.resolve()
+    this.#saving = this.#attempt('written', () => this.#store.save(incarnation))
+      .then(
+        () => {
+          this.#saved = incarnation
+        },
+        (error: unknown) => {
+          this.#counters.incarnationSaveErrors++
+          this.#settings.logger?.warn('the incarnation could not be saved', {
+            incarnation,
+            error: stringOf(error),
+            code: 'HEARSAY_INCARNATION_UNSAVED',
+          })
+        },
+      )
+      .finally(() => {
+        this.#saving = undefined
+      })
+    return this.#saving
+  }
+
+  async #attempt<T>(deed: string, work: () => Promise<T>): Promise<T> {
+    try {
+      return await work()
+    } catch (error) {
+      const message = `the saved incarnation cannot be ${deed}: ${messageOf(error)}`
+      throw new MemberlistError('INCARNATION_STORE', message, { cause: error })
+    }
+  }
+}
+
+const ahead = (incarnation: number): number => Math.min(MAX_INCARNATION, incarnation + INCARNATIONS_AHEAD)

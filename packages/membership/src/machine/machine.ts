@@ -1,0 +1,541 @@
+/**
+ * The membership protocol without I/O: SWIM with the extensions of Lifeguard and memberlist. Inputs and the time go in;
+ * effects and the next deadline come out. This file passes each input to the part that handles it.
+ */
+import { type PacketMessage, type Ping, parseAddress, type StreamMessage } from '@hearsay/wire'
+import type { Command, Effect, Input } from '../contract/inputs-effects.ts'
+import { indices, isLivePeer, type Member, NO_PEER, nameAt, type PeerTable } from '../contract/members.ts'
+import { MissedRefutations } from '../detection/missed-refutations.ts'
+import { answerPing, FailureDetector, Relays, replyAddress } from '../detection/probe.ts'
+import { ProbeSweeps } from '../detection/probe-sweep.ts'
+import { Successions } from '../detection/successions.ts'
+import type { BroadcastClass, QueueDepth } from '../dissemination/broadcast-queue.ts'
+import { Gossip } from '../dissemination/gossip.ts'
+import { join, type RejoinCounts, Rejoins } from '../joining/join.ts'
+import { MissingSeeds } from '../joining/missing-seeds.ts'
+import { ClusterMerges } from '../status/cluster-merges.ts'
+import { type Context, type MachineOptions, makeContext } from '../status/context.ts'
+import { LocalMember } from '../status/local-member.ts'
+import { AddressChanges, PreviousAddress } from '../status/name-conflict.ts'
+import { Reaper } from '../status/reaping.ts'
+import { StatusChanges } from '../status/status-changes.ts'
+import { askForRefutation, probeSuspect } from '../status/suspicion.ts'
+import type { DskitGroups } from '../sync/dskit-groups.ts'
+import { Inquiries } from '../sync/inquiries.ts'
+import { PushPulls, WAVE_MEMBERS } from '../sync/push-pull.ts'
+import type { Deadline } from '../table/deadlines.ts'
+import { snapshot } from '../table/member-table.ts'
+import { Commands, hasLeft } from './commands.ts'
+
+const nothing: readonly Effect[] = []
+
+/** The membership protocol of one member, as a state machine without I/O. */
+export class Machine {
+  // The fields used by every input come first, so that they occupy few cache lines.
+  readonly #context: Context
+  #phase: 'created' | 'running' | 'stopped' = 'created'
+  #liveCount = 0
+  readonly #changes: StatusChanges
+  readonly #gossip: Gossip
+  readonly #detector: FailureDetector
+  readonly #ackPayload: (() => Uint8Array) | undefined
+  readonly #localMember: LocalMember
+  /** The sequence number of the next probe of a suspect. It counts down, away from those of other pings. */
+  #suspectSeqNo: number
+  readonly #relays: Relays
+  readonly #sweeps: ProbeSweeps
+  readonly #pushPulls: PushPulls
+  readonly #inquiries: Inquiries
+  readonly #missedRefutations: MissedRefutations
+  readonly #rejoins: Rejoins
+  readonly #missingSeeds: MissingSeeds
+  readonly #commands: Commands
+  readonly #reaper: Reaper
+  readonly #clusterMerges: ClusterMerges
+  readonly #addressChanges: AddressChanges
+  readonly #previousAddress: PreviousAddress
+  readonly #successions: Successions
+  readonly #announce: boolean
+
+  constructor(options: MachineOptions) {
+    const context = makeContext(options)
+    const { hooks, localState } = options
+    this.#context = context
+    this.#announce = options.announce ?? true
+    this.#localMember = new LocalMember(context)
+    this.#ackPayload = hooks?.ackPayload
+    this.#reaper = new Reaper(context, (peer) => this.#rejoins.contacts.beforeRemoval(peer))
+    this.#addressChanges = new AddressChanges(context)
+    this.#previousAddress = new PreviousAddress(context, this.#localMember, this.#addressChanges)
+    this.#clusterMerges = new ClusterMerges(context)
+    this.#changes = new StatusChanges(context, {
+      localMember: this.#localMember,
+      reaper: this.#reaper,
+      addressChanges: this.#addressChanges,
+      previousAddress: this.#previousAddress,
+      clusterMerges: this.#clusterMerges,
+      beforeDeparture: (peer, now) => this.#rejoins.groups.beforeDeparture(peer, now),
+      onSuspected: (peer, now) => this.#missingSeeds.suspected(peer, now),
+      onFailed: (peer, now) => this.#rejoins.failed(peer, now),
+      isLost: (name) => this.#rejoins.contacts.has(name),
+      probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
+      mayJoin: hooks?.alive,
+    })
+    this.#sweeps = new ProbeSweeps(context, this.#changes, this.#localMember)
+    this.#detector = new FailureDetector(context, this.#changes, this.#localMember, this.#sweeps)
+    this.#suspectSeqNo = context.nextSeqNo()
+    this.#relays = new Relays(context)
+    this.#gossip = new Gossip(context)
+    this.#successions = new Successions(context, this.#changes, this.#localMember)
+    this.#pushPulls = new PushPulls(
+      context,
+      this.#changes,
+      this.#successions,
+      localState,
+      hooks?.asksBeforeMerge ?? false,
+    )
+    this.#inquiries = new Inquiries(context)
+    this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
+    this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
+    this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
+    this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
+  }
+
+  /** Handles one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
+  handle(input: Input, now: number): readonly Effect[] {
+    if (this.#phase === 'stopped' || (this.#phase === 'created' && input.kind !== 'start')) return nothing
+    this.#dispatch(input, now)
+    if (this.#phase === ('stopped' as string)) return nothing
+    const { table, queue, out } = this.#context
+    const { liveCount } = table
+    if (liveCount < this.#liveCount) {
+      this.#commands.membersLost()
+      this.#rejoins.wake(now)
+      this.#missingSeeds.wake(now)
+    }
+    if (liveCount !== this.#liveCount) {
+      const { catchUp } = this.#pushPulls
+      if (liveCount < catchUp.knownCount || liveCount >= catchUp.knownCount + WAVE_MEMBERS) catchUp.countChanged(now)
+    }
+    this.#liveCount = liveCount
+    if (!queue.isEmpty) this.#gossip.wake(now)
+    return out.drain()
+  }
+
+  /** Returns when the next `{ kind: 'deadline' }` input is due, and why. */
+  nextDeadline(): Deadline | undefined {
+    return this.#phase === 'running' ? this.#context.deadlines.next : undefined
+  }
+
+  /** @internal Returns whether the last live seed has recently become suspect, failed or left. */
+  hasLostSeed(now: number): boolean {
+    return this.#missingSeeds.hasLostSeed(now)
+  }
+
+  /** Returns all records, including dead and left members until they are reaped. */
+  members(): Member[] {
+    const { table } = this.#context
+    return Array.from(indices(table), (peer) => snapshot(table, peer))
+  }
+
+  member(name: string): Member | undefined {
+    const { table } = this.#context
+    const peer = table.find(name)
+    return peer === NO_PEER ? undefined : snapshot(table, peer)
+  }
+
+  get self(): Member {
+    const { table } = this.#context
+    return snapshot(table, table.selfIndex)
+  }
+
+  /** Whether the local member has restarted at a new address, and peers may still list the previous one. */
+  isMoving(now: number): boolean {
+    return this.#previousAddress.isMoving(now)
+  }
+
+  /** Whether a member has returned at a new address, and is not listed until its old one has been checked. */
+  get hasPendingMoves(): boolean {
+    return this.#addressChanges.newEndpoints().length > 0
+  }
+
+  /** Whether the local member has announced its leave. */
+  get hasLeft(): boolean {
+    return this.#localMember.hasLeft
+  }
+
+  /** Whether the local member has received the state of another one, and no other address may be using its name. */
+  get hasJoined(): boolean {
+    return this.#pushPulls.hasMerged && !this.#previousAddress.mayBeInUse
+  }
+
+  /** @internal See {@link PushPulls.isFetchingState}. */
+  get isFetchingState(): boolean {
+    return this.#pushPulls.isFetchingState
+  }
+
+  /** Returns whether a retry has joined a cluster through this seed address. */
+  hasRejoined(address: string): boolean {
+    return this.#missingSeeds.hasJoined(address)
+  }
+
+  /** @internal */
+  get dskitGroups(): Pick<DskitGroups, 'servers' | 'declined'> {
+    return this.#rejoins.groups
+  }
+
+  /** Names of the other members that are alive or suspect. */
+  peerNames(): string[] {
+    const { table } = this.#context
+    const names: string[] = []
+    for (const peer of indices(table)) if (isLivePeer(table, peer)) names.push(table.name(peer))
+    return names
+  }
+
+  /** Returns the number of alive or suspect members, including the local one. */
+  memberCount(): number {
+    return this.#context.table.liveCount
+  }
+
+  /** @internal */
+  get hasSuspects(): boolean {
+    return this.#context.suspicions.size > 0
+  }
+
+  /** Number of records, including dead and left members. */
+  get recordCount(): number {
+    return this.#context.table.size
+  }
+
+  /** The member table. It is read-only, and may be read only between inputs. */
+  get table(): PeerTable {
+    return this.#context.table
+  }
+
+  /** Lifeguard's local health score. 0 is healthy. */
+  get healthScore(): number {
+    return this.#context.health.score
+  }
+
+  /** Size of the largest user message that fits in a packet. */
+  get maxPacketPayloadBytes(): number {
+    return this.#context.out.maxPartBytes - 1
+  }
+
+  /** Returns the depth of the gossip queue for each broadcast class. */
+  queueDepths(): Readonly<Record<BroadcastClass, QueueDepth>> {
+    return this.#context.queue.depths()
+  }
+
+  /** Returns the cumulative refutation and rejoin counts, and the number of indirect pings in flight. */
+  counts(): { readonly refutations: number; readonly relays: number; readonly rejoins: RejoinCounts } {
+    return {
+      refutations: this.#localMember.refutations,
+      relays: this.#relays.size,
+      rejoins: { ...this.#rejoins.counts },
+    }
+  }
+
+  #dispatch(input: Input, now: number): void {
+    switch (input.kind) {
+      case 'start':
+        return this.#start(now)
+      case 'packet':
+        return this.#packet(input.messages, input.from, now)
+      case 'stream-request':
+        return this.#streamRequest(input.exchange, input.from, input.message, now)
+      case 'stream-reply':
+        return this.#streamReply(input.exchange, input.message, now)
+      case 'stream-failed':
+        if (
+          !this.#detector.streamAnswered(input.exchange, undefined, input.isRefused) &&
+          !this.#sweeps.streamEnded(input.exchange, undefined, input.isRefused) &&
+          !this.#inquiries.ended(input.exchange, undefined, now, input.reason) &&
+          !this.#pushPulls.failed(input.exchange, input.reason, now, input.reachedSelf)
+        )
+          this.#commands.streamEnded(input.exchange, input)
+        return this.#commands.settleIfAlone()
+      case 'stream-done':
+        return this.#commands.streamEnded(input.exchange)
+      case 'deadline':
+        return this.#deadline(now)
+      case 'lag':
+        this.#sweeps.lagged(input.lagMs)
+        return this.#detector.lagged(input.lagMs)
+      case 'check-members':
+        return this.#sweeps.check(input.names, now)
+      case 'handshake-ignored':
+        return this.#missingSeeds.findSuccessor(this.#context.table.find(input.name), now)
+      case 'backlog':
+        return this.#context.suspicions.postponeDue(now, this.#context.tuning.probe.timeoutMs)
+      case 'heard':
+        return this.#context.suspicions.heard(this.#context.table.find(input.name), now)
+      case 'merge-answer':
+        return this.#pushPulls.decided(input.ask, input.accept, now)
+      case 'stop':
+        return this.#stop()
+      default:
+        return this.#command(input, now)
+    }
+  }
+
+  #command(input: Command, now: number): void {
+    switch (input.kind) {
+      case 'join':
+        if (input.isExchangeOnly) return this.#commands.exchange(input.request, input.addresses[0]!)
+        if (this.#localMember.hasLeft)
+          return this.#context.out.push({ kind: 'settle', request: input.request, outcome: hasLeft })
+        // The seed has restarted since, and needs the state of this member.
+        if (input.purpose === 'last') this.#pushPulls.forgetFetchedState()
+        return join(
+          this.#context,
+          this.#pushPulls,
+          this.#previousAddress,
+          input.request,
+          input.addresses,
+          (address, proceed, decline) =>
+            this.#missingSeeds.beforeJoin(
+              address,
+              input.purpose ?? (input.isAutomatic ? 'change' : undefined),
+              now,
+              proceed,
+              decline,
+            ),
+        )
+      case 'leave':
+        return this.#commands.leave(input.request, input.timeoutMs, now)
+      case 'rejoin':
+        this.#commands.rejoin(input.request, now)
+        this.#missingSeeds.wake(now)
+        return this.#rejoins.wake(now)
+      case 'set-seeds':
+        return this.#missingSeeds.set(input.addresses, input.minPauseMs ?? 0, now)
+      case 'push-pull':
+        return this.#pushPulls.syncWith(input.count)
+      case 'exchange':
+        return this.#pushPulls.exchangeWith(input.node)
+      case 'update-meta':
+        return this.#commands.updateMeta(input.request, input.meta, input.timeoutMs, now)
+      case 'broadcast':
+        return this.#context.queue.payload(input.item)
+      case 'send':
+        return this.#commands.send(input.request, input.to, input.payload, input.reliable)
+      case 'ping':
+        return this.#commands.ping(input.request, input.node, input.address, now)
+    }
+  }
+
+  #start(now: number): void {
+    if (this.#phase !== 'created') return
+    this.#phase = 'running'
+    if (this.#announce) this.#localMember.announce()
+    for (const part of [this.#detector, this.#gossip, this.#pushPulls]) part.start(now)
+  }
+
+  #stop(): void {
+    this.#phase = 'stopped'
+    this.#context.suspicions.clear()
+    for (const part of [
+      this.#detector,
+      this.#gossip,
+      this.#pushPulls,
+      this.#reaper,
+      this.#relays,
+      this.#sweeps,
+      this.#addressChanges,
+      this.#previousAddress,
+      this.#inquiries,
+      this.#missedRefutations,
+      this.#rejoins,
+      this.#missingSeeds,
+      this.#clusterMerges,
+      this.#commands,
+    ])
+      part.stop()
+    this.#context.queue.stop()
+  }
+
+  /** Handles the first deadline, if it is due. */
+  #deadline(now: number): void {
+    const due = this.#context.deadlines.next
+    if (!due || due.at > now) return
+    switch (due.reason) {
+      case 'probe-deadline':
+        return this.#detector.expire(now)
+      case 'suspicion':
+        return this.#changes.expireSuspicion(now)
+      case 'relay':
+        return this.#relays.expire(now)
+      case 'nack-settle':
+        return this.#detector.settle()
+      case 'probe-direct':
+        return this.#detector.goIndirect(now)
+      case 'probe-sweep':
+        return this.#sweeps.expire(now)
+      case 'address-change':
+        return this.#changes.changeAddress(now)
+      case 'previous-address':
+        return this.#previousAddress.expire(now)
+      case 'suspect-probe':
+        return this.#probeSuspect(now)
+      case 'api':
+        return this.#commands.expire(now)
+      case 'gossip':
+        return this.#gossip.tick(now)
+      case 'probe-tick':
+        return this.#detector.tick(now)
+      case 'push-pull':
+        return this.#pushPulls.tick(now)
+      case 'reap':
+        return this.#reaper.tick(now)
+      case 'rejoin':
+        return this.#rejoins.tick(now)
+      case 'catch-up':
+        return this.#pushPulls.catchUp.tick()
+      case 'missing-seed':
+        return this.#missingSeeds.tick(now)
+      case 'clusters-meet':
+        return this.#clusterMerges.expire()
+      case 'leave-notice':
+        return this.#commands.expireLeaveNotices(now)
+    }
+  }
+
+  /**
+   * Probes the next suspect. If packets do not reach it, two push/pulls are used: the first carries the suspicion, and
+   * the second the refutation.
+   */
+  #probeSuspect(now: number): void {
+    const { table, policy, tuning } = this.#context
+    const seqNo = this.#suspectSeqNo-- >>> 0
+    const peer = probeSuspect(this.#context, seqNo, now)
+    if (peer === undefined) return
+    this.#missedRefutations.probed(seqNo, table.name(peer), now)
+    if (!policy.verifiedDeaths) return
+    if (this.#detector.hasBrokenLinks) askForRefutation(this.#context, peer)
+    if (!tuning.probe.streamFallback) return
+    if (!this.#detector.lacksPackets(peer)) return
+    const exchange = { to: table.endpoint(peer), membersOnly: true }
+    this.#pushPulls.begin({ ...exchange, onEnd: ({ ok }) => ok && this.#pushPulls.begin(exchange) })
+  }
+
+  /**
+   * Handles the messages of a packet. With the `hearings` policy, pings are handled last, so that the ack can refute a
+   * suspect or dead message in the same packet.
+   */
+  #packet(messages: readonly PacketMessage[], from: string, now: number): void {
+    const pingsLast = messages.length > 1 && this.#context.policy.hearings
+    let isAccused = false
+    let suspect: string | undefined
+    this.#sweeps.heardFrom(from, now)
+    for (const message of messages) {
+      if (pingsLast && message.type === 'ping') continue
+      if (message.type === 'ack' || message.type === 'nack')
+        this.#context.suspicions.answered(now, this.#context.tuning)
+      this.#message(message, from, now)
+      isAccused ||= (message.type === 'suspect' || message.type === 'dead') && message.node === this.#context.self.name
+      if (message.type === 'ack') suspect ??= this.#missedRefutations.suspectOf(message.seqNo, now)
+    }
+    if (suspect !== undefined) this.#missedRefutations.acked(suspect, now)
+    if (isAccused) this.#answerDeadAccuser(from)
+    if (pingsLast)
+      for (const message of messages) if (message.type === 'ping') this.#pinged(message, from, isAccused, now)
+  }
+
+  /**
+   * Sends a refutation directly to the sender of a suspect or dead message if that sender is recorded as dead. Dead
+   * members receive no gossip about this member, but this one already knows of it and needs the refutation.
+   */
+  #answerDeadAccuser(from: string): void {
+    const { table, policy, out } = this.#context
+    const peer = policy.guardedGossip ? table.findEndpoint(from) : NO_PEER
+    if (peer !== NO_PEER && table.status(peer) === 'dead') out.send(from, [this.#localMember.statement()], 'gossip')
+  }
+
+  #pinged(ping: Ping, from: string, isAccused: boolean, now: number): void {
+    if (ping.node === this.#context.self.name) this.#context.reachability.pinged()
+    else this.#successions.pinged(ping, from, now)
+    answerPing(this.#context, this.#localMember, this.#ackPayload, ping, from, isAccused)
+    this.#rejoins.pingedBy(ping, from, now)
+  }
+
+  #message(message: PacketMessage, from: string, now: number): void {
+    const { out, table } = this.#context
+    switch (message.type) {
+      case 'ping':
+        return this.#pinged(message, from, false, now)
+      case 'indirect-ping': {
+        const origin = replyAddress(this.#context, message, from)
+        return origin === undefined ? out.ignored('source-address', from) : this.#relays.start(message, origin, now)
+      }
+      case 'ack':
+        if (
+          !this.#detector.acked(message.seqNo, message.payload, now) &&
+          !this.#relays.acked(message.seqNo) &&
+          !this.#sweeps.acked(message.seqNo) &&
+          !this.#changes.keepAddress(message.seqNo) &&
+          !this.#previousAddress.acked(message.seqNo) &&
+          !this.#successions.acked(message.seqNo, now) &&
+          this.#missedRefutations.suspectOf(message.seqNo, now) === undefined &&
+          !this.#commands.acked(message.seqNo, now)
+        )
+          out.ignored('ack-unknown', from)
+        return
+      case 'nack':
+        if (!this.#detector.nacked(message.seqNo, from) && !this.#sweeps.nacked(message.seqNo))
+          out.ignored('nack-unknown', from)
+        return
+      case 'alive':
+        if (!this.#mayAnnounce(from)) return out.ignored('source-not-allowed', from)
+        return this.#changes.alive(message, 'gossip', now, from)
+      case 'suspect':
+        return this.#changes.suspect(message, 'gossip', now, from)
+      case 'dead':
+        this.#changes.dead(message, 'gossip', now, from)
+        return this.#successions.verify(message, now)
+      case 'user': {
+        const source = { from, channel: 'packet', member: nameAt(table, from) } as const
+        return out.push({ kind: 'user-message', payload: message.payload, source })
+      }
+    }
+  }
+
+  /** Whether alive messages are accepted from this endpoint. */
+  #mayAnnounce(from: string): boolean {
+    const { isAllowed } = this.#context
+    if (!isAllowed) return true
+    const source = parseAddress(from)
+    return source !== undefined && isAllowed(source.ip)
+  }
+
+  #streamRequest(exchange: number, from: string, message: StreamMessage, now: number): void {
+    const { out, self, reachability } = this.#context
+    let reply: StreamMessage | undefined
+    switch (message.type) {
+      case 'push-pull':
+        return this.#pushPulls.serve(exchange, from, message, now)
+      case 'ping':
+        if (message.node === self.name) reachability.pingedOnStream(now)
+        if (message.node === '' || message.node === self.name)
+          reply = { type: 'ack', seqNo: message.seqNo, payload: null }
+        else out.ignored('ping-for-another', from)
+        break
+      case 'user':
+        // As in memberlist, empty messages on streams are not delivered.
+        if (message.payload.length > 0)
+          out.push({ kind: 'user-message', payload: message.payload, source: { from, channel: 'stream' } })
+        break
+      default:
+        out.ignored('stream-type', from)
+    }
+    out.push({ kind: 'close-stream', exchange, reply })
+  }
+
+  #streamReply(exchange: number, message: StreamMessage, now: number): void {
+    const seqNo = message.type === 'ack' ? message.seqNo : undefined
+    if (this.#detector.streamAnswered(exchange, seqNo) || this.#sweeps.streamEnded(exchange, seqNo)) return
+    if (this.#inquiries.ended(exchange, message, now)) return
+    if (!this.#pushPulls.replied(exchange, message, now)) this.#commands.streamEnded(exchange)
+    this.#commands.settleIfAlone()
+  }
+}

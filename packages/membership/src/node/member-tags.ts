@@ -1,0 +1,104 @@
+/** Decodes the tags in member metadata, and validates a node's `tags` option. */
+import type { OptionProblems } from '@hearsay/runtime'
+import { messageOf } from '@hearsay/runtime/internal'
+import { decodeMemberTags, encodeMemberTags, type MemberTags } from '@hearsay/wire'
+import type { Member, MemberEvent } from '../contract/members.ts'
+import { MAX_META_BYTES } from '../contract/tuning.ts'
+import { afterZoneMeta, encodeZoneMeta, ZoneRole } from '../dissemination/gossip.ts'
+import type { Memberlist } from './memberlist.ts'
+
+/** A snapshot of one member, with its tags. */
+export interface TaggedMember extends Member {
+  /** The `tags` that the member was started with. Empty if it has none, or if its metadata has another format. */
+  readonly tags: MemberTags
+}
+
+/** A membership event whose member has its tags. */
+export interface TaggedMemberEvent extends MemberEvent {
+  readonly member: TaggedMember
+}
+
+interface TagOptions {
+  readonly tags?: MemberTags | undefined
+  readonly meta?: Uint8Array | undefined
+  readonly zoneAwareRouting?: { readonly zone: string } | undefined
+}
+
+/** Whether the options have tags. An empty object counts as none. */
+export const hasTags = ({ tags }: TagOptions): boolean => tags !== undefined && Object.keys(tags).length > 0
+
+/** The metadata of a node, not counting its zone. The options must have passed {@link checkTags}. */
+export const ownMeta = (options: TagOptions): Uint8Array | undefined =>
+  hasTags(options) ? encodeMemberTags(options.tags!, (message) => new Error(message)) : options.meta
+
+/** Validates the `tags` option and records any problems. */
+export function checkTags(problems: OptionProblems, options: TagOptions): void {
+  const { tags, meta, zoneAwareRouting } = options
+  if (tags === undefined) return
+  const isObject = Object.prototype.toString.call(tags) === '[object Object]'
+  if (!problems.require(isObject, 'tags', "must be a plain object, such as { role: 'api' }") || !hasTags(options))
+    return
+  problems.require(
+    meta === undefined,
+    'tags',
+    'cannot be combined with meta, because tags are sent as metadata: put those bytes in a tag',
+  )
+  try {
+    const encoded = ownMeta(options)!
+    const zone = zoneAwareRouting?.zone
+    const { length } = typeof zone === 'string' ? encodeZoneMeta({ zone, role: ZoneRole.member }, encoded) : encoded
+    const size = `${length} bytes when encoded${zone === undefined ? '' : ' with the zone'}`
+    problems.require(
+      length <= MAX_META_BYTES,
+      'tags',
+      `are too large: ${size}, and the limit is ${MAX_META_BYTES}. Use publish() for larger data`,
+    )
+  } catch (error) {
+    problems.require(false, 'tags', messageOf(error))
+  }
+}
+
+/** Returns the tags in a member's metadata, where they follow its zone if it has one. */
+export const tagsInMeta = (meta: Uint8Array): MemberTags => decodeMemberTags(afterZoneMeta(meta))
+
+/** The members and events of a memberlist, with tags. */
+export class TaggedMembers {
+  readonly #memberlist: Memberlist
+  readonly #decode: (meta: Uint8Array) => MemberTags
+
+  /** @param decode Reads the tags in metadata. Serf has a format of its own. */
+  constructor(memberlist: Memberlist, decode: (meta: Uint8Array) => MemberTags) {
+    this.#memberlist = memberlist
+    this.#decode = decode
+  }
+
+  all(): readonly TaggedMember[] {
+    return this.#memberlist.members().map((member) => this.#tagged(member))
+  }
+
+  get(name: string): TaggedMember | undefined {
+    const member = typeof name === 'string' ? this.#memberlist.member(name) : undefined
+    return member && this.#tagged(member)
+  }
+
+  event(event: MemberEvent): TaggedMemberEvent {
+    return { ...event, member: this.#tagged(event.member) }
+  }
+
+  events(options?: Parameters<Memberlist['events']>[0]): AsyncIterableIterator<TaggedMemberEvent> {
+    const events = this.#memberlist.events(options)
+    const tagged = (result: IteratorResult<MemberEvent>): IteratorResult<TaggedMemberEvent> =>
+      result.done ? result : { done: false, value: this.event(result.value) }
+    return {
+      next: () => events.next().then(tagged),
+      return: async () => tagged((await events.return?.()) ?? { done: true, value: undefined }),
+      [Symbol.asyncIterator]() {
+        return this
+      },
+    }
+  }
+
+  #tagged(member: Member): TaggedMember {
+    return { ...member, tags: this.#decode(member.meta) }
+  }
+}

@@ -1,0 +1,796 @@
+/**
+ * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
+ */
+import { droppable } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
+import type { Listening, PortRange } from '@hearsay/transport'
+import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
+import { clockIncarnation } from '../contract/clock-incarnation.ts'
+import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
+import { isLive, isLivePeer, type Member, type MemberEvent, NO_PEER } from '../contract/members.ts'
+import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
+import type { BroadcastEnd } from '../dissemination/broadcast-queue.ts'
+import { closed, MemberlistError, notStarted } from '../errors.ts'
+import { assertDelegate, bytes, Calls, memberName, payloadWithin, type SpreadResult, seedList } from '../io/calls.ts'
+import { CarriedPackets, type CarryingMember, type PacketCarrier, type PacketEndpoint } from '../io/carried-packets.ts'
+import { type ConnectionHandler, Connections, type MemberConnection } from '../io/connections.ts'
+import { callGuarded, type Delegate, delegateHost, MergeDecisions } from '../io/delegates.ts'
+import { MembershipDriver } from '../io/driver.ts'
+import { EventListeners, type Events, type Message } from '../io/events.ts'
+import { IncarnationKeeper } from '../io/incarnation.ts'
+import { LinkHints, type LinkMonitor } from '../io/link-hints.ts'
+import { Counters, type MemberlistMetrics } from '../io/metrics.ts'
+import { Network } from '../io/network.ts'
+import { checkOptions, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
+import { AdvertisedAddress, type MemberProblem, NameConflictTracker } from '../io/self-diagnostics.ts'
+import type { StateTransferStatus } from '../io/state-transfers.ts'
+import { Machine } from '../machine/machine.ts'
+import { joinAny } from '../seeds/last-join.ts'
+import { PortRangeJoiner } from '../seeds/port-range.ts'
+import { SeedMemory } from '../seeds/seed-memory.ts'
+import { type JoinResult, joinSeeds, resolveSeed, SharedLookups, type SilentAddresses } from '../seeds/seeds.ts'
+import { isOfHost, ownEndpoints } from '../status/local-member.ts'
+import { declinedProblem, Isolation } from './split-diagnostics.ts'
+
+const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
+const DEFAULT_META_TIMEOUT_MS = 10_000
+/** Minimum event loop lag that counts as a pause. It is below the 3 s for which senders wait for an acknowledgement. */
+const MIN_PAUSE_MS = 2000
+
+/** Timeout and cancellation options for a call. */
+export interface WaitOptions {
+  /** Maximum time to wait, 0 or more. `Infinity` disables the timeout. */
+  readonly timeoutMs?: number | undefined
+  /** Aborts the call. */
+  readonly signal?: AbortSignal | undefined
+}
+type SignalOption = Pick<WaitOptions, 'signal'>
+
+/**
+ * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
+ * `leave` and then `close`.
+ */
+export class Memberlist {
+  /** @internal Minimum time between retries of a seed. Set it before `join`. */
+  minSeedPauseMs = 0
+  readonly #settings: MemberlistSettings
+  readonly #counters = new Counters()
+  readonly #input = (input: Input): void => this.#driver?.input(input)
+  readonly #calls = new Calls(this.#input)
+  readonly #network: Network
+  readonly #connections: Connections
+  readonly #listeners: EventListeners
+  readonly #incarnations: IncarnationKeeper | undefined
+  readonly #mergeDecisions: MergeDecisions
+  readonly #resolver: SharedLookups
+  readonly #seeds: SeedMemory
+  #machine: Machine | undefined
+  #driver: MembershipDriver | undefined
+  #listening: Listening | undefined
+  #rangeJoiner: PortRangeJoiner | undefined
+  #isOwnEndpoint: (endpoint: string) => boolean = () => false
+  #advertised: AdvertisedAddress | undefined
+  readonly #isolation: Isolation
+  readonly #nameConflict: NameConflictTracker
+  /**
+   * Whether this member listens on the transport. A transport passed to two members is closed only by the one that
+   * listens.
+   */
+  #ownsTransport = false
+  #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
+  #resumedAtMs = Number.NEGATIVE_INFINITY
+  #starting: Promise<void> | undefined
+  #closing: Promise<void> | undefined
+
+  /** Throws a `MemberlistConfigError` that lists every invalid option. */
+  constructor(options: MemberlistInit) {
+    const settings = checkOptions(options)
+    const { system, tuning, policy, incarnationStore } = settings
+    const counters = this.#counters
+    this.#settings = settings
+    this.#isolation = new Isolation(system, settings.logger)
+    this.#nameConflict = new NameConflictTracker(system)
+    this.#network = new Network(settings, counters, (input) => {
+      if (input.kind === 'stream-request') this.#advertised?.connectedFrom(input.from)
+      this.#input(input)
+    })
+    this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
+    this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
+    this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
+    this.#connections.onData = (name) => {
+      if (policy.verifiedDeaths && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
+    }
+    this.#connections.onIgnored = (name) => this.#input({ kind: 'handshake-ignored', name })
+    this.#incarnations = incarnationStore && new IncarnationKeeper(incarnationStore, settings, counters)
+    this.#mergeDecisions = new MergeDecisions({
+      delegates: this.#listeners.delegates,
+      counters,
+      system,
+      timeoutMs: tuning.streamTimeoutMs,
+      answer: (ask, accept) => this.#input({ kind: 'merge-answer', ask, accept }),
+    })
+    this.#resolver = new SharedLookups(system.resolver)
+    this.#seeds = new SeedMemory(settings, counters, {
+      isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),
+      lookUp: (seed) => resolveSeed(seed, this.#seedPort, this.#resolver),
+      onAddresses: (all) =>
+        this.#input({ kind: 'set-seeds', addresses: this.#retryAddresses(all), minPauseMs: this.minSeedPauseMs }),
+    })
+  }
+
+  /** Adds a delegate: `memberlist.use(kv.delegate())`. Throws `ALREADY_STARTED` after `start`. */
+  use(delegate: Delegate): this {
+    if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
+    this.#listeners.delegates.add(assertDelegate(delegate))
+    return this
+  }
+
+  /**
+   * Starts listening and runs the protocol. Rejects with the transport's error if listening fails, with
+   * `INCARNATION_STORE` if the incarnation store fails, and with `META_TOO_LONG` if a delegate's metadata is too long.
+   * No listener is called before the promise resolves.
+   */
+  start(): Promise<void> {
+    if (this.#closing) return droppable(Promise.reject(closed()))
+    if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
+    this.#starting = this.#start()
+    return this.#starting
+  }
+
+  /** @internal Probes the named members immediately, and suspects those that do not respond. */
+  probeMembers(names: readonly string[]): void {
+    this.#input({ kind: 'check-members', names })
+  }
+
+  /** @internal */
+  get probeIntervalMs(): number {
+    return this.#settings.tuning.probe.intervalMs
+  }
+
+  /** @internal When the latest pause of this process ended, on the monotonic clock. */
+  get resumedAtMs(): number {
+    return this.#resumedAtMs
+  }
+
+  /** @internal Sends 1 to 64 bytes to a known member in one packet, without an acknowledgement. */
+  sendNotice(name: string, notice: Uint8Array): void {
+    const to = this.member(name)?.address
+    if (to !== undefined && !this.#closing) this.#network.sendNotice(to, notice, this.name, name)
+  }
+
+  /** @internal Returns the open push/pulls that carry a large state. */
+  stateTransfers(): readonly StateTransferStatus[] {
+    const { system, tuning } = this.#settings
+    return this.#network.streams.transfers.statuses(system.now(), tuning.streamTimeoutMs, ({ peer, isInbound }) =>
+      isInbound ? (this.#machine?.memberCount() ?? 1) > 1 : this.#isLive(peer),
+    )
+  }
+
+  /** @internal Whether a connection has been accepted that may come from a joining member. */
+  get mayBeJoined(): boolean {
+    return this.#network.streams.transfers.hasPendingRequest
+  }
+
+  /** @internal Sets the callback for {@link sendNotice}. The bytes are borrowed, and the callback must not throw. */
+  onNotice(callback: (from: string, notice: Uint8Array) => void): void {
+    this.#network.onNotice = (from, to, notice) => {
+      if (to === this.name && this.#machine && !this.#closing) callback(from, notice)
+    }
+  }
+
+  /** @internal See {@link Network.hasMetFarClock}. */
+  get hasMetFarClock(): boolean {
+    return this.#network.hasMetFarClock
+  }
+
+  get name(): string {
+    return this.#settings.name
+  }
+
+  /** The advertised address, as `ip:port`. */
+  get address(): string {
+    if (!this.#listening) throw notStarted()
+    return this.#listening.advertised
+  }
+
+  /**
+   * The port range from which the transport chose its port, if any. {@link join} then also contacts that range on this
+   * host.
+   */
+  get portRange(): PortRange | undefined {
+    return this.#rangeJoiner?.range
+  }
+
+  /**
+   * The encryption keys, which can be changed at any time. Traffic is unencrypted while the keyring is empty; adding
+   * the first key enables encryption.
+   */
+  get keyring(): Keyring {
+    return this.#settings.encryption.keyring
+  }
+
+  /** The cluster label, or an empty string if there is none. */
+  get label(): string {
+    return this.#settings.label
+  }
+
+  /** The cluster's encryption settings. The object reflects later key changes. */
+  get encryption(): Encryption {
+    return this.#settings.encryption
+  }
+
+  /** The local member. */
+  get self(): Member {
+    return this.#running().self
+  }
+
+  /** Returns a snapshot of every known member, including dead and left members until they are reaped. */
+  members(): readonly Member[] {
+    return this.#machine?.members() ?? []
+  }
+
+  /** Returns a snapshot of the named member, or `undefined` if it is unknown. */
+  member(name: string): Member | undefined {
+    return this.#machine?.member(name)
+  }
+
+  /** Returns the known problems that keep peers from seeing this member and need an operator's attention. */
+  problems(): readonly MemberProblem[] {
+    const declined = this.#machine?.dskitGroups.declined(this.#settings.system.now())
+    const split = declined ? declinedProblem(declined) : this.#isolation.problem
+    return [this.#advertised?.problem, this.#nameConflict.problem, split].filter((problem) => problem !== undefined)
+  }
+
+  /** The largest payload that {@link send} accepts with `reliable: false`. */
+  get maxPacketPayloadBytes(): number {
+    return this.#running().maxPacketPayloadBytes
+  }
+  /** Lifeguard's local health score. 0 is healthy; higher values mean that this member is degraded. */
+  get healthScore(): number {
+    return this.#machine?.healthScore ?? 0
+  }
+
+  /** Returns the depth of the gossip queue for each broadcast class. */
+  queueDepths(): ReturnType<Machine['queueDepths']> {
+    return this.#running().queueDepths()
+  }
+
+  /**
+   * Performs one push/pull with every address of every seed. Resolves with the result for each seed, even if the signal
+   * aborts after a seed was joined.
+   *
+   * Seeds are remembered. While a seed is not among the live members, it is resolved and retried: frequently at first,
+   * then every `tuning.rejoin.intervalMs`.
+   *
+   * Rejects with `LEFT`, `CLOSED`, or `ABORTED` if the signal aborts before the first reply.
+   */
+  join(
+    seeds: readonly string[],
+    options: SignalOption & {
+      /** @internal Set for a background join, which must not connect groups of dskit members that should stay apart. */
+      readonly isAutomatic?: boolean
+      /** @internal Set for a background join that merely repeats an earlier one. */
+      readonly isRetry?: boolean
+      /** @internal Whether the join may end without the addresses that accept no connection. */
+      readonly areEnough?: SilentAddresses['areEnough']
+    } = {},
+  ): Promise<JoinResult> {
+    return this.#call(() => {
+      const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
+      return this.#join(seedList(seeds), options.signal, purpose, options.areEnough)
+    })
+  }
+
+  /** @internal Tries the seeds once more if this member has lost all of them, or all its peers. */
+  async joinLast(signal: AbortSignal): Promise<void> {
+    const machine = this.#machine
+    if (!this.hasJoined || !machine) return
+    if (machine.table.liveCount !== 1 && !machine.hasLostSeed(this.#settings.system.now())) return
+    const lookups = this.#seeds.lookUpAll().map(async (lookup) => this.#retryAddresses(await lookup))
+    await joinAny(lookups, (address) => this.#contact(address, signal, 'last'))
+  }
+
+  /**
+   * Performs a push/pull with a live member immediately, and resolves with whether it replied. Rejects with `ABORTED`,
+   * `LEFT` or `CLOSED`.
+   */
+  exchangeWith(name: string, { signal }: SignalOption = {}): Promise<boolean> {
+    return this.#call(async (machine) => {
+      const member = machine.member(name)
+      const isLive = member?.status === 'alive' || member?.status === 'suspect'
+      return isLive && (await this.#contact(member.address, signal)).ok
+    })
+  }
+
+  /** @internal Like {@link exchangeWith}, for a member that has left. */
+  async exchangeAfterLeave(name: string): Promise<boolean> {
+    const member = this.#running().member(name)
+    if (member === undefined) return false
+    const command = { kind: 'join', addresses: [member.address], isExchangeOnly: true } as const
+    return (await this.#calls.ask(command, undefined)).seeds[0]!.ok
+  }
+
+  /**
+   * Sets the callback for gossip reporting that the member `by` declared this member dead. Replaces any previous
+   * callback. The callback must not throw.
+   */
+  onDeclaredDead(callback: (by: string, incarnation: number) => void): void {
+    this.#onDeclaredDead = callback
+  }
+
+  /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
+  events({ signal }: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
+    return this.#listeners.stream(signal)
+  }
+
+  /** Adds a listener for user messages or membership events. Errors thrown by a listener are logged and counted. */
+  on(type: 'message', listener: (message: Message) => void): this
+  on(type: 'member', listener: (event: MemberEvent) => void): this
+  on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): this {
+    this.#listeners.add(type, listener)
+    return this
+  }
+
+  /** Removes a listener. */
+  off(type: 'message', listener: (message: Message) => void): this
+  off(type: 'member', listener: (event: MemberEvent) => void): this
+  off<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): this {
+    this.#listeners.remove(type, listener)
+    return this
+  }
+
+  /**
+   * Sends bytes to the named member over a stream, or as a single packet with `reliable: false`. Resolves once the data
+   * has been handed to the operating system. Rejects with `UNKNOWN_MEMBER`, `TOO_LARGE`, `EMPTY`, `SEND_FAILED` or
+   * `ABORTED`.
+   */
+  send(
+    to: string | Pick<Member, 'name'>,
+    payload: Uint8Array,
+    { reliable = true, signal }: SignalOption & { readonly reliable?: boolean | undefined } = {},
+  ): Promise<void> {
+    return this.#call(async () => {
+      const name = memberName(to)
+      const own = bytes(payload, 'payload').slice()
+      // Peers silently drop an empty or oversized stream message, so both are rejected here.
+      if (reliable && own.length === 0) throw new MemberlistError('EMPTY', 'cannot send an empty message')
+      if (reliable) payloadWithin(own, MAX_STREAM_USER_BYTES)
+      const { result, reason } = await this.#calls.ask({ kind: 'send', to: name, payload: own, reliable }, signal)
+      if (result === 'sent') return
+      const codes = { 'unknown-member': 'UNKNOWN_MEMBER', 'too-large': 'TOO_LARGE', failed: 'SEND_FAILED' } as const
+      throw new MemberlistError(codes[result], reason ?? `sending to ${name} failed`)
+    })
+  }
+
+  /**
+   * Queues `count` messages for the `message` listeners, in order with membership events.
+   *
+   * @param sizeBytes Total size of the messages.
+   * @param next Decodes one message when it is due. Returns `undefined` to skip it. Must not throw.
+   */
+  deliver(count: number, sizeBytes: number, next: () => Message | undefined): void {
+    this.#listeners.deliver(count, sizeBytes, next)
+  }
+
+  /**
+   * Calls an application listener. Exceptions and rejections are logged and counted, as for listeners added with
+   * {@link on}.
+   */
+  callListener<Event>(listener: (event: Event) => void, event: Event): void {
+    callGuarded(listener, event, (error) => this.#listeners.failed(error))
+  }
+
+  /** Whether any events or messages are queued for listeners. */
+  get hasPendingEvents(): boolean {
+    return this.#listeners.hasPending
+  }
+
+  /** Total size of the messages queued for listeners. */
+  get pendingMessageBytes(): number {
+    return this.#listeners.pendingBytes
+  }
+
+  /** Calls `callback` after all queued events and messages have been delivered, or immediately if there are none. */
+  inTurn(callback: () => void): void {
+    this.#listeners.afterNotifications(callback)
+  }
+
+  /**
+   * Best-effort gossip that may miss members, without an error. The bytes go to at most
+   * `retransmitMultiplier × ceil(log10(n + 1))` of the `n` members. Recipients do not forward them. A
+   * newer broadcast replaces a queued one with the same key. When the queue is full, the most transmitted broadcast is
+   * dropped and counted as `broadcast-queue-full`. Throws `TOO_LARGE`, `NOT_STARTED` or `CLOSED`.
+   */
+  broadcast(key: string, payload: Uint8Array): void {
+    this.#running()
+    const own = payloadWithin(payload, MAX_STREAM_USER_BYTES).slice()
+    const onFinished = (end: BroadcastEnd): void => {
+      if (end === 'pruned') this.#counters.drops.add('broadcast-queue-full')
+    }
+    this.#input({ kind: 'broadcast', item: { key, names: [], version: 0, class: 'user', payload: own, onFinished } })
+  }
+
+  /**
+   * Announces new metadata. If none is passed, uses the delegates' `meta`, or else announces the current metadata
+   * again. The change applies locally at once; the promise reports how far gossip got within `timeoutMs` (default 10
+   * s). Rejects with `META_TOO_LONG`, `INCARNATION_EXHAUSTED`, `LEFT` or `ABORTED`.
+   */
+  updateMeta(
+    meta?: Uint8Array,
+    { timeoutMs = DEFAULT_META_TIMEOUT_MS, signal }: WaitOptions = {},
+  ): Promise<SpreadResult> {
+    return this.#call(async (machine) => {
+      const next = meta === undefined ? (this.#listeners.delegates.meta() ?? machine.self.meta) : bytes(meta, 'meta')
+      return (await this.#calls.ask({ kind: 'update-meta', meta: next, timeoutMs }, signal)).result
+    })
+  }
+
+  /**
+   * Pings a member directly and resolves with the round-trip time in milliseconds. Rejects with `UNKNOWN_MEMBER` or
+   * `NO_ANSWER`.
+   */
+  ping(name: string, { signal }: SignalOption = {}): Promise<number> {
+    return this.#call(async (machine) => {
+      const address = machine.member(name)?.address
+      if (!address) throw new MemberlistError('UNKNOWN_MEMBER', `no member is named ${name}`)
+      const { result, rttMs = 0 } = await this.#calls.ask({ kind: 'ping', node: name, address }, signal)
+      if (result !== 'answered') throw new MemberlistError('NO_ANSWER', `${name} did not answer`)
+      return rttMs
+    })
+  }
+
+  /**
+   * Opens a persistent stream to a live member and sends it `hello` (1 to 64 bytes). Resolves with `undefined` if the
+   * member declines or supports only memberlist's protocol. Rejects with `UNKNOWN_MEMBER`, `CONNECT_FAILED` or
+   * `ABORTED`.
+   */
+  connect(name: string, hello: Uint8Array, { signal }: SignalOption = {}): Promise<MemberConnection | undefined> {
+    return this.#call(() => this.#calls.during(this.#connections.open(name, hello, signal)))
+  }
+
+  /** Starts accepting persistent streams from other members. */
+  acceptConnections(handler: ConnectionHandler): void {
+    this.#connections.accept(handler)
+  }
+
+  /**
+   * Reports probe and dial results to `monitor`, and its list of broken links to observers. Failure detection is not
+   * affected.
+   */
+  monitorLinks(monitor: LinkMonitor): void {
+    this.#network.links = new LinkHints(monitor)
+  }
+
+  /**
+   * Offers every packet for a live member to `carrier` before falling back to the transport. Has no effect and returns
+   * `undefined` unless the transport opens a connection per packet.
+   */
+  carryPackets(carrier: PacketCarrier): PacketEndpoint | undefined {
+    const { transport, tuning } = this.#settings
+    if (!transport.carriedPackets) return undefined
+    const member: CarryingMember = {
+      transport,
+      probeTimeoutMs: tuning.probe.timeoutMs,
+      memberCount: () => this.#machine?.memberCount() ?? 1,
+      // The process may exit right after its leave message, and only the transport finishes its writes when it closes.
+      recipientAt: (address) => (this.#machine?.hasLeft ? undefined : this.#solePeerAt(address)),
+      onPacket: (from, packet) => this.#network.onPacket(from, packet),
+    }
+    this.#network.carried = new CarriedPackets(carrier, member, transport.carriedPackets)
+    return this.#network.carried
+  }
+
+  /**
+   * Announces a graceful leave, so that peers record this member as left rather than failed. Resolves when the
+   * announcement has been gossiped, when there are no other members, or after `timeoutMs` (default 20 s); the member
+   * has left in every case. A second call waits for the same announcement. The member keeps listening and replying
+   * until `close`, and can return with `rejoin`.
+   */
+  leave({ timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal }: WaitOptions = {}): Promise<SpreadResult> {
+    return this.#call(async () => (await this.#calls.ask({ kind: 'leave', timeoutMs }, signal)).result)
+  }
+
+  /**
+   * Rejoins after `leave` with a higher incarnation, so that peers accept the member immediately. Rejects with
+   * `NOT_LEFT` or `INCARNATION_EXHAUSTED`.
+   */
+  rejoin({ signal }: SignalOption = {}): Promise<void> {
+    return this.#call(async () => {
+      const { result } = await this.#calls.ask({ kind: 'rejoin' }, signal)
+      if (result === 'not-left') throw new MemberlistError('NOT_LEFT', 'this member has not left')
+    })
+  }
+
+  /** Stops without notifying peers. Idempotent. Resolves when all timers are cancelled and all sockets are closed. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** Returns cumulative counters and current gauges. */
+  metrics(): MemberlistMetrics {
+    return this.#counters.snapshot(this.#machine)
+  }
+
+  async #start(): Promise<void> {
+    const { system, transport, logger, tuning, policy, waitingPackets, warnings, initialIncarnation } = this.#settings
+    const network = this.#network
+    for (const [message, code] of warnings) logger?.warn(message, { code })
+    this.#listeners.delegates.attach({
+      ...delegateHost(() => this.#machine, this.#input, this.name),
+      isReceivingState: () => network.streams.isReceivingState,
+      dskitMembers: transport.carriedPackets && (() => this.#machine?.dskitGroups.servers() ?? []),
+    })
+    const meta = this.#listeners.delegates.meta() ?? this.#settings.meta
+    const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
+    const incarnation = this.#incarnations ? await this.#calls.during(this.#incarnations.first(floor)) : floor
+    if (this.#closing) throw closed()
+    // Packets that arrive before the state machine exists are dropped, which the protocol treats as ordinary packet
+    // loss.
+    this.#ownsTransport = true
+    const listening = await transport.listen(network).catch((error: unknown) => {
+      this.#ownsTransport = false
+      throw error
+    })
+    if (this.#closing) throw closed()
+    this.#listening = listening
+    network.identify(this.#settings.name, listening.advertised)
+    this.#isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
+    this.#advertised = new AdvertisedAddress(listening.advertised, system, logger, this.#settings.isPartOfNode)
+    if (listening.portRange) {
+      const member = {
+        address: listening.advertised,
+        isOwnEndpoint: this.#isOwnEndpoint,
+        isLivePeer: (address: string) => this.#livePeerAt(address) !== undefined,
+        contact: (address: string) => this.#contact(address),
+      }
+      this.#rangeJoiner = new PortRangeJoiner(listening.portRange, member, system)
+    }
+    const machine = this.#makeMachine(listening, incarnation, meta)
+    this.#machine = machine
+    const host = {
+      perform: (effect: Effect) => this.#perform(effect),
+      get activity() {
+        return network.activity
+      },
+      get receivedBytes() {
+        return network.receivedBytes
+      },
+      get hasBacklog() {
+        return transport.hasBacklog?.() ?? false
+      },
+    }
+    const watcher = {
+      fault: (error: unknown, input: Input) => {
+        this.#listeners.fault(error, input.kind)
+        this.#calls.fail(input, error)
+      },
+      overload: () => this.#counters.drops.add('overload'),
+      lag: (lagMs: number) => {
+        this.#counters.late(lagMs)
+        if (lagMs >= MIN_PAUSE_MS) this.#resumedAtMs = system.now()
+      },
+    }
+    this.#driver = new MembershipDriver(machine, host, system, tuning.probe.timeoutMs, watcher, {
+      drainsBeforeVerdicts: policy.lagAwareness,
+      waitingPackets,
+    })
+    this.#input({ kind: 'start' })
+    this.#incarnations?.follow(() => machine.self.incarnation)
+    this.#listeners.open()
+  }
+
+  #makeMachine(listening: Listening, initialIncarnation: number, meta: Uint8Array): Machine {
+    const { name, transport, tuning, encryption, versions, allowed, policy } = this.#settings
+    const { routing, mapsAddress, system, packetSizeBytes } = this.#settings
+    const { delegates } = this.#listeners
+    const { ip, port } = parseAddress(listening.advertised)!
+    const budgetBytes = transport.packetBudgetBytes
+    return new Machine({
+      self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions },
+      bindPort: parseAddress(listening.bound)!.port,
+      isOwnEndpoint: (endpoint) => this.#isOwnEndpoint(endpoint),
+      tuning,
+      packet: { budgetBytes, fillBytes: packetSizeBytes, overheadBytes: () => this.#network.overheadBytes },
+      ...(allowed.isEmpty ? {} : { isAllowed: (ip: Uint8Array) => allowed.contains(ip) }),
+      isAuthenticated: () => encryption.keyring.size > 0 && encryption.verifyIncoming !== false,
+      initialIncarnation,
+      wallOffsetMs: () => system.wallNow() - system.now(),
+      random: () => system.random(),
+      localState: (join, recipient) => delegates.localState(join, recipient),
+      isDskitTransport: transport.carriedPackets !== undefined,
+      policy,
+      ...(routing ? { routing } : {}),
+      hooks: delegates.hooks(Math.min(MAX_PING_PAYLOAD_BYTES, budgetBytes >> 1)),
+    })
+  }
+
+  /**
+   * Runs a call against the running state machine. The caller may ignore the promise without causing an unhandled
+   * rejection.
+   */
+  #call<T>(ask: (machine: Machine) => Promise<T>): Promise<T> {
+    return droppable((async () => ask(this.#running()))())
+  }
+
+  #join(
+    seeds: readonly string[],
+    signal: AbortSignal | undefined,
+    purpose: JoinPurpose | undefined,
+    areEnough?: SilentAddresses['areEnough'],
+  ): Promise<JoinResult> {
+    const isDialling = (address: string): boolean => this.#network.streams.isDialling(address)
+    this.#seeds.remember(seeds)
+    const host = {
+      resolver: this.#resolver,
+      defaultPort: this.#seedPort,
+      resolved: (seed: string, addresses: readonly string[]) => this.#seeds.resolved(seed, addresses),
+      contact: (address: string) => this.#contact(address, signal, purpose),
+      isTransferringState: (address: string) => this.#network.streams.isTransferringState(address),
+      silent: areEnough && { timers: this.#settings.system, isDialling, areEnough },
+    }
+    return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
+  }
+
+  async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {
+    this.#running()
+    if (this.#advertised?.isOutOfReachFrom(address))
+      return { address, ok: false, reason: `${address} was not contacted: ${this.#advertised.loopbackProblem}` }
+    return (await this.#calls.ask({ kind: 'join', addresses: [address], purpose }, signal)).seeds[0]!
+  }
+
+  #retryAddresses(addresses: readonly string[]): readonly string[] {
+    const retried = this.#rangeJoiner?.retryAddresses(addresses) ?? addresses
+    return retried.filter((address) => !this.#advertised?.isOutOfReachFrom(address))
+  }
+
+  /** The default port for seeds that do not specify one. */
+  get #seedPort(): number {
+    return this.#settings.seedPort ?? this.portRange?.first ?? parseAddress(this.#listening!.bound)!.port
+  }
+
+  /** Returns whether a seed from an earlier join resolves to at least one other live member. */
+  isSeedAlive(seed: string): boolean {
+    const addresses = this.#seeds.addressesOf(seed).flatMap((address) => this.#rangeJoiner?.peersAt(address) ?? address)
+    return addresses.some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))
+  }
+
+  /**
+   * Returns whether this member has received the state of a seed's cluster, even if the join with that seed failed: a
+   * retry may have succeeded since, or the seed may have joined this member.
+   */
+  hasJoinedSeed(seed: string): boolean {
+    const machine = this.#machine
+    if (!machine?.hasJoined) return false
+    return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
+  }
+
+  /** @internal Whether this member has received the state of another one, and no other address may have its name. */
+  get hasJoined(): boolean {
+    return this.#machine?.hasJoined ?? false
+  }
+
+  /** @internal Whether a member has answered a join, and its application state has yet to arrive. */
+  get isFetchingState(): boolean {
+    return this.#machine !== undefined && (this.#machine.isFetchingState || this.#network.streams.isReceivingState)
+  }
+
+  /** @internal Whether a seed leads to this member through a loopback alias that it does not advertise. */
+  isLoopbackAlias(seed: string): boolean {
+    const aliases = this.#settings.system.loopbackAliases?.() ?? []
+    const isAlias = (address: string): boolean =>
+      address !== this.address && this.#isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
+    return this.#seeds.addressesOf(seed).some(isAlias)
+  }
+
+  /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */
+  get hasPendingMoves(): boolean {
+    return this.#machine?.hasPendingMoves ?? false
+  }
+
+  /** @internal Resolves when {@link hasPendingMoves} is false, or the signal aborts. */
+  async finishMoves(signal: AbortSignal): Promise<void> {
+    const { system, tuning } = this.#settings
+    while (this.hasPendingMoves && !signal.aborted) await pause(system, tuning.probe.timeoutMs / 10, signal)
+  }
+
+  /** Returns whether an address belongs to a live peer or to the local member. */
+  #isLive(address: string): boolean {
+    return this.#machine !== undefined && (this.#livePeerAt(address) !== undefined || this.#isOwnEndpoint(address))
+  }
+
+  /** Returns the name of the live peer at an address, if any. */
+  #livePeerAt(address: string): string | undefined {
+    const table = this.#machine?.table
+    if (!table) return undefined
+    const peer = table.findEndpoint(address)
+    return peer !== NO_PEER && isLivePeer(table, peer) ? table.name(peer) : undefined
+  }
+
+  /** Like `#livePeerAt`, unless several live members advertise the address: only the transport reaches its holder. */
+  #solePeerAt(address: string): string | undefined {
+    const table = this.#machine?.table
+    const name = this.#livePeerAt(address)
+    if (!table || name === undefined) return undefined
+    const other = table.findEndpoint(address, table.find(name))
+    return other !== NO_PEER && isLive(table, other) ? undefined : name
+  }
+
+  async #close(): Promise<void> {
+    // Closing during startup must not turn the failed start into an unhandled rejection.
+    if (this.#starting) droppable(this.#starting)
+    this.#input({ kind: 'stop' })
+    this.#driver?.stop()
+    this.#network.streams.stop()
+    this.#connections.stop()
+    this.#seeds.stop()
+    this.#resolver.cancel()
+    this.#mergeDecisions.stop()
+    // Flush notifications first, because calls that already have an outcome are queued after them.
+    this.#listeners.end()
+    this.#calls.end(closed())
+    this.#isolation.end()
+    await Promise.all([this.#incarnations?.close(), this.#ownsTransport ? this.#settings.transport.close() : undefined])
+  }
+
+  #checkIsolation({ type }: MemberEvent): void {
+    const { table } = this.#machine!
+    if (table.liveCount > 1 || table.status(table.selfIndex) === 'left') this.#isolation.end()
+    else if (type === 'fail') void this.#isolation.begin()
+  }
+
+  #perform(effect: Effect): void {
+    switch (effect.kind) {
+      case 'send-packet':
+        return this.#network.send(effect)
+      case 'open-stream':
+        return this.#network.streams.open(effect)
+      case 'close-stream':
+        return this.#network.streams.close(effect)
+      case 'event':
+        // A failed probe may be caused by a problem with this host's own address.
+        if (effect.event.evidence.probe) this.#advertised?.check()
+        if (this.#settings.transport.carriedPackets) this.#checkIsolation(effect.event)
+        return this.#listeners.event(effect.event)
+      case 'clusters-merged':
+        return this.#listeners.clustersMerged(effect.other)
+      case 'declared-dead':
+        return this.#listeners.afterNotifications(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
+      case 'reach':
+        return this.#advertised?.changed(effect.reach)
+      case 'name-in-use':
+        if (effect.name === this.name) this.#nameConflict.shared(effect)
+        return this.#listeners.nameInUse(effect)
+      case 'user-message':
+        return this.#listeners.message(effect.payload, effect.source)
+      case 'remote-state':
+        return this.#listeners.delegates.remoteState(effect.state, effect.join, effect.source)
+      case 'rejoin-declined': {
+        const { message, code } = declinedProblem(effect)
+        return this.#settings.logger?.warn(message, { code })
+      }
+      case 'ping-complete':
+        return this.#listeners.pinged(effect.member, effect.rttMs, effect.payload)
+      case 'merge-ask':
+        return this.#mergeDecisions.ask(effect.ask, effect.members, effect.from)
+      case 'settle':
+        return this.#listeners.afterNotifications(() => this.#calls.settle(effect.request, effect.outcome))
+      case 'ignored':
+        if (effect.claim && effect.from) this.#listeners.incarnationTooHigh(effect.claim, effect.from)
+        return this.#counters.ignored.add(effect.reason, effect.times)
+      case 'health':
+        if (effect.score > 0) this.#settings.logger?.debug('local health changed', { score: effect.score })
+    }
+  }
+
+  /** Returns the state machine. Throws `NOT_STARTED` or `CLOSED`. */
+  #running(): Machine {
+    if (this.#closing) throw closed()
+    if (!this.#machine) throw notStarted()
+    return this.#machine
+  }
+}

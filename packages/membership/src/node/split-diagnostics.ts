@@ -1,0 +1,55 @@
+/** Describes splits of a dskit cluster that need an operator's attention. */
+import type { ProblemLogger } from '@hearsay/runtime'
+import { detached, pause } from '@hearsay/runtime/internal'
+import type { MemberProblem } from '../io/self-diagnostics.ts'
+import type { NodeSystem } from '../io/system.ts'
+import type { DeclinedRejoin } from '../sync/dskit-groups.ts'
+
+/** Time from the failure of the last peer until a member reports that it is cut off. */
+const ISOLATED_AFTER_MS = 120_000
+
+const reasons: Readonly<Record<DeclinedRejoin['reason'], string>> = {
+  unrelated: 'are not known to have been part of this cluster, and joining them would merge the rings of both',
+  expired:
+    'have been apart from this cluster for longer than tombstones last, and joining them could revive removed instances',
+}
+
+export const declinedProblem = ({ address, reason }: DeclinedRejoin): MemberProblem => ({
+  code: 'HEARSAY_REJOIN_DECLINED',
+  message:
+    `did not reconnect to ${address}: its servers ${reasons[reason]}; restart the members of one group, ` +
+    'or set rejoinEveryMs (-memberlist.rejoin-interval) to join the seeds regardless',
+})
+
+/** Reports a member whose last peer has failed, and that has found no other since. */
+export class Isolation {
+  problem: MemberProblem | undefined
+  readonly #system: NodeSystem
+  readonly #logger: ProblemLogger | undefined
+  #ended: AbortController | undefined
+
+  constructor(system: NodeSystem, logger: ProblemLogger | undefined) {
+    this.#system = system
+    this.#logger = logger
+  }
+
+  async begin(): Promise<void> {
+    if (this.#ended) return
+    this.#ended = new AbortController()
+    const { signal } = this.#ended
+    await pause(this.#system, ISOLATED_AFTER_MS, signal, false)
+    if (signal.aborted) return
+    this.problem = {
+      code: 'HEARSAY_MEMBER_ISOLATED',
+      message:
+        'all other members have been unreachable for over two minutes; check the network, and that the seeds (join, -memberlist.join) lead to running members',
+    }
+    this.#logger?.warn(this.problem.message, { code: this.problem.code })
+  }
+
+  end(): void {
+    detached(() => this.#ended?.abort())
+    this.#ended = undefined
+    this.problem = undefined
+  }
+}

@@ -1,0 +1,174 @@
+/** The options of the state machine, and the context that its components share. */
+import { given, type Some } from '@hearsay/runtime'
+import { formatAddress, type Ping, type Versions } from '@hearsay/wire'
+import { nameAt, type PeerRecord, type PeerTable } from '../contract/members.ts'
+import { completePolicy, noResearch, type Policy, type Research } from '../contract/policy.ts'
+import type { Tuning } from '../contract/tuning.ts'
+import { BroadcastQueue } from '../dissemination/broadcast-queue.ts'
+import { Outbox, type PacketSpace, type Routing } from '../dissemination/gossip.ts'
+import type { MachineHooks, StateRecipient } from '../io/delegates.ts'
+import { Deadlines } from '../table/deadlines.ts'
+import { PeerColumns } from '../table/member-table.ts'
+import { Reachability } from './reachability.ts'
+import { LocalHealth, Suspicions } from './suspicion.ts'
+
+/** Options of the state machine. */
+export interface MachineOptions {
+  readonly self: {
+    readonly name: string
+    /** The local IP address, 4 or 16 bytes. Keep the same form for as long as the name is in use. */
+    readonly address: Uint8Array
+    readonly port: number
+    readonly meta: Uint8Array
+    readonly versions: Versions
+  }
+  /** The port that replaces port 0 in a message. Default: the port of the local member. */
+  readonly bindPort?: number | undefined
+  /** Returns whether a canonical `ip:port` is another address of the local member. Default: none is. */
+  readonly isOwnEndpoint?: ((endpoint: string) => boolean) | undefined
+  /**
+   * Returns whether a 4-byte or 16-byte address is allowed as a member's address or as the source of an alive message.
+   * Default: all are.
+   */
+  readonly isAllowed?: ((ip: Uint8Array) => boolean) | undefined
+  /**
+   * Returns whether received messages are authenticated. Called every time, since keys can change. Default: they are
+   * not.
+   */
+  readonly isAuthenticated?: (() => boolean) | undefined
+  readonly tuning: Tuning
+  readonly packet: PacketSpace
+  readonly initialIncarnation: number
+  /** Unix time minus the monotonic time of the inputs, in milliseconds. Default 0. */
+  readonly wallOffsetMs?: (() => number) | undefined
+  /** Returns a uniformly distributed number in [0, 1). */
+  readonly random: () => number
+  /** Returns the application state. Called whenever a push/pull is sent. */
+  readonly localState: (join: boolean, recipient?: StateRecipient) => Uint8Array
+  /** @internal Whether the Go members of this cluster are dskit's. Default false. */
+  readonly isDskitTransport?: boolean
+  readonly hooks?: MachineHooks | undefined
+  /** Limits the targets of gossip and periodic push/pulls. Default: all members. */
+  readonly routing?: Routing | undefined
+  readonly policy?: Some<Policy> | undefined
+  /** Protocol variants, used only in experiments. */
+  readonly research?: Some<Research> | undefined
+  /** Creates the member table, which must contain the local member. Default: {@link PeerColumns}. */
+  readonly table?: ((self: PeerRecord) => PeerTable) | undefined
+  /**
+   * Whether to announce the local member at the start. Pass false if the other members in the table already know it.
+   * Default true.
+   */
+  readonly announce?: boolean | undefined
+}
+
+/** The immutable properties of the local member. */
+export type Identity = Omit<MachineOptions['self'], 'meta'>
+
+/** The state and services shared by the components of a state machine. */
+export interface Context {
+  readonly tuning: Tuning
+  readonly policy: Policy
+  readonly research: Research
+  readonly random: () => number
+  /** Unix time minus monotonic time, in milliseconds. */
+  readonly wallOffsetMs: () => number
+  readonly table: PeerTable
+  readonly self: Identity
+  /** Returns whether a canonical `ip:port` endpoint belongs to the local member. */
+  isOwnEndpoint(endpoint: string): boolean
+  /** The port that replaces port 0 in a message. */
+  readonly bindPort: number
+  /** Returns whether an address is allowed in the cluster. Unset if all addresses are allowed. */
+  readonly isAllowed: ((ip: Uint8Array) => boolean) | undefined
+  isAuthenticated(): boolean
+  readonly routing: Routing | undefined
+  /** Whether to emit `ping-complete` effects for acknowledged probes. */
+  readonly tellsPings: boolean
+  /** Returns whether application state can be omitted from periodic push/pulls with the member at an endpoint. */
+  keepsUp(endpoint: string): boolean
+  /** Returns whether a join exchanges application state with every seed instead of one seed per cluster. */
+  needsState(): boolean
+  onServerJoin(): void
+  /** How long the tombstones of dskit's rings last. */
+  readonly tombstoneLifetimeMs: number
+  readonly isDskitTransport: boolean
+  readonly queue: BroadcastQueue
+  readonly out: Outbox
+  readonly health: LocalHealth
+  readonly reachability: Reachability
+  readonly suspicions: Suspicions
+  readonly deadlines: Deadlines
+  /** Returns a sequence number that has not been used recently. */
+  nextSeqNo(): number
+  /** Allocates the ID of a new outbound stream. */
+  nextExchange(): number
+  /** Creates a ping from the local member. */
+  ping(node: string, seqNo: number): Ping
+}
+
+export function makeContext(options: MachineOptions): Context {
+  const { tuning, random } = options
+  const { name, port, versions } = options.self
+  const address = options.self.address.slice()
+  const endpoint = formatAddress(address, port)
+  const incarnation = options.initialIncarnation
+  const own: PeerRecord = {
+    ...options.self,
+    address,
+    incarnation,
+    evidence: incarnation,
+    status: 'alive',
+    statusSinceMs: 0,
+  }
+  const table = options.table?.(own) ?? new PeerColumns(own)
+  const queue = new BroadcastQueue()
+  const research = options.research ? { ...noResearch, ...given(options.research) } : noResearch
+  const policy = completePolicy(options.policy)
+  const deadlines = new Deadlines()
+  // Start at a random value so that an attacker cannot guess sequence numbers. It is kept signed so that the engine
+  // stores it unboxed.
+  let seqNo = Math.floor(random() * 2 ** 32) | 0
+  let exchange = 0
+  const out = new Outbox(options.packet, table, queue, tuning.gossip, policy)
+  // The fields used by every ping come first, so that they occupy few cache lines.
+  return {
+    out,
+    table,
+    queue,
+    deadlines,
+    self: { name, address, port, versions },
+    policy,
+    tuning,
+    research,
+    health: new LocalHealth(tuning.probe.awarenessMaxMultiplier, research.localHealth),
+    reachability: new Reachability(out, tuning.probe.intervalMs),
+    nextSeqNo: () => {
+      seqNo = (seqNo + 1) | 0
+      return seqNo >>> 0
+    },
+    ping: (node, number) => ({
+      type: 'ping',
+      seqNo: number,
+      node,
+      sourceAddress: address,
+      sourcePort: port,
+      sourceNode: name,
+    }),
+    random,
+    wallOffsetMs: options.wallOffsetMs ?? (() => 0),
+    suspicions: new Suspicions(policy.hearings, deadlines),
+    tellsPings: options.hooks?.tellsPings ?? false,
+    keepsUp: (to) => options.hooks?.keepsUp?.(nameAt(table, to) ?? '') ?? false,
+    isDskitTransport: options.isDskitTransport ?? false,
+    onServerJoin: () => options.hooks?.onServerJoin?.(),
+    tombstoneLifetimeMs: options.hooks?.tombstoneLifetimeMs ?? 5 * 60_000,
+    needsState: () => options.hooks?.needsState?.() ?? false,
+    bindPort: options.bindPort ?? port,
+    isOwnEndpoint: (asked) => asked === endpoint || options.isOwnEndpoint?.(asked) === true,
+    isAllowed: options.isAllowed,
+    isAuthenticated: options.isAuthenticated ?? (() => false),
+    routing: options.routing,
+    nextExchange: () => ++exchange,
+  }
+}

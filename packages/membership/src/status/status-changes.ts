@@ -1,0 +1,660 @@
+/**
+ * Applies alive, suspect and dead messages: updates the member's record, rebroadcasts the message and notifies the
+ * application. The messages come from gossip, push/pulls and the local failure detector.
+ */
+import {
+  type Alive,
+  type Dead,
+  formatAddress,
+  type NodeState,
+  nameSize,
+  Part,
+  type Suspect,
+  type Versions,
+} from '@hearsay/wire'
+import { startedAtMs } from '../contract/clock-incarnation.ts'
+import {
+  type Evidence,
+  type FailedProbe,
+  indices,
+  isAlivePeer,
+  isLive,
+  type Member,
+  type MemberStatus,
+  memberOf,
+  NO_PEER,
+  type PeerIndex,
+  type PeerTable,
+} from '../contract/members.ts'
+import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from '../contract/tuning.ts'
+import { pickPeers } from '../dissemination/gossip.ts'
+import { sameVersions } from '../table/member-table.ts'
+import type { ClusterMerges } from './cluster-merges.ts'
+import type { Context } from './context.ts'
+import type { LocalMember } from './local-member.ts'
+import { type AddressChanges, NameClaims, type PreviousAddress, reportNameConflict } from './name-conflict.ts'
+import { deadMessageOf, type Reaper } from './reaping.ts'
+import { hasIgnoredProbe, lacksConfirmers, Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
+
+type Source = Evidence['source']
+
+/** The state machine components that {@link StatusChanges} depends on. */
+export interface StatusChangeParts {
+  readonly localMember: LocalMember
+  readonly reaper: Reaper
+  readonly addressChanges: AddressChanges
+  readonly previousAddress: PreviousAddress
+  readonly clusterMerges: ClusterMerges
+  /**
+   * Returns whether a member has failed and is a candidate for reconnection. Its record may already have been reaped.
+   */
+  readonly isLost: (name: string) => boolean
+  /** Called before a member is marked as dead or left. */
+  readonly beforeDeparture: (peer: PeerIndex, now: number) => void
+  /** Called when a member becomes suspect. */
+  readonly onSuspected: (peer: PeerIndex, now: number) => void
+  /** Called when a member is declared dead. */
+  readonly onFailed: (peer: PeerIndex, now: number) => void
+  /** Schedules an early probe of a member whose name or address was announced by another member. */
+  readonly probeSoon: (peer: PeerIndex, now: number) => void
+  /** The application's veto on alive messages. */
+  readonly mayJoin: ((candidate: Member) => boolean) | undefined
+}
+
+const noBytes = new Uint8Array(0)
+
+/**
+ * Returns the effective port for a port in a message. Port 0 means the local port, as does every port in protocol
+ * version 1.
+ */
+export const portOf = ({ bindPort, self }: Context, port: number): number =>
+  port === 0 || self.versions.protocolCurrent < 2 ? bindPort : port
+
+/** Applies alive, suspect and dead messages. */
+export class StatusChanges {
+  readonly #context: Context
+  readonly #parts: StatusChangeParts
+  readonly #reminders: Reminders
+  /**
+   * Rate-limited separately from `#reminders`, so that forwarding a name conflict cannot suppress a suspect or dead
+   * message.
+   */
+  readonly #claimReminders: Reminders
+  readonly #claimantReminders: Reminders
+  readonly #claims: NameClaims
+  readonly #suspicionTimes: ReturnType<typeof suspicionTimetable>
+
+  constructor(context: Context, parts: StatusChangeParts) {
+    this.#context = context
+    this.#parts = parts
+    this.#reminders = new Reminders(context)
+    this.#claimReminders = new Reminders(context)
+    this.#claimantReminders = new Reminders(context)
+    this.#claims = new NameClaims(context)
+    this.#suspicionTimes = suspicionTimetable(context.tuning, context.research)
+  }
+
+  alive(message: Alive, source: Source, now: number, from?: string): void {
+    const { table, out, policy } = this.#context
+    if (!isComplete(message)) return out.ignored(invalidReason(message)!, from)
+    if (policy.incarnationCeiling && message.incarnation > MAX_INCARNATION) return this.#ignoreAtCeiling(message, from)
+    const peer = table.find(message.node)
+    const port = portOf(this.#context, message.port)
+    if (peer === table.selfIndex) return this.#aliveSelf(message, port, source, now, from)
+    if (this.#parts.mayJoin && !this.#parts.mayJoin(memberOf({ ...message, name: message.node, port }, 'alive')))
+      return out.ignored('refused-by-application', from)
+    const isSameAddress = peer !== NO_PEER && table.isAt(peer, message.address, port)
+    // As in memberlist, the allowlist does not apply to a member that is already known at this address.
+    if (!isSameAddress && this.#context.isAllowed?.(message.address) === false)
+      return out.ignored('address-not-allowed', from)
+    if (peer === NO_PEER) return this.#newMember(message, port, source, now, from)
+    if (!isSameAddress) return this.#otherAddress(peer, message, port, source, now, from)
+    if (judge(table, peer, 'alive', message.incarnation) === 'stale') {
+      if (table.status(peer) !== 'alive') this.#remind(peer, now)
+      return out.ignored('stale-alive', from)
+    }
+    // A successor repeats its takeover: an alive message for the old address, then a leave. This applies both at once,
+    // because the events of a revival and another leave would close the successor's connections.
+    if (table.status(peer) === 'left' && this.#parts.addressChanges.isMovingTo(message.node, from)) {
+      const { node, incarnation } = message
+      this.#context.queue.control(peer, new Part({ type: 'dead', incarnation, node, from: node }))
+      return this.#raise(peer, incarnation)
+    }
+    this.#accept(peer, message, source, now)
+  }
+
+  /**
+   * Returns whether {@link alive} would just ignore this entry as `stale-alive`, as it does most entries of a
+   * push/pull.
+   */
+  isRepeated(peer: PeerIndex, address: Uint8Array, port: number, incarnation: number): boolean {
+    const { table } = this.#context
+    return (
+      table.isAt(peer, address, port) &&
+      table.status(peer) === 'alive' &&
+      judge(table, peer, 'alive', incarnation) === 'stale' &&
+      peer !== table.selfIndex &&
+      !this.#parts.mayJoin
+    )
+  }
+
+  /**
+   * Applies a suspect message. If `isDecisive` is true, the suspicion needs no confirmations, because the member was
+   * checked directly. `probe` describes the local member's failed probe, if that is the cause.
+   */
+  suspect(message: Suspect, source: Source, now: number, from?: string, isDecisive = false, probe?: FailedProbe): void {
+    const { table, out, queue, suspicions, policy } = this.#context
+    const peer = this.#accused(message, source, from)
+    if (peer === NO_PEER) return
+    if (peer === table.selfIndex) return this.#accusedSelf(message, now, from)
+    const verdict = judge(table, peer, 'suspect', message.incarnation)
+    if (verdict === 'stale') {
+      if (source === 'gossip' && from !== undefined) this.#repeatRefutation(peer, from, now)
+      return out.ignored('stale-suspect', from)
+    }
+    this.#remember(peer, message.incarnation)
+    if (verdict === 'note') return out.ignored('suspect-of-dead', from)
+    const suspicion = suspicions.get(peer)
+    if (suspicion) {
+      if (isDecisive) suspicions.hasten(suspicion)
+      if (suspicions.confirm(suspicion, message.from)) queue.control(peer, new Part(message))
+      else out.ignored('repeated-suspect', from)
+      return
+    }
+    queue.control(peer, new Part(message))
+    this.#raise(peer, message.incarnation)
+    table.setStatus(peer, 'suspect', now)
+    const isShortest = isDecisive || (policy.directGoodbye && lacksConfirmers(this.#context, peer))
+    suspicions.begin(peer, message.from, this.#suspicionTimes(table.size, isShortest), now)
+    this.#parts.onSuspected(peer, now)
+    out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}), ...sender(from) })
+  }
+
+  /** Replies to a member that still suspects `peer`, although the gossip of the refutation should have reached it. */
+  #repeatRefutation(peer: PeerIndex, to: string, now: number): void {
+    const { table, policy, tuning, out } = this.#context
+    const isSettled = table.status(peer) === 'alive' && now - table.statusSinceMs(peer) >= tuning.probe.intervalMs
+    if (policy.verifiedDeaths && isSettled && table.findEndpoint(to) !== NO_PEER)
+      out.send(to, [aliveOf(table, peer)], 'gossip')
+  }
+
+  /** Applies a dead message. A message sent in the member's own name is a graceful leave. */
+  dead(message: Dead, source: Source, now: number, from?: string): void {
+    const { table, out, queue, suspicions, policy, tuning } = this.#context
+    const peer = this.#accused(message, source, from)
+    if (peer === NO_PEER) return
+    if (peer === table.selfIndex) return this.#accusedSelf(message, now, from)
+    const verdict = judge(table, peer, 'dead', message.incarnation)
+    if (verdict === 'stale') return out.ignored('stale-dead', from)
+    this.#remember(peer, message.incarnation)
+    if (verdict === 'note') return out.ignored('repeated-dead', from)
+    const left = message.from === message.node
+    const suspicion = suspicions.get(peer)
+    const isHearsay = source === 'gossip' && !left && policy.verifiedDeaths && tuning.probe.intervalMs > 0
+    // The accuser's own network may have failed, so the member first gets a chance to answer a probe from here.
+    if (isHearsay && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
+      return this.suspect({ ...message, type: 'suspect' }, source, now, from, true)
+    // mutant: extend-if-heard
+    if (suspicion && !left && suspicions.extendIfHeard(suspicion, now)) return
+    // mutant: keep-verdict-local
+    const isLocal = source === 'suspicion-timeout' && this.#isUnproven(suspicion!, now)
+    suspicions.end(peer)
+    if (!isLocal) queue.control(peer, new Part(message)) // mutant: pass-on-verdict
+    if (isLocal) this.#shareConfirmations(message, suspicion!) // mutant: share-confirmations
+    this.#raise(peer, message.incarnation)
+    this.#parts.beforeDeparture(peer, now)
+    table.setStatus(peer, left ? 'left' : 'dead', now)
+    this.#claims.settle(peer, false)
+    this.#parts.reaper.note(peer, now)
+    if (!left) this.#parts.onFailed(peer, now)
+    const evidence = left ? { source } : { ...suspected(message.from, source, suspicion, now), ...sender(from) }
+    // mutant: tell-verdict
+    out.event(left ? 'leave' : 'fail', peer, evidence)
+  }
+
+  /**
+   * Whether a member may only seem dead because the local network failed. Such a death is not gossiped, since Go
+   * members and older releases accept it unchecked.
+   */
+  #isUnproven(suspicion: Suspicion, now: number): boolean {
+    const { suspicions, policy, table, tuning } = this.#context
+    if (suspicions.isShortened(suspicion, now)) return true
+    if (!policy.verifiedDeaths) return false
+    // A Go member, perhaps a new one, may be beyond a partition together with the suspect. The death of a single
+    // suspect is harmless only if a Go member on this side would gossip it too.
+    if (this.#isAmongGoMembers() && (suspicions.peakSize > 1 || !this.#isAmongGoMembers(isAlivePeer))) return true
+    // With two members, the dead message can reach only the suspect itself, so it is harmless.
+    if (table.size <= 2) return false
+    // Members that are cut off together answer and confirm each other.
+    if (this.#isOutnumbered() || this.#mayBePartitioned()) return true
+    return suspicions.wasIsolated(suspicion, now, tuning)
+  }
+
+  /** Whether several suspects may be beyond one partition, where each could accept the death of another. */
+  #mayBePartitioned(): boolean {
+    const { table, suspicions } = this.#context
+    return suspicions.peakSize > 1 && 4 * suspicions.peakSize >= table.size
+  }
+
+  /** Whether the suspect and dead members are at least as many as the alive ones. */
+  #isOutnumbered(): boolean {
+    const { table, suspicions } = this.#context
+    const aliveCount = table.liveCount - suspicions.size
+    if (2 * aliveCount > table.size) return false
+    if (suspicions.size >= aliveCount) return true
+    return 2 * aliveCount <= [...indices(table)].filter((peer) => table.status(peer) !== 'left').length
+  }
+
+  /**
+   * Sends a suspicion's confirmations directly to some alive members, because after a mass failure most gossip goes to
+   * dead ones. Unlike a dead message, they leave the suspect time to refute.
+   */
+  #shareConfirmations({ node, incarnation }: Dead, { accuser, confirmedBy }: Suspicion): void {
+    if (confirmedBy.length === 0) return
+    const { table, tuning, out, random } = this.#context
+    const messages = [accuser, ...confirmedBy].map((from): Suspect => ({ type: 'suspect', incarnation, node, from }))
+    const count = tuning.gossip.nodes * tuning.gossip.retransmitMultiplier
+    for (const peer of pickPeers(table, count, (each) => isAlivePeer(table, each), random))
+      out.send(table.endpoint(peer), messages, 'gossip')
+  }
+
+  /** Records that a member has acknowledged a probe. */
+  answered(peer: PeerIndex): void {
+    this.#claims.settle(peer, true)
+  }
+
+  /** Declares the suspect dead when its suspicion times out. */
+  expireSuspicion(now: number): void {
+    const { suspicions, table, self } = this.#context
+    const peer = suspicions.first?.peer
+    if (peer === undefined) return
+    if (!table.has(peer)) return void suspicions.end(peer)
+    const incarnation = table.incarnation(peer)
+    this.dead({ type: 'dead', incarnation, node: table.name(peer), from: self.name }, 'suspicion-timeout', now)
+  }
+
+  /** Moves the name of a member that left to its new address, after the ping to the old address has timed out. */
+  changeAddress(now: number): void {
+    const { table, out } = this.#context
+    const change = this.#parts.addressChanges.expire(now)
+    if (!change) return
+    const { message, source, evidence } = change
+    const peer = table.find(message.node)
+    const port = portOf(this.#context, message.port)
+    if (peer === NO_PEER) return this.#newMember(message, port, source, now)
+    // Drop the address change if a suspect, dead or leave message superseded it during the check. A running member will
+    // refute that.
+    const latest = table.evidence(peer)
+    if (latest > evidence && latest >= message.incarnation) out.ignored('stale-alive')
+    else if (this.#mayMove(peer, now)) this.#move(peer, message, port, source, now)
+  }
+
+  /** Cancels an address change when the old address responds. Returns true if the ack belongs to such a check. */
+  keepAddress(seqNo: number): boolean {
+    const { table, out, queue } = this.#context
+    const change = this.#parts.addressChanges.acked(seqNo)
+    if (!change) return false
+    const { message, source } = change
+    const peer = table.find(message.node)
+    if (peer === NO_PEER) return true
+    if (queue.about(peer)?.message === message) queue.dropControl(peer)
+    const claimedBy = change.endpoint
+    out.event('conflict', peer, { source }, claimedBy)
+    reportNameConflict(this.#context, peer, claimedBy)
+    return true
+  }
+
+  /**
+   * Handles a push/pull entry that lists the local member's name as suspect or dead. At another address, it refers to a
+   * previous process.
+   */
+  accusedElsewhere({ address, port, incarnation }: NodeState, now: number): void {
+    const { table, isAllowed } = this.#context
+    if (this.#parts.localMember.hasLeft || (address?.length !== 4 && address?.length !== 16)) return
+    const boundPort = portOf(this.#context, port)
+    if (table.isAt(table.selfIndex, address, boundPort) || isAllowed?.(address) === false) return
+    this.#parts.previousAddress.onReported({ address, port: boundPort, incarnation }, true, now)
+  }
+
+  #newMember(message: CompleteAlive, port: number, source: Source, now: number, from?: string): void {
+    const { table, out, self } = this.#context
+    if (message.incarnation === 0) return out.ignored('incarnation-zero', from)
+    if (table.size >= MAX_MEMBERS) return out.ignored('too-many-members', from)
+    const { reaper, clusterMerges, isLost } = this.#parts
+    const { tombstones } = reaper
+    const tombstone = tombstones.get(message.node)
+    if (tombstone && tombstone.untilMs > now && message.incarnation <= tombstone.evidence) {
+      const endpoint = formatAddress(message.address, port)
+      if (endpoint === tombstone.endpoint) {
+        // The message is stale, or the member has restarted without knowing that it is recorded as dead or left.
+        this.#reminders.send(deadMessageOf(message.node, tombstone, self.name), endpoint, now)
+        return out.ignored('stale-alive', from)
+      }
+    }
+    if (tombstone || isLost(message.node)) clusterMerges.returned(now)
+    else clusterMerges.joined(message.node, message.incarnation, now)
+    tombstones.delete(message.node)
+    const peer = table.add({
+      name: message.node,
+      address: message.address,
+      port,
+      meta: noBytes,
+      versions: null,
+      incarnation: 0,
+      evidence: 0,
+      status: 'dead',
+      statusSinceMs: Number.NEGATIVE_INFINITY,
+    })
+    this.#accept(peer, message, source, now)
+  }
+
+  /** Handles an alive message that announces a known name from another address. */
+  #otherAddress(
+    peer: PeerIndex,
+    message: CompleteAlive,
+    port: number,
+    source: Source,
+    now: number,
+    from?: string,
+  ): void {
+    const { table, out, policy, queue } = this.#context
+    const endpoint = formatAddress(message.address, port)
+    this.#parts.previousAddress.addRestarted(endpoint)
+    if (!this.#mayMove(peer, now)) {
+      out.event('conflict', peer, { source }, endpoint)
+      out.ignored('address-conflict', from)
+      if (!policy.provenTakeover) reportNameConflict(this.#context, peer, endpoint)
+      // An older message most likely comes from the member's previous process, so only a newer one is checked.
+      else if (message.incarnation > table.incarnation(peer)) {
+        this.#claims.add(message.node, endpoint)
+        this.#parts.probeSoon(peer, now)
+        this.#requestTakeover(peer, message, endpoint, now)
+      }
+      if (message.incarnation >= table.incarnation(peer)) this.#forwardNameClaim(peer, message, now)
+      return
+    }
+    // memberlist accepts incarnation 0 here, and then ignores the member's messages until its incarnation increases.
+    if (policy.provenTakeover && message.incarnation === 0) return out.ignored('incarnation-zero', from)
+    if (policy.provenTakeover && table.status(peer) === 'left' && !this.#context.isAuthenticated()) {
+      const asked = this.#parts.addressChanges.ask(peer, message, endpoint, source, now)
+      // Rebroadcast immediately, so that other members check the old address in parallel. Skip this if there are Go
+      // members, which would accept the change unchecked or log a conflict.
+      if (!asked) out.ignored('address-change-pending', from)
+      else if (!this.#isAmongGoMembers()) queue.control(peer, new Part(asked))
+      return
+    }
+    this.#move(peer, message, port, source, now)
+  }
+
+  /**
+   * Returns whether a live Go member is known. hearsay members are recognized by their clock-based incarnations, so
+   * this is always false if the local member's incarnation is not clock-based.
+   */
+  #isAmongGoMembers(isIncluded: typeof isAlivePeer = isLive): boolean {
+    const { table } = this.#context
+    const isOfHearsay = (peer: PeerIndex): boolean => startedAtMs(table.incarnation(peer)) !== undefined
+    if (!isOfHearsay(table.selfIndex)) return false
+    for (const peer of indices(table)) if (isIncluded(table, peer) && !isOfHearsay(peer)) return true
+    return false
+  }
+
+  /**
+   * Forwards a conflicting alive message to the member that currently has the name. Rejected messages are not gossiped,
+   * so that member would not receive it otherwise.
+   */
+  #forwardNameClaim(peer: PeerIndex, message: CompleteAlive, now: number): void {
+    const { table, policy } = this.#context
+    // Another cluster may have reused a dead member's address, and would treat the alive message as a new member.
+    if (policy.guardedGossip && !isLive(table, peer)) return
+    // Skip Go members, which would only log the conflict.
+    if (startedAtMs(table.incarnation(peer)) === undefined) return
+    const copy = { ...message, address: message.address.slice(), meta: null }
+    this.#claimReminders.send(copy, table.endpoint(peer), now)
+  }
+
+  /**
+   * Tells the claimant of a name where that name is listed here. A successor answers with its takeover, which this
+   * member may have missed. Go members would only log a conflict.
+   */
+  #requestTakeover(peer: PeerIndex, claim: CompleteAlive, endpoint: string, now: number): void {
+    const { table } = this.#context
+    if (startedAtMs(claim.incarnation) === undefined) return
+    const listed = { incarnation: table.incarnation(peer), address: this.#addressOf(peer), port: table.port(peer) }
+    this.#claimantReminders.send({ ...claim, ...listed, meta: null }, endpoint, now)
+  }
+
+  #mayMove(peer: PeerIndex, now: number): boolean {
+    const { table, tuning } = this.#context
+    const status = table.status(peer)
+    return (
+      status === 'left' ||
+      (status === 'dead' && tuning.deadNodeReclaimMs > 0 && now - table.statusSinceMs(peer) > tuning.deadNodeReclaimMs)
+    )
+  }
+
+  #move(peer: PeerIndex, message: CompleteAlive, port: number, source: Source, now: number): void {
+    const { table, out, policy, self } = this.#context
+    const evidence = table.evidence(peer)
+    const left = table.status(peer) === 'left'
+    table.setEndpoint(peer, message.address, port)
+    // The member at the new address may have a lower incarnation.
+    table.setEvidence(peer, message.incarnation)
+    this.#accept(peer, message, source, now)
+    // Suspect and dead messages about the name's previous owner are still being gossiped, so send one to the new owner
+    // to refute.
+    if (policy.provenTakeover && message.incarnation <= evidence) {
+      const from = left ? message.node : self.name
+      out.send(table.endpoint(peer), [{ type: 'dead', incarnation: evidence, node: message.node, from }], 'gossip')
+    }
+  }
+
+  #accept(peer: PeerIndex, message: CompleteAlive, source: Source, now: number): void {
+    const { table, out, queue, suspicions, policy } = this.#context
+    const before = table.status(peer)
+    const isBack = before === 'dead' || before === 'left'
+    // A new record also starts as dead, but with a `statusSinceMs` of -Infinity, which excludes it here.
+    if (before === 'dead' && table.statusSinceMs(peer) >= 0) this.#parts.clusterMerges.returned(now)
+    const neighbour = isBack && policy.provenTakeover ? table.findAt(table.address(peer), table.port(peer)) : NO_PEER
+    const suspicion = before === 'suspect' ? suspicions.end(peer) : undefined
+    const { node, incarnation, versions } = message
+    const meta = message.meta ?? noBytes
+    const ownMeta = message.meta === null || meta.length === 0 ? message.meta : meta.slice()
+    const address = this.#addressOf(peer)
+    queue.control(
+      peer,
+      new Part({ type: 'alive', incarnation, node, address, port: table.port(peer), meta: ownMeta, versions }),
+    )
+    const newVersions = !sameVersions(table.versions(peer), versions)
+    const newMeta = !table.hasMeta(peer, meta)
+    if (newVersions) table.setVersions(peer, versions)
+    if (newMeta) table.setMeta(peer, meta)
+    this.#raise(peer, incarnation)
+    table.setStatus(peer, 'alive', now)
+    if (isBack) out.event('join', peer, { source })
+    else {
+      if (before === 'suspect')
+        out.event('alive', peer, suspicion ? suspected(suspicion.accuser, source, suspicion, now) : { source })
+      if (newVersions || newMeta) out.event('update', peer, { source })
+    }
+    // If two names share an address, one of them belongs to a previous process.
+    if (neighbour !== NO_PEER && neighbour !== peer) this.#parts.probeSoon(neighbour, now)
+  }
+
+  /**
+   * Returns the member's address bytes as first received. Reuses the copy in a queued alive message about the member,
+   * if there is one.
+   */
+  #addressOf(peer: PeerIndex): Uint8Array {
+    const { table, queue } = this.#context
+    const queued = queue.about(peer)?.message
+    const known = queued?.type === 'alive' ? queued.address : null
+    return known !== null && table.isAt(peer, known, table.port(peer)) ? known : table.address(peer).slice()
+  }
+
+  #aliveSelf(message: CompleteAlive, port: number, source: Source, now: number, from?: string): void {
+    const { table, out, policy } = this.#context
+    const { selfIndex } = table
+    const { localMember } = this.#parts
+    const { incarnation } = localMember
+    const isSameAddress = table.isAt(selfIndex, message.address, port)
+    if (localMember.hasLeft) {
+      // At another address there may be a new member with this name. At this address, the message is forged.
+      if (policy.hearings && isSameAddress && message.incarnation > incarnation)
+        return localMember.leaveAgain(message.incarnation)
+      return out.ignored('alive-after-leave', from)
+    }
+    if (!isSameAddress) {
+      if (this.#context.isAllowed?.(message.address) === false) return out.ignored('address-not-allowed', from)
+      if (!this.#parts.previousAddress.onReported({ ...message, port }, false, now)) {
+        const claimedBy = formatAddress(message.address, port)
+        out.event('conflict', selfIndex, { source }, claimedBy)
+        if (!policy.provenTakeover) reportNameConflict(this.#context, selfIndex, claimedBy)
+      }
+      if (source === 'gossip' && from !== undefined) this.#parts.previousAddress.notify(from, message.incarnation)
+      return out.ignored('address-conflict', from)
+    }
+    if (message.incarnation < incarnation) return out.ignored('stale-alive-of-self', from)
+    const isSame =
+      table.hasMeta(selfIndex, message.meta ?? noBytes) && sameVersions(table.versions(selfIndex), message.versions)
+    if (message.incarnation === incarnation && isSame) return out.ignored('repeated-alive-of-self', from)
+    localMember.refute(message.incarnation)
+  }
+
+  #accusedSelf({ type, incarnation, from: by }: Suspect | Dead, now: number, from?: string): void {
+    const { localMember } = this.#parts
+    const { out, reachability, self } = this.#context
+    // After a pause, the suspicion is read and refuted first. The dead message that follows is then stale, but must
+    // still be reported.
+    const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
+    if (isVerdict && localMember.isNewDeath(incarnation)) out.push({ kind: 'declared-dead', by, incarnation })
+    if (incarnation < localMember.incarnation) this.#parts.previousAddress.onAccused()
+    if (localMember.hasLeft || incarnation < localMember.incarnation)
+      return out.ignored(type === 'suspect' ? 'stale-suspect' : 'stale-dead', from)
+    reachability.missed(now)
+    if (incarnation === localMember.incarnation && this.#context.policy.verifiedDeaths)
+      out.push({ kind: 'suspected', by })
+    localMember.refute(incarnation)
+  }
+
+  /** Returns the member that a suspect or dead message is about, or {@link NO_PEER} if the message must be ignored. */
+  #accused(message: Suspect | Dead, source: Source, from?: string): PeerIndex {
+    const { table, out, policy } = this.#context
+    const ignore = (cause: string): PeerIndex => {
+      out.ignored(cause, from)
+      return NO_PEER
+    }
+    // Results of the local failure detector apply at any incarnation. Otherwise a member above the ceiling could never
+    // be declared dead.
+    const isReceived = source === 'gossip' || source === 'push-pull'
+    if (policy.incarnationCeiling && isReceived && message.incarnation >= ACCUSATION_CEILING) {
+      this.#ignoreAtCeiling(message, from)
+      return NO_PEER
+    }
+    if (isTooLong(message.from)) return ignore('name-length')
+    const peer = table.find(message.node)
+    return peer === NO_PEER ? ignore(message.type === 'suspect' ? 'suspect-of-unknown' : 'dead-of-unknown') : peer
+  }
+
+  #ignoreAtCeiling({ type, node, incarnation }: Alive | Suspect | Dead, from: string | undefined): void {
+    this.#context.out.push({ kind: 'ignored', reason: 'incarnation-ceiling', from, claim: { type, node, incarnation } })
+  }
+
+  /** Sets the incarnation of an accepted message. */
+  #raise(peer: PeerIndex, incarnation: number): void {
+    const { table } = this.#context
+    table.setIncarnation(peer, incarnation)
+    if (incarnation > table.evidence(peer)) table.setEvidence(peer, incarnation)
+  }
+
+  #remember(peer: PeerIndex, incarnation: number): void {
+    const { table, policy } = this.#context
+    // mutant: remember-evidence
+    if (policy.evidenceMemory && incarnation > table.evidence(peer)) table.setEvidence(peer, incarnation)
+  }
+
+  /** Sends a running member the suspect or dead message recorded for it, so that it can refute it. */
+  #remind(peer: PeerIndex, now: number): void {
+    const { table, self } = this.#context
+    const node = table.name(peer)
+    const incarnation = table.evidence(peer)
+    const status = table.status(peer)
+    const type = status === 'suspect' ? 'suspect' : 'dead'
+    const from = status === 'left' ? node : self.name
+    this.#reminders.send({ type, incarnation, node, from }, table.endpoint(peer), now)
+  }
+}
+
+const sender = (from: string | undefined): Pick<Evidence, 'receivedFrom'> => (from ? { receivedFrom: from } : {})
+
+/** Builds the evidence for the event that ends a suspicion. */
+const suspected = (accuser: string, source: Source, suspicion: Suspicion | undefined, now: number): Evidence =>
+  suspicion === undefined
+    ? { source, accuser }
+    : { source, accuser, confirmedBy: suspicion.confirmedBy, suspectedForMs: now - suspicion.startedAtMs }
+
+/**
+ * The effect of a message on a record. `bury`: the member becomes dead or left. `note`: only its incarnation is
+ * remembered.
+ */
+export type Verdict = 'accept' | 'suspect' | 'confirm' | 'bury' | 'note' | 'stale'
+
+/**
+ * Compares a message about another member with its record, by the rules of SWIM and memberlist. An alive message must
+ * have a higher incarnation than all earlier messages. An accusation must not have a lower one than the record.
+ *
+ * | record | newer alive | other alive | suspect | dead or left | older accusation |
+ * |---|---|---|---|---|---|
+ * | alive   | accept | stale | suspect | bury | stale |
+ * | suspect | accept | stale | confirm | bury | stale |
+ * | dead    | accept | stale | note | note | stale |
+ * | left    | accept | stale | note | note | stale |
+ */
+export function judge(
+  table: Pick<PeerTable, 'status' | 'incarnation' | 'evidence'>,
+  peer: PeerIndex,
+  claim: 'alive' | 'suspect' | 'dead',
+  incarnation: number,
+): Verdict {
+  if (claim === 'alive')
+    return incarnation > Math.max(table.incarnation(peer), table.evidence(peer)) ? 'accept' : 'stale'
+  // mutant: accusation-is-old
+  return incarnation < table.incarnation(peer) ? 'stale' : onAccusation(table.status(peer), claim)
+}
+
+function onAccusation(status: MemberStatus, claim: 'suspect' | 'dead'): Verdict {
+  if (status === 'dead' || status === 'left') return 'note'
+  if (claim === 'dead') return 'bury'
+  return status === 'alive' ? 'suspect' : 'confirm'
+}
+
+/** An alive message that has the address and versions required for a record. */
+export type CompleteAlive = Alive & { readonly address: Uint8Array; readonly versions: Versions }
+
+/** Returns the reason why an alive message is invalid, or `undefined` if it is valid. */
+function invalidReason({ address, versions, meta, node }: Alive): string | undefined {
+  if (versions === null) return 'versions-missing'
+  if (versions.protocolMin === 0 || versions.protocolMax === 0 || versions.protocolMin > versions.protocolMax)
+    return 'invalid-versions'
+  if (address === null || (address.length !== 4 && address.length !== 16)) return 'address-length'
+  if (meta !== null && meta.length > MAX_META_BYTES) return 'meta-too-long'
+  if (node === '' || isTooLong(node)) return 'name-length'
+  return undefined
+}
+
+const isComplete = (message: Alive): message is CompleteAlive => invalidReason(message) === undefined
+
+/**
+ * Returns whether a name exceeds the byte limit. A code unit takes at most 4 bytes, so short names need not be
+ * measured.
+ */
+const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES
+
+const aliveOf = (table: PeerTable, peer: PeerIndex): Alive => ({
+  type: 'alive',
+  incarnation: table.incarnation(peer),
+  node: table.name(peer),
+  address: table.address(peer).slice(),
+  port: table.port(peer),
+  meta: table.meta(peer),
+  versions: table.versions(peer),
+})

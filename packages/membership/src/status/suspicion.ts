@@ -1,0 +1,402 @@
+/**
+ * Lifeguard's suspicion mechanism. A suspect is declared dead when its timeout expires, and the timeout shrinks from
+ * its maximum to its minimum as other members confirm the suspicion. The suspect is probed again before that, since
+ * gossip may not have reached it. This file also contains the local health score, and resends suspect and dead messages
+ * to live members that must refute them.
+ */
+import { OrderedMap } from '@hearsay/runtime'
+import type { Alive, Dead, Suspect } from '@hearsay/wire'
+import { isAlivePeer, NO_PEER, type PeerIndex } from '../contract/members.ts'
+import { noResearch, type Research } from '../contract/policy.ts'
+import type { Tuning } from '../contract/tuning.ts'
+import { pickPeers } from '../dissemination/gossip.ts'
+import { DeadlineHeap, type Deadlines, deadlineOrder, type Timed } from '../table/deadlines.ts'
+import { PagedMap } from '../table/member-index.ts'
+import type { Context } from './context.ts'
+import { remember } from './reaping.ts'
+
+/** The timeouts of one suspicion, fixed when it begins. */
+export interface SuspicionTimes {
+  /** Number of confirmations that reduce the timeout to its minimum. With 0, it starts at the minimum. */
+  readonly expectedConfirmations: number
+  readonly minMs: number
+  readonly maxMs: number
+}
+
+const wantedConfirmations = (tuning: Tuning, research: Pick<Research, 'expectedConfirmations'>): number =>
+  research.expectedConfirmations ?? tuning.suspicion.multiplier - 2
+
+/**
+ * Returns whether too few members remain to confirm a suspicion, excluding those that left. Dead members are included:
+ * they may be alive across a partition, and an isolated member must not shorten its suspicion timeouts as it declares
+ * its peers dead.
+ */
+export function lacksConfirmers({ table, tuning, research }: Context, suspect: PeerIndex): boolean {
+  let missing = wantedConfirmations(tuning, research)
+  // Avoids the scan in all but the smallest clusters.
+  if (table.liveCount - 2 >= missing) return false
+  for (let peer = 0; peer < table.capacity && missing > 0; peer++)
+    if (peer !== suspect && peer !== table.selfIndex && table.has(peer) && table.status(peer) !== 'left') missing--
+  return missing > 0
+}
+
+/**
+ * Returns the suspicion timeouts for a cluster of `n` records. If `isDecisive` is true, the timeout starts at the
+ * minimum.
+ */
+export function suspicionTimes(
+  tuning: Tuning,
+  n: number,
+  research: Pick<Research, 'fixedSuspicion' | 'expectedConfirmations'> = noResearch,
+  isDecisive = false,
+): SuspicionTimes {
+  const { multiplier, maxTimeoutMultiplier } = tuning.suspicion
+  const wanted = wantedConfirmations(tuning, research)
+  const isFixed = isDecisive || research.fixedSuspicion || n - 2 < wanted
+  const scale = Math.floor(Math.max(1, Math.log10(Math.max(1, n))) * 1000)
+  const minMs = (multiplier * scale * tuning.probe.intervalMs) / 1000
+  return { expectedConfirmations: isFixed ? 0 : Math.max(0, wanted), minMs, maxMs: maxTimeoutMultiplier * minMs }
+}
+
+/** Returns the total suspicion timeout after `confirmations` confirmations. */
+export function suspicionTimeoutMs(
+  { expectedConfirmations: k, minMs, maxMs }: SuspicionTimes,
+  confirmations: number,
+): number {
+  if (k < 1) return minMs
+  const fraction = Math.log(confirmations + 1) / Math.log(k + 1)
+  return Math.max(minMs, Math.floor(maxMs - fraction * (maxMs - minMs)))
+}
+
+/** Returns a memoized {@link suspicionTimes}, so that thousands of suspicions can share one result object. */
+export function suspicionTimetable(
+  tuning: Tuning,
+  research: Pick<Research, 'fixedSuspicion' | 'expectedConfirmations'>,
+): (n: number, isDecisive: boolean) => SuspicionTimes {
+  let latest: { readonly n: number; readonly isDecisive: boolean; readonly times: SuspicionTimes } | undefined
+  return (n, isDecisive) => {
+    if (latest?.n !== n || latest.isDecisive !== isDecisive)
+      latest = { n, isDecisive, times: suspicionTimes(tuning, n, research, isDecisive) }
+    return latest.times
+  }
+}
+
+/** The suspicion of one member. */
+export interface Suspicion extends Timed {
+  readonly peer: PeerIndex
+  readonly accuser: string
+  readonly startedAtMs: number
+  readonly times: SuspicionTimes
+  /** Members that confirmed the suspicion, in order of arrival, excluding the first accuser. */
+  confirmedBy: readonly string[]
+  /** When the suspect is probed next. */
+  probe: SuspectProbe | undefined
+  /** When the suspect last acknowledged a probe, or sent data on a persistent connection. */
+  heardAtMs: number
+}
+
+interface SuspectProbe extends Timed {
+  readonly suspicion: Suspicion
+}
+
+/**
+ * When a suspect is probed again, as a fraction of the minimum timeout. This leaves equal time for gossip before and a
+ * refutation after.
+ */
+const PROBE_SHARE = 0.5
+/**
+ * Replaces {@link PROBE_SHARE} for a shortened suspicion. An ack is the earliest sign that the local network has
+ * recovered.
+ */
+const SHORTENED_PROBE_SHARE = 0.125
+
+/** Probe intervals without any ack or nack, after which the local network may be at fault. */
+const SILENT_INTERVALS = 3
+
+const none: readonly string[] = []
+
+/** Returns when a suspicion ends, given only its confirmations. */
+const regularEndOf = ({ startedAtMs, times, confirmedBy }: Suspicion): number =>
+  startedAtMs + suspicionTimeoutMs(times, confirmedBy.length)
+
+/** Returns whether the suspect has had time to answer the local member's own probe. */
+export const hasIgnoredProbe = ({ startedAtMs, times }: Suspicion, tuning: Tuning, now: number): boolean =>
+  now >= startedAtMs + times.minMs * PROBE_SHARE + tuning.probe.timeoutMs
+
+/** One suspicion for each suspected member. */
+export class Suspicions {
+  readonly #byPeer = new PagedMap<Suspicion>()
+  readonly #timeouts: DeadlineHeap<Suspicion>
+  readonly #probes: DeadlineHeap<SuspectProbe>
+  readonly #probesSuspects: boolean
+  /** Suspicions that will end early because the suspect refused a connection. */
+  readonly #shortened = new Set<Suspicion>()
+  /** Peak number of concurrent suspicions since the last time that no member was suspect. */
+  peakSize = 0
+  #answeredAtMs = Number.POSITIVE_INFINITY
+  #silenceEndedAtMs = Number.NEGATIVE_INFINITY
+
+  /** `probesSuspects`: whether to probe suspects again before they are declared dead. */
+  constructor(probesSuspects = false, deadlines?: Deadlines) {
+    this.#probesSuspects = probesSuspects
+    this.#timeouts = new DeadlineHeap(deadlines, deadlineOrder.suspicion)
+    this.#probes = new DeadlineHeap(deadlines, deadlineOrder['suspect-probe'])
+  }
+
+  /** The suspicion that times out first. */
+  get first(): Suspicion | undefined {
+    return this.#timeouts.first
+  }
+
+  get size(): number {
+    return this.#timeouts.size
+  }
+
+  get(peer: PeerIndex): Suspicion | undefined {
+    return this.#byPeer.get(peer)
+  }
+
+  begin(peer: PeerIndex, accuser: string, times: SuspicionTimes, now: number): void {
+    const suspicion: Suspicion = {
+      peer,
+      accuser,
+      startedAtMs: now,
+      times,
+      confirmedBy: none,
+      probe: undefined,
+      heardAtMs: Number.NEGATIVE_INFINITY,
+      at: now + suspicionTimeoutMs(times, 0),
+      order: 0,
+      position: -1,
+    }
+    this.peakSize = this.size === 0 ? 1 : Math.max(this.peakSize, this.size + 1)
+    this.#byPeer.set(peer, suspicion)
+    this.#timeouts.add(suspicion)
+    // Probe every suspect. With a limit, forged names could keep live members from being probed.
+    if (this.#probesSuspects) this.#planProbe(suspicion, now + times.minMs * PROBE_SHARE)
+  }
+
+  /** Records a confirmation. Returns false if it is a duplicate or no more are needed. */
+  confirm(suspicion: Suspicion, accuser: string): boolean {
+    const { confirmedBy, times } = suspicion
+    if (
+      confirmedBy.length >= times.expectedConfirmations ||
+      accuser === suspicion.accuser ||
+      confirmedBy.includes(accuser) // mutant: accuser-counted
+    )
+      return false
+    suspicion.confirmedBy = [...confirmedBy, accuser]
+    this.#timeouts.move(suspicion, Math.min(suspicion.at, regularEndOf(suspicion)))
+    return true
+  }
+
+  /** Reduces the timeout to its minimum, regardless of confirmations. */
+  hasten(suspicion: Suspicion): void {
+    this.#timeouts.move(suspicion, Math.min(suspicion.at, suspicion.startedAtMs + suspicion.times.minMs))
+  }
+
+  /** Like {@link hasten}, but on evidence that may only mean that the local network is broken. */
+  shorten(suspicion: Suspicion, now: number): void {
+    this.hasten(suspicion)
+    this.#shortened.add(suspicion)
+    this.#planProbe(suspicion, now)
+  }
+
+  /** Whether a suspicion would still be running at `now` without {@link shorten}. */
+  isShortened(suspicion: Suspicion, now: number): boolean {
+    return this.#shortened.has(suspicion) && now < regularEndOf(suspicion)
+  }
+
+  /** Records an ack or nack from any member, which shows that the local network works in both directions. */
+  answered(now: number, tuning: Tuning): void {
+    if (this.#isSilent(now, tuning)) this.#silenceEndedAtMs = now
+    this.#answeredAtMs = now
+  }
+
+  /** Whether no member answered for a part of the suspicion, so that the suspect may not have learned of it. */
+  wasIsolated({ startedAtMs }: Suspicion, now: number, tuning: Tuning): boolean {
+    return this.#isSilent(now, tuning) || this.#silenceEndedAtMs > startedAtMs
+  }
+
+  #isSilent(now: number, { probe }: Tuning): boolean {
+    return probe.intervalMs > 0 && now - this.#answeredAtMs >= SILENT_INTERVALS * probe.intervalMs
+  }
+
+  /** Reverts every {@link shorten}, and probes those suspects now. Returns false if there were none. */
+  restoreShortened(now: number): boolean {
+    const hadAny = this.#shortened.size > 0
+    for (const suspicion of this.#shortened) {
+      this.#timeouts.move(suspicion, regularEndOf(suspicion))
+      this.#planProbe(suspicion, now)
+    }
+    this.#shortened.clear()
+    return hadAny
+  }
+
+  heard(peer: PeerIndex, now: number): void {
+    const suspicion = peer === NO_PEER ? undefined : this.get(peer)
+    if (suspicion) suspicion.heardAtMs = now
+  }
+
+  /**
+   * Extends a suspicion to the minimum timeout after the suspect's last data, at most to its maximum. On a congested
+   * link, probes and refutations queue behind that data. Returns false if the suspicion has no time left.
+   */
+  extendIfHeard(suspicion: Suspicion, now: number): boolean {
+    const { startedAtMs, heardAtMs, times } = suspicion
+    const endMs = Math.min(heardAtMs + times.minMs, startedAtMs + times.maxMs)
+    if (endMs <= now) return false
+    this.#timeouts.move(suspicion, endMs)
+    this.#planProbe(suspicion, now)
+    return true
+  }
+
+  /** Postpones the suspicions that are due by `delayMs`, but never beyond their maximum timeout. */
+  postponeDue(now: number, delayMs: number): void {
+    const due: Suspicion[] = []
+    while (this.#timeouts.nextAt <= now) due.push(this.#timeouts.shift()!)
+    for (const suspicion of due) {
+      suspicion.at = Math.min(now + delayMs, suspicion.startedAtMs + suspicion.times.maxMs)
+      this.#timeouts.add(suspicion)
+    }
+  }
+
+  end(peer: PeerIndex): Suspicion | undefined {
+    const suspicion = this.#byPeer.take(peer)
+    if (!suspicion) return undefined
+    this.#timeouts.remove(suspicion)
+    this.#shortened.delete(suspicion)
+    if (suspicion.probe) this.#probes.remove(suspicion.probe)
+    return suspicion
+  }
+
+  /** Returns a suspect whose probe is due, and schedules another probe in case the packet is lost. */
+  nextToProbe(now: number): PeerIndex | undefined {
+    if (this.#probes.nextAt > now) return undefined
+    const { suspicion } = this.#probes.shift()!
+    suspicion.probe = undefined
+    // mutant: probe-often
+    const share = this.#shortened.has(suspicion) ? SHORTENED_PROBE_SHARE : PROBE_SHARE
+    this.#planProbe(suspicion, now + suspicion.times.minMs * share)
+    return suspicion.peer
+  }
+
+  clear(): void {
+    this.#byPeer.clear()
+    this.#shortened.clear()
+    this.#timeouts.clear()
+    this.#probes.clear()
+  }
+
+  #planProbe(suspicion: Suspicion, at: number): void {
+    if (suspicion.probe) this.#probes.remove(suspicion.probe)
+    suspicion.probe = at < suspicion.at ? { at, order: 0, position: -1, suspicion } : undefined
+    if (suspicion.probe) this.#probes.add(suspicion.probe)
+  }
+}
+
+/**
+ * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest
+ * known incarnation, because peers would ignore a refutation below that. Returns the suspect.
+ */
+export function probeSuspect(context: Context, seqNo: number, now: number): PeerIndex | undefined {
+  const { suspicions, table, self, out } = context
+  const peer = suspicions.nextToProbe(now)
+  if (peer === undefined || !table.has(peer)) return undefined
+  const node = table.name(peer)
+  const accusation: Suspect = { type: 'suspect', incarnation: table.evidence(peer), node, from: self.name }
+  out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
+  return peer
+}
+
+/**
+ * Broken links cause a stream of false suspicions, and gossip occasionally fails to deliver a refutation. This repeats
+ * a suspicion to a few members, which reply if they know that it was refuted. It names the first accuser, so that it is
+ * no confirmation.
+ */
+export function askForRefutation({ suspicions, table, tuning, random, out }: Context, peer: PeerIndex): void {
+  const { accuser } = suspicions.get(peer)!
+  const message: Suspect = {
+    type: 'suspect',
+    incarnation: table.incarnation(peer),
+    node: table.name(peer),
+    from: accuser,
+  }
+  for (const other of pickPeers(table, tuning.probe.indirectChecks, (each) => isAlivePeer(table, each), random))
+    out.send(table.endpoint(other), [message], 'gossip')
+}
+
+/**
+ * Minimum interval for resending a suspect or dead message, as a fraction of `gossip.toTheDeadMs`. Refuting raises the
+ * health score.
+ */
+const REMINDER_SHARE = 1 / 3
+
+/**
+ * Sends members the messages about them: suspect and dead messages to refute, and alive messages with their name at
+ * another address.
+ */
+export class Reminders {
+  readonly #context: Context
+  /** For each name, the time until which further messages are suppressed. */
+  readonly #reminded = new OrderedMap<string, { readonly untilMs: number }>()
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  /**
+   * Sends a message only to the member that it is about. If it were gossiped, peers would accept an outdated suspect or
+   * dead message.
+   */
+  send(claim: Suspect | Dead | Alive, endpoint: string, now: number): void {
+    const { policy, tuning, out } = this.#context
+    const { node } = claim
+    if (!policy.echoAccusations || (this.#reminded.get(node)?.untilMs ?? now) > now) return
+    remember(this.#reminded, node, { untilMs: now + tuning.gossip.toTheDeadMs * REMINDER_SHARE }, now)
+    out.send(endpoint, [claim], 'gossip')
+  }
+}
+
+/** Lifeguard's local health score, which estimates how degraded the local member is. 0 is healthy. */
+export class LocalHealth {
+  readonly #maxScore: number
+  readonly #kind: Research['localHealth']
+  #score = 0
+
+  /** The score stays below `maxMultiplier`, which is at least 1. */
+  constructor(maxMultiplier: number, kind: Research['localHealth'] = 'memberlist') {
+    this.#kind = kind
+    this.#maxScore = { memberlist: maxMultiplier - 1, paper: maxMultiplier, off: 0 }[kind]
+  }
+
+  get score(): number {
+    return this.#score
+  }
+
+  /** Adds `delta` to the score, clamped to its range. Returns true if the score changed. */
+  apply(delta: number): boolean {
+    const before = this.#score
+    this.#score = Math.min(Math.max(before + delta, 0), this.#maxScore)
+    return this.#score !== before
+  }
+
+  /** Multiplies a duration by the health score plus one. */
+  scale(durationMs: number): number {
+    return durationMs * (this.#score + 1)
+  }
+
+  /** Returns the timeout for a direct ack. The score scales it only in the Lifeguard paper's variant. */
+  probeTimeoutMs(timeoutMs: number): number {
+    return this.#kind === 'paper' ? this.scale(timeoutMs) : timeoutMs
+  }
+
+  /**
+   * Returns the score increase for a failed probe. Missing nacks indicate that messages do not reach the local member.
+   */
+  costOfFailure(expectedNacks: number, nackCount: number): number {
+    const missing = Math.max(0, expectedNacks - nackCount) // mutant: missing-nacks
+    if (this.#kind === 'paper') return 1 + Math.min(1, missing)
+    return expectedNacks === 0 ? 1 : missing
+  }
+}

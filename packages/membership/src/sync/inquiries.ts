@@ -1,0 +1,67 @@
+/** Identifies the process at an address without revealing the local cluster. */
+import { formatAddress, type NodeState, type PushPull, type StreamMessage } from '@hearsay/wire'
+import { StateNumber } from '../contract/members.ts'
+import type { Context } from '../status/context.ts'
+import { portOf } from '../status/status-changes.ts'
+
+/** Receives the state of the process at the address, or `undefined` and the reason if it returned none. */
+type OnAnswer = (state: PushPull | undefined, now: number, reason?: string) => void
+
+/**
+ * Queries an address before it is joined. A former member's address may now belong to another cluster, and memberlist
+ * merges any state that it receives. An inquiry is therefore a push/pull with no members and no application state,
+ * whose reply is not merged. A ping with the expected name would be cheaper, but memberlist logs a warning for each
+ * ping addressed to another name.
+ */
+export class Inquiries {
+  readonly #context: Context
+  readonly #inFlight = new Map<number, OnAnswer>()
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  ask(to: string, onAnswer: OnAnswer): void {
+    const { out, tuning } = this.#context
+    const exchange = this.#context.nextExchange()
+    this.#inFlight.set(exchange, onAnswer)
+    const message: PushPull = { type: 'push-pull', join: false, nodes: [], userState: noBytes, membersOnly: true }
+    out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs: tuning.streamTimeoutMs })
+  }
+
+  /**
+   * Handles the end of a stream. `reply` is `undefined` if it failed. Returns true if the stream belongs to an inquiry.
+   */
+  ended(exchange: number, reply: StreamMessage | undefined, now: number, reason?: string): boolean {
+    const onAnswer = this.#inFlight.get(exchange)
+    this.#inFlight.delete(exchange)
+    onAnswer?.(reply?.type === 'push-pull' ? reply : undefined, now, reply?.type === 'error' ? reply.error : reason)
+    return onAnswer !== undefined
+  }
+
+  /**
+   * Returns the named member's entry in a state received from `endpoint`, if that member is the sender. A sender lists
+   * itself as alive or left at its own address. The name alone is not sufficient, since two clusters may both have an
+   * `ingester-0`.
+   */
+  senderEntry(state: PushPull, name: string, endpoint: string): NodeState | undefined {
+    for (const entry of state.nodes) {
+      if (entry.name !== name) continue
+      if (entry.state !== StateNumber.alive && entry.state !== StateNumber.left) return undefined
+      return this.isAt(entry, endpoint) ? entry : undefined
+    }
+    return undefined
+  }
+
+  /** Whether an entry of a received state has this endpoint. */
+  isAt({ address, port }: NodeState, endpoint: string): boolean {
+    if (address?.length !== 4 && address?.length !== 16) return false
+    return formatAddress(address, portOf(this.#context, port)) === endpoint
+  }
+
+  stop(): void {
+    this.#inFlight.clear()
+  }
+}
+
+const noBytes = new Uint8Array(0)

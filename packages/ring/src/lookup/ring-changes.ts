@@ -1,0 +1,391 @@
+import { EventStream, whenAborted } from '@hearsay/runtime'
+import { cancellable } from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
+import { InstanceState, type InstanceStateName, sameTokens } from '../instances/instance-desc.ts'
+import type { MemberMarks } from '../instances/marks.ts'
+import { firstWhere } from '../instances/token-index.ts'
+import { nodeSystem, type RingSystem } from '../system.ts'
+import { type MovedRange, movedRanges } from './key-ranges.ts'
+import { type Operation, operations, servesIn } from './replicas.ts'
+import { type InstanceView, type RingView, tokenOf } from './ring-view.ts'
+
+/** Differences between ring snapshots, and streams of such changes. */
+
+/** Detects dead instances before their heartbeats time out, typically from cluster membership. */
+export interface DeathWatch {
+  /** Increases whenever the result of {@link isDead} may have changed. */
+  readonly version: number
+  /** Whether the process behind an instance is known to be dead. */
+  isDead(instance: InstanceView): boolean
+  /** Calls `onChange` whenever `version` increases. Returns a function that unsubscribes. */
+  watch(onChange: () => void): () => void
+  /** Links instances to the members that run them. Set by `watchDeaths`. */
+  readonly marks?: MemberMarks | undefined
+}
+
+/** Filters instances known to be dead out of ring views, and caches the results. */
+export class DeadInstances {
+  readonly #deaths: DeathWatch | undefined
+  #version = 0
+  #known = new WeakMap<RingView, RingView>()
+  /** The most recently filtered view, from which the next one is derived incrementally after a heartbeat. */
+  #latest: RingMoment | undefined
+
+  constructor(deaths: DeathWatch | undefined) {
+    this.#deaths = deaths
+  }
+
+  /** Returns the view without dead instances, or the same view if there are none. */
+  leftOut(view: RingView): RingView {
+    const deaths = this.#deaths
+    if (deaths === undefined || deaths.version === 0) return view
+    if (deaths.version !== this.#version) {
+      this.#version = deaths.version
+      this.#known = new WeakMap()
+      this.#latest = undefined
+    }
+    if (view === this.#latest?.view) return this.#latest.alive
+    let alive = this.#known.get(view)
+    if (alive === undefined) {
+      alive = (this.#latest && withSameDead(this.#latest, view, deaths)) ?? withoutDead(view, deaths)
+      this.#known.set(view, alive)
+      this.#latest = { view, alive }
+    }
+    return alive
+  }
+}
+
+function withoutDead(view: RingView, deaths: DeathWatch): RingView {
+  const dead = view.instances.filter((instance) => deaths.isDead(instance)).map(({ id }) => id)
+  return dead.length === 0 ? view : view.without(new Set(dead))
+}
+
+/**
+ * Filters a view incrementally, checking only entries changed since `before`. Returns `undefined` if a full pass is
+ * needed.
+ */
+function withSameDead(before: RingMoment, view: RingView, deaths: DeathWatch): RingView | undefined {
+  if (!routeAlike(before.view, view)) return undefined
+  const renewed = view.roster.renewedSince(before.view.roster)
+  if (renewed.some((instance) => deaths.isDead(instance) === isAlive(before, instance))) return undefined
+  return before.alive === before.view ? view : view.part(before.alive.roster.topology)
+}
+
+const routeAlike = (a: RingView, b: RingView): boolean => a.roster.routesLike(b.roster)
+
+/** A snapshot of a ring, with and without its dead instances. */
+export interface RingMoment {
+  readonly view: RingView
+  readonly alive: RingView
+}
+
+/** The difference between two snapshots of a ring, ignoring routine heartbeats. */
+export class RingChange {
+  /** The ring now. */
+  readonly view: RingView
+  /** Ids of new instances, in byte order. */
+  readonly joined: readonly string[]
+  /** Ids of removed instances, in byte order. */
+  readonly left: readonly string[]
+  /**
+   * Ids of instances whose heartbeats stopped or resumed, or whose address, zone, state, read-only flag or tokens
+   * changed.
+   */
+  readonly changed: readonly string[]
+  readonly #alive: readonly [before: readonly InstanceView[], now: readonly InstanceView[]]
+  readonly #self: string
+  #moved: readonly MovedRange[] | undefined
+
+  /** `self` is the instance that gains and loses keys. */
+  constructor(before: RingMoment, now: RingMoment, self: string, ids: Pick<RingChange, 'joined' | 'left' | 'changed'>) {
+    this.view = now.view
+    this.joined = ids.joined
+    this.left = ids.left
+    this.changed = ids.changed
+    this.#alive = [before.alive.instances, now.alive.instances]
+    this.#self = self
+  }
+
+  /**
+   * Every key range whose owner changed, in order, with its previous and new owner. Computed on first access, in time
+   * proportional to the number of tokens.
+   */
+  get moved(): readonly MovedRange[] {
+    this.#moved ??= movedRanges(...this.#alive)
+    return this.#moved
+  }
+
+  /** The key ranges that this instance has gained. `from` is the previous owner, which holds their state. */
+  get gained(): readonly MovedRange[] {
+    return this.moved.filter(({ to }) => to === this.#self)
+  }
+
+  /** The key ranges that this instance has lost. */
+  get lost(): readonly MovedRange[] {
+    return this.moved.filter(({ from }) => from === this.#self)
+  }
+
+  /** Whether a key is in {@link gained}. */
+  hasGained(key: string | number): boolean {
+    return this.moveOf(key)?.to === this.#self
+  }
+
+  /** Whether a key is in {@link lost}. */
+  hasLost(key: string | number): boolean {
+    return this.moveOf(key)?.from === this.#self
+  }
+
+  /**
+   * Returns the range in {@link moved} that contains a key, or `undefined` if the key has not moved. A numeric key is
+   * not hashed.
+   */
+  moveOf(key: string | number): MovedRange | undefined {
+    const token = tokenOf(key)
+    const { moved } = this
+    const range = moved[firstWhere(moved.length, (at) => moved[at]!.end >= token)]
+    return range !== undefined && range.start <= token ? range : undefined
+  }
+}
+
+/** Returns the difference between two snapshots of a ring, or `undefined` if only heartbeats differ. */
+export function changeBetween(before: RingMoment, now: RingMoment, self: string): RingChange | undefined {
+  if (routeAlike(before.view, now.view) && routeAlike(before.alive, now.alive)) return undefined
+  const [earlier, later] = differingParts(before, now)
+  const old = new Map(earlier.map((instance) => [instance.id, instance]))
+  const joined: string[] = []
+  const changed: string[] = []
+  for (const instance of later) {
+    const previous = old.get(instance.id)
+    if (previous === undefined) joined.push(instance.id)
+    else if (differs(previous, instance) || isAlive(before, instance) !== isAlive(now, instance))
+      changed.push(instance.id)
+    old.delete(instance.id)
+  }
+  const left = [...old.keys()]
+  return joined.length + left.length + changed.length === 0
+    ? undefined
+    : new RingChange(before, now, self, { joined, left, changed })
+}
+
+/** Returns the instances of two snapshots, without the views that they share at the start and at the end. */
+function differingParts(before: RingMoment, now: RingMoment): [readonly InstanceView[], readonly InstanceView[]] {
+  const earlier = before.view.instances
+  const later = now.view.instances
+  // A death does not change the instance's view.
+  if (before.alive !== before.view || now.alive !== now.view) return [earlier, later]
+  const limit = Math.min(earlier.length, later.length)
+  let head = 0
+  let tail = 0
+  while (head < limit && earlier[head] === later[head]) head++
+  while (head + tail < limit && earlier.at(-1 - tail) === later.at(-1 - tail)) tail++
+  return [earlier.slice(head, earlier.length - tail), later.slice(head, later.length - tail)]
+}
+
+const isAlive = ({ view, alive }: RingMoment, { id }: InstanceView): boolean =>
+  alive === view || alive.instance(id) !== undefined
+
+const differs = (a: InstanceView, b: InstanceView): boolean =>
+  a.isReadOnly !== b.isReadOnly || a.isHeartbeatHealthy !== b.isHeartbeatHealthy || !isSameInstance(a, b)
+
+/** Whether address, zone and tokens are equal, and also the state if `mindsState` is set. */
+export const isSameInstance = (a: InstanceView, b: InstanceView, mindsState = true): boolean =>
+  a.address === b.address &&
+  a.zone === b.zone &&
+  (!mindsState || a.stateNumber === b.stateNumber) &&
+  sameTokens(a.tokens, b.tokens)
+
+/** The source of a change stream. */
+export interface ChangeSource<Change> {
+  /** Returns the change since the last call, or `undefined` if there is none. */
+  readonly read: () => Change | undefined
+  /** Yields an arbitrary value whenever there may be a change, until the signal aborts. */
+  readonly watch: (ended: AbortSignal) => AsyncIterable<unknown>
+  /** Signals that end the stream when any of them aborts. */
+  readonly signals: readonly (AbortSignal | undefined)[]
+}
+
+/**
+ * Creates a change stream for one reader. Changes are computed on read, so they may be coalesced and a slow reader
+ * buffers nothing. `push` signals that there may be another change.
+ */
+export function changeStream<Change>({ read, watch, signals }: ChangeSource<Change>): EventStream<Change, undefined> {
+  const ended = new AbortController()
+  const notes = signals.some((signal) => signal?.aborted) ? [] : watch(ended.signal)
+  const stream = new EventStream<Change, undefined>({
+    signals,
+    buffer: { push: () => true, shift: read },
+    keepsWaiting: false,
+    onEnd: () => ended.abort(),
+  })
+  const follow = async (): Promise<void> => {
+    for await (const _ of notes) stream.push(undefined)
+  }
+  follow().then(
+    () => stream.end(),
+    () => stream.end(),
+  )
+  return stream
+}
+
+/**
+ * Wraps a generator in an iterator whose `return` takes effect immediately, even while a reader is waiting.
+ * @deprecated `EventStream` of `@hearsay/runtime` does this.
+ */
+export function endable<T>(
+  signals: readonly (AbortSignal | undefined)[],
+  generate: (signal: AbortSignal) => AsyncGenerator<T, void, undefined>,
+): AsyncIterableIterator<T> {
+  const ended = new AbortController()
+  const generator = generate(AbortSignal.any([ended.signal, ...signals.filter((signal) => signal !== undefined)]))
+  return {
+    next: () => generator.next(),
+    return() {
+      ended.abort()
+      return generator.return()
+    },
+    [Symbol.asyncIterator]() {
+      return this
+    },
+  }
+}
+
+/** Waiting on a ring: for an instance's state, for stability, and for readiness during a rollout. */
+
+/** A ring that can be read repeatedly, such as a `Ring`. */
+export interface ViewSource {
+  view(): RingView
+}
+
+/** Options for waiting on a ring. Times are in milliseconds. */
+export interface RingWaitOptions {
+  /** Rejects with WAIT_TIMED_OUT after this time. Default: no limit. */
+  readonly timeoutMs?: number | undefined
+  /** Aborts the wait. The promise rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** Clock and timers. Default: those of Node.js. */
+  readonly system?: Pick<RingSystem, 'now' | 'arm'> | undefined
+}
+
+/** Options of {@link whenStable}. */
+export interface StabilityOptions extends RingWaitOptions {
+  /** How long the ring must remain unchanged, in milliseconds. */
+  readonly minStableMs: number
+  /** Consider only instances that serve this operation. Default: all instances with a recent heartbeat. */
+  readonly operation?: Operation | undefined
+  /** Whether an instance's state transition counts as a change. Heartbeats never do. Default true. */
+  readonly mindsStates?: boolean | undefined
+}
+
+const FIRST_PAUSE_MS = 100
+const MAX_PAUSE_MS = 1000
+
+/** Resolves when an instance is in a state. Throws {@link RingError} WAIT_TIMED_OUT, or the signal's reason. */
+export function whenInState(
+  ring: ViewSource,
+  id: string,
+  state: InstanceStateName,
+  options: RingWaitOptions = {},
+): Promise<void> {
+  return until(() => ring.view().instance(id)?.state === state, `${id} is ${state}`, options)
+}
+
+/**
+ * Resolves when a ring has been unchanged for `minStableMs`. Await it before loading the data for this instance's keys,
+ * to avoid reloading for every instance that starts at the same time. Rejects with {@link RingError} WAIT_TIMED_OUT or
+ * the signal's reason.
+ */
+export function whenStable(ring: ViewSource, options: StabilityOptions): Promise<void> {
+  const { minStableMs, operation = operations.reporting, mindsStates = true, system = nodeSystem } = options
+  let before: readonly InstanceView[] | undefined
+  let since = 0
+  const isStable = (): boolean => {
+    const now = ring.view().instances.filter((one) => one.isHeartbeatHealthy && servesIn(operation, one.stateNumber))
+    const isSame =
+      before?.length === now.length &&
+      before.every((one, at) => one.id === now[at]!.id && isSameInstance(one, now[at]!, mindsStates))
+    if (!isSame) since = system.now()
+    before = now
+    return system.now() - since >= minStableMs
+  }
+  return until(isStable, `the ring has been stable for ${minStableMs} ms`, options)
+}
+
+function until(
+  isTrue: () => boolean,
+  what: string,
+  { timeoutMs = Number.POSITIVE_INFINITY, signal, system = nodeSystem }: RingWaitOptions,
+): Promise<void> {
+  return cancellable(signal, async () => {
+    const deadline = system.now() + timeoutMs
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+      signal?.throwIfAborted()
+      if (isTrue()) return
+      const left = deadline - system.now()
+      if (left <= 0) throw new RingError('WAIT_TIMED_OUT', `timed out after ${timeoutMs} ms waiting until ${what}`)
+      await pause(Math.min(pauseMs, left), system, signal)
+    }
+  })
+}
+
+/** Resolves after `ms`, or earlier if the signal aborts. */
+const pause = (ms: number, system: Pick<RingSystem, 'arm'>, signal: AbortSignal | undefined): Promise<void> =>
+  new Promise((resolve) => {
+    const disarm = system.arm(ms, end, true)
+    const stopListening = signal && whenAborted(signal, end)
+    function end(): void {
+      disarm()
+      stopListening?.()
+      resolve()
+    }
+  })
+
+/** Options of {@link Readiness}. */
+export interface ReadinessOptions {
+  /** How long everything must have been healthy, in milliseconds. Default 15,000. */
+  readonly minReadyMs?: number | undefined
+  /** Whether every instance in the ring, not only this one, must be ACTIVE with a recent heartbeat. Default true. */
+  readonly checksRingHealth?: boolean | undefined
+}
+
+/** A readiness check that tells an orchestrator when a rollout may continue. Once ready, an instance stays ready. */
+export class Readiness {
+  readonly #options: ReadinessOptions
+  #healthySince: number | undefined
+  #isReady = false
+
+  constructor(options: ReadinessOptions = {}) {
+    this.#options = options
+  }
+
+  /**
+   * Returns the reason why instance `id` is not ready, or `undefined` if it is ready. `now` is monotonic milliseconds.
+   */
+  whyNot(view: RingView, id: string, now: number): string | undefined {
+    if (this.#isReady) return undefined
+    const { minReadyMs = 15_000, checksRingHealth = true } = this.#options
+    const own = view.instance(id)
+    const problem =
+      own === undefined
+        ? `instance ${id} is not in the ring`
+        : own.tokens.length === 0
+          ? `instance ${id} owns no tokens`
+          : firstProblem(checksRingHealth ? [own, ...view.instances] : [own])
+    if (problem !== undefined) {
+      this.#healthySince = undefined
+      return problem
+    }
+    this.#healthySince ??= now
+    if (now - this.#healthySince < minReadyMs) return `waiting for ${minReadyMs} ms after being ready`
+    this.#isReady = true
+    return undefined
+  }
+}
+
+function firstProblem(instances: readonly InstanceView[]): string | undefined {
+  for (const { id, isDead, isHeartbeatHealthy, stateNumber, state } of instances) {
+    if (isDead) return `the process of instance ${id} is dead`
+    if (!isHeartbeatHealthy) return `instance ${id} past heartbeat timeout`
+    if (stateNumber !== InstanceState.ACTIVE) return `instance ${id} in state ${state}`
+  }
+  return undefined
+}

@@ -1,0 +1,135 @@
+/** Decides whether a member owns the key of a request that it has received. */
+import type { UnixMs } from '@hearsay/kv/contract'
+import type { DeathWatch } from '../lookup/ring-changes.ts'
+import { DEFAULT_HEARTBEAT_TIMEOUT_MS, fnv1a32, type InstanceView, type RingViewOptions } from '../lookup/ring-view.ts'
+import { nodeSystem } from '../system.ts'
+import type { Ring } from './ring.ts'
+
+/** Hashes a ring's key into the fixed-size id that identifies the ring in a request. */
+const ringIdOf = (key: string): number => fnv1a32(key)
+
+/** The ring options that decide who owns a key. The others affect only its further replicas, or the own entry. */
+interface OwnerRules {
+  readonly heartbeatTimeoutMs: number
+  /** The hashes of the zones' names. */
+  readonly excludedZones: readonly number[]
+}
+
+/**
+ * Returns the hashes of the zones that a ring leaves out. Its view decides, because the option is not validated and its
+ * array may have changed. The option only adds zones that the view does not know yet.
+ */
+function excludedZonesOf(ring: Ring, { excludedZones }: RingViewOptions): number[] {
+  const { whole, topology } = ring.view().roster
+  if (whole === undefined) return []
+  const isExcluded = (zone: string): boolean => typeof zone === 'string' && !topology.zones.includes(zone)
+  return [...new Set(whole.topology.zones.concat(excludedZones ?? []))].filter(isExcluded).map((zone) => fnv1a32(zone))
+}
+
+/** The data that a request carries for the ownership check. */
+interface RequestKey {
+  readonly ring: number
+  readonly token: number
+  /** The caller's rules, unless its release does not send them. */
+  readonly rules?: OwnerRules | undefined
+}
+
+export interface OwnedKeysHost {
+  readonly deaths: DeathWatch
+  readonly system: { wallNow(): number } | undefined
+  /** The member's own `host:port`. */
+  address(): string
+  /** Whether callers send the requests for an instance to this member. */
+  receivesFor(instance: InstanceView): boolean
+  /** The keys of the rings in the member's store. */
+  storedKeys(): readonly string[]
+  /** Creates a ring that is only used for lookups. */
+  createReader(key: string): Ring
+}
+
+export class OwnedKeys {
+  readonly #host: OwnedKeysHost
+  /** The rings that the application has opened, by id. One key may have several, with different options. */
+  readonly #opened = new Map<number, readonly Ring[]>()
+  /** Lookup-only rings for stored rings that the application has not opened, at most one per id. */
+  readonly #readers = new Map<number, readonly Ring[]>()
+  readonly #options = new Map<Ring, RingViewOptions>()
+
+  constructor(host: OwnedKeysHost) {
+    this.#host = host
+  }
+
+  add(ring: Ring, options: RingViewOptions): Ring {
+    this.#options.set(ring, options)
+    const id = ringIdOf(ring.key)
+    this.#opened.set(id, [...(this.#opened.get(id) ?? []), ring])
+    this.#readers.delete(id)
+    return ring
+  }
+
+  /** Returns the key of a request that an added ring sends. */
+  requestKey(ring: Ring, token: number): RequestKey {
+    const excludedZones = excludedZonesOf(ring, this.#options.get(ring)!)
+    const heartbeatTimeoutMs = this.#timeoutOf(ring)
+    return { ring: ringIdOf(ring.key), token, rules: { heartbeatTimeoutMs, excludedZones } }
+  }
+
+  /**
+   * Whether this member owns a token in its own copy of the ring, under the caller's rules. Without those, the rules
+   * of joined rings take precedence over those of lookup-only rings.
+   */
+  owns({ ring: ringId, token, rules }: RequestKey): boolean {
+    const rings = this.#opened.get(ringId) ?? this.#readerOf(ringId)
+    // Accept the request if the ring is unknown: the application keeps it in a separate store, so ownership cannot be
+    // checked.
+    if (rings === undefined) return true
+    const hasJoined = rings.some(isJoined)
+    const isLocal = (instance: InstanceView): boolean => this.#isLocal(instance, rings, hasJoined)
+    for (const ring of rings) {
+      if (hasJoined && !ring.isJoined) continue
+      const owner = rules ? this.#ownerForCaller(ring, token, rules, isLocal) : ring.ownerOfToken(token)
+      if (owner && isLocal(owner)) return true
+    }
+    return false
+  }
+
+  /**
+   * Returns a token's owner under the caller's rules. Of the caller's and the local heartbeat timeout, it applies the
+   * one that favours this member, because a disagreement may be due to clock skew rather than a stale view.
+   */
+  #ownerForCaller(
+    ring: Ring,
+    token: number,
+    rules: OwnerRules,
+    isLocal: (instance: InstanceView) => boolean,
+  ): InstanceView | undefined {
+    const timeoutOf = (instance: InstanceView): number =>
+      (isLocal(instance) ? Math.max : Math.min)(rules.heartbeatTimeoutMs, this.#timeoutOf(ring))
+    const { deaths, system = nodeSystem } = this.#host
+    const isIgnored = (instance: InstanceView): boolean =>
+      rules.excludedZones.includes(fnv1a32(instance.zone)) || deaths.isDead(instance)
+    return ring.view().roster.ownerFor(token, system.wallNow() as UnixMs, timeoutOf, isIgnored)
+  }
+
+  #timeoutOf(ring: Ring): number {
+    return this.#options.get(ring)?.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS
+  }
+
+  #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
+    for (const { instance } of rings) if (instance.id === owner.id) return true
+    // The owner may be a standalone `Ring`. Unless its entry identifies its member, it could belong to any member on
+    // its host.
+    const isCertain = owner.memberMark !== undefined || owner.address === this.#host.address()
+    return (isCertain || !hasJoined) && this.#host.receivesFor(owner)
+  }
+
+  #readerOf(ringId: number): readonly Ring[] | undefined {
+    if (!this.#readers.has(ringId)) {
+      const key = this.#host.storedKeys().find((each) => ringIdOf(each) === ringId)
+      if (key !== undefined) this.#readers.set(ringId, [this.#host.createReader(key)])
+    }
+    return this.#readers.get(ringId)
+  }
+}
+
+const isJoined = (ring: Ring): boolean => ring.isJoined

@@ -1,0 +1,552 @@
+/** The application-facing hash ring: joining, leaving, key lookups and change notifications. */
+
+import type { UnixMs } from '@hearsay/kv/contract'
+import { shown, whenAborted } from '@hearsay/runtime'
+import {
+  cancellable,
+  isRequestDefinition,
+  type RequestArguments,
+  type RequestDefinition,
+  type RequestTypes,
+  type WithPlainClock,
+} from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
+import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
+import { ringDesc, tombstone } from '../instances/merge-and-tombstones.ts'
+import { MAX_BACKDATING_MS, removalDate } from '../instances/removal-date.ts'
+import { RingDesc } from '../instances/ring-desc.ts'
+import {
+  type EntryRequest,
+  type LifecyclerMetrics,
+  notLeaving,
+  Registration,
+  type ShutdownStep,
+} from '../lifecycler/registration.ts'
+import { NumericKeys } from '../lookup/numeric-keys.ts'
+import { type Operation, type OperationName, operations, type ReplicationSet, takesWork } from '../lookup/replicas.ts'
+import { changeBetween, changeStream, DeadInstances, type RingChange, type RingMoment } from '../lookup/ring-changes.ts'
+import {
+  DEFAULT_HEARTBEAT_TIMEOUT_MS,
+  type InstanceView,
+  RingView,
+  type RingViewOptions,
+  tokenOf,
+  type ViewOptions,
+} from '../lookup/ring-view.ts'
+import {
+  checkJoinOptions,
+  checkRingOptions,
+  type JoinOptions,
+  type LeaveOptions,
+  type RingInstanceOptions,
+  type RingOptions,
+  ringLoggerOf,
+} from '../options/ring-options.ts'
+import { type OwnerRequestOptions, requestFromOwner } from '../requests/owner-request.ts'
+import { type Disarm, nodeSystem, type RingSystem } from '../system.ts'
+
+/** Options of {@link Ring.replicas}. */
+export interface ReplicaOptions {
+  /** The operation to look up replicas for. Default `write`. */
+  readonly op?: OperationName | Operation | undefined
+  /** Replication factor for this lookup. A value above the ring's requires a strategy that supports it. */
+  readonly replicationFactor?: number | undefined
+  /** Read the ring as a process with these options would. Default: this ring's options. */
+  readonly reading?: Reading | undefined
+}
+
+/** Options for a separate view of the same ring. */
+export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zoneAwareness' | 'heartbeatTimeoutMs'> {
+  /**
+   * Treat an instance as unhealthy as soon as membership declares its process dead. Otherwise only heartbeats are used,
+   * as in dskit's clients. Default false.
+   */
+  readonly followsMembership?: boolean | undefined
+  /** @internal Evaluates heartbeats as of an earlier view, so that both views share one clock reading. */
+  readonly wallNow?: RingView['wallNow'] | undefined
+  /** @internal Determines how many replicas must be healthy. */
+  readonly strategy?: RingViewOptions['strategy']
+}
+
+/** The owner of a key. */
+export interface KeyOwner {
+  /** The first healthy ACTIVE instance in ring order from the key. */
+  readonly instance: InstanceView
+  /** Whether the owner is this instance. */
+  readonly isLocal: boolean
+  /** The owner and its successors, up to the replication factor. */
+  readonly replicas: readonly InstanceView[]
+}
+
+/** The methods of a ring for one request from `defineRequest`. */
+export interface RingRpc<Definition extends RequestDefinition> {
+  /**
+   * Sends the request to the owner of a key, like {@link Ring.request}. With schemas, it may also reject with
+   * BODY_INVALID or ANSWER_INVALID.
+   */
+  request(
+    key: string | number,
+    ...rest: RequestArguments<Definition, OwnerRequestOptions>
+  ): Promise<RequestTypes<Definition>['answer']>
+}
+
+/**
+ * A consistent hash ring kept in a store. Lookups need no registration; {@link join} registers this instance. String
+ * keys are always hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a position in the ring,
+ * so pass ids as strings.
+ */
+export class Ring {
+  /** The ring's key in the store. */
+  readonly key: string
+  /** This instance. */
+  readonly instance: RingInstanceOptions
+  readonly #options: RingOptions
+  /**
+   * Options for views. They omit `deaths`, so health depends on heartbeats unless a reader sets `followsMembership`.
+   */
+  readonly #viewOptions: ViewOptions
+  readonly #system: RingSystem
+  readonly #closing = new AbortController()
+  readonly #dead: DeadInstances
+  /** A separate cache for shards, so that shard lookups do not evict the latest result for the whole ring. */
+  readonly #deadInShards: DeadInstances
+  readonly #numericKeys: NumericKeys
+  #last: Registration | undefined
+  /** Number of calls to {@link leave}, used to cancel a join that is waiting. */
+  #leaves = 0
+  #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
+
+  /** Throws {@link RingError} OPTION_INVALID, listing every invalid option. */
+  constructor(options: WithPlainClock<RingOptions>) {
+    const settings = options as RingOptions
+    checkRingOptions(settings)
+    this.#options = settings
+    this.#numericKeys = new NumericKeys(settings.key, ringLoggerOf(settings))
+    this.#viewOptions = { ...settings, deaths: undefined, onNumericKey: this.#numericKeys.note }
+    this.key = settings.key
+    this.instance = settings.instance
+    this.#dead = new DeadInstances(settings.deaths)
+    this.#deadInShards = new DeadInstances(settings.deaths)
+    this.#system = settings.system ?? nodeSystem
+    settings.store.declare?.(ringDesc)
+    const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = settings
+    if (heartbeatTimeoutMs < 1000)
+      ringLoggerOf(settings).warn(
+        'the heartbeat timeout is below one second, the resolution of heartbeat timestamps. Specify it in milliseconds',
+        {
+          ring: settings.key,
+          heartbeatTimeoutMs,
+          code: 'HEARSAY_RING_TIMEOUT_SHORT',
+        },
+      )
+  }
+
+  /** The read options passed to this ring. An option left at its default is `undefined`. */
+  get reading(): Reading {
+    const { replicationFactor, zoneAwareness, heartbeatTimeoutMs } = this.#viewOptions
+    return { replicationFactor, zoneAwareness, heartbeatTimeoutMs }
+  }
+
+  /** Whether this instance has joined the ring or is joining it. */
+  get isJoined(): boolean {
+    return this.#registration !== undefined && !this.#registration.isLeaving
+  }
+
+  /**
+   * Registers this instance and sends heartbeats, after waiting for any leave in progress. Resolves when the entry is
+   * in the ring in its final state. Rejects with {@link RingError} ALREADY_JOINED, OPTION_INVALID or CLOSED, with
+   * JOIN_FAILED if every write failed, or with NOT_JOINED if {@link leave} is called first.
+   */
+  join(options: JoinOptions = {}): Promise<void> {
+    return cancellable(
+      options?.signal,
+      async () => {
+        checkJoinOptions(options, this.instance.id)
+        const { signal } = options
+        const leaves = this.#leaves
+        if (this.#registration?.isLeaving) await this.#registration.leave({}).catch(() => {})
+        this.#assertOpen()
+        if (this.#registration !== undefined)
+          throw new RingError('ALREADY_JOINED', `${this.instance.id} has already joined ${this.key}`)
+        if (signal?.aborted || this.#leaves > leaves)
+          throw new RingError('NOT_JOINED', `the join of ${this.instance.id} to ${this.key} was cancelled`)
+        const registration = new Registration(this.#options, options)
+        this.#last = registration
+        const cancel = () => void registration.leave({}).catch(() => {})
+        await registration.joined.finally(signal && whenAborted(signal, cancel))
+      },
+      'NOT_JOINED',
+    )
+  }
+
+  /**
+   * Removes this instance from the ring, if it has joined. The `onDrain` hook of {@link JoinOptions} runs while the
+   * instance still owns its keys, and `onLeaving` runs after they have moved. Rejects with {@link RingError}
+   * LEAVE_FAILED if the removal could not be written, or CLOSED if the ring is closed first.
+   */
+  leave(options: LeaveOptions = {}): Promise<void> {
+    return cancellable(options?.signal, async () => {
+      this.#leaves++
+      await this.#registration?.leave(options)
+    })
+  }
+
+  /**
+   * Changes this instance's state, for example from JOINING to ACTIVE after it has loaded its data. Resolves when the
+   * change is in the ring. Rejects with {@link RingError} NOT_JOINED, or STATE_CHANGE_REFUSED if the `classic`
+   * lifecycler does not allow the transition.
+   */
+  setState(state: 'ACTIVE' | 'JOINING' | 'PENDING' | 'LEAVING'): Promise<void> {
+    return cancellable(undefined, async () => {
+      const number = stateNumber(state)
+      if (number === undefined || number === InstanceState.LEFT)
+        throw new RingError('OPTION_INVALID', `state: invalid instance state: ${state} (instance ${this.instance.id})`)
+      await this.#request({ kind: 'set-state', state: number })
+    })
+  }
+
+  /**
+   * Sets the read-only flag. A read-only instance receives no new data: shuffle shards skip it, except in lookups with
+   * `since`. Resolves when the change is in the ring. Rejects with {@link RingError} NOT_JOINED.
+   */
+  setReadOnly(readOnly: boolean): Promise<void> {
+    return cancellable(undefined, async () => {
+      await this.#request({ kind: 'set-read-only', readOnly })
+    })
+  }
+
+  /**
+   * Takes over the tokens, and therefore the keys, of a LEAVING instance that has handed its data to this one. Resolves
+   * when the change is in the ring. Rejects with {@link RingError} NOT_JOINED or INSTANCE_UNKNOWN, or INSTANCE_HEALTHY
+   * if that instance is not LEAVING.
+   */
+  claimTokens(from: string): Promise<void> {
+    return cancellable(undefined, async () => {
+      this.#requireRegistration()
+      if (this.#requireInstance(from).stateNumber !== InstanceState.LEAVING) throw notLeaving(from, this.key)
+      await this.#request({ kind: 'claim-tokens', from })
+    })
+  }
+
+  /** Returns the lifecycler's counters, or `undefined` if this instance has not joined. */
+  lifecyclerMetrics(): LifecyclerMetrics | undefined {
+    return this.#registration?.metrics
+  }
+
+  /** @deprecated The former name of {@link lifecyclerMetrics}. */
+  participation(): LifecyclerMetrics | undefined {
+    return this.lifecyclerMetrics()
+  }
+
+  /** Returns the shutdown hooks that have run, with their durations. Empty until the instance leaves. */
+  shutdown(): readonly ShutdownStep[] {
+    return this.#last?.shutdown ?? []
+  }
+
+  /**
+   * Returns a snapshot of the ring, for a series of lookups that must be consistent. Pass `reading` to see the ring
+   * with another reader's options.
+   */
+  view(reading?: Reading): RingView {
+    const ring = this.#options.store.get(this.key, ringDesc) ?? RingDesc.empty
+    const wallNow = this.#system.wallNow()
+    const viewed = this.#viewed
+    const marks = this.#options.deaths?.marks
+    const version = marks ? this.#options.deaths!.version : 0
+    const isSame = viewed?.ring === ring && viewed.version === version
+    const isCurrent = isSame && wallNow >= viewed.view.wallNow && wallNow < viewed.view.validUntil
+    const view = isCurrent ? viewed.view : new RingView(ring, wallNow, { ...this.#viewOptions, marks }, viewed?.view)
+    if (!isCurrent) this.#viewed = { ring, version, view }
+    if (reading === undefined) return view
+    const { followsMembership, ...rules } = reading
+    const deaths = followsMembership ? this.#options.deaths : undefined
+    // Views with custom options skip the numeric key warning, because diagnostic tools use them to look up raw tokens.
+    const options = { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks, onNumericKey: undefined }
+    return new RingView(ring, reading.wallNow ?? wallNow, options, view)
+  }
+
+  /**
+   * Removes an instance that is permanently gone. A running instance reappears with its next heartbeat. Rejects with
+   * the store's error or with {@link RingError} INSTANCE_UNKNOWN. Unless `evenIfHealthy` is set, also rejects with
+   * INSTANCE_HEALTHY if the instance has a recent heartbeat and is not known to be dead.
+   */
+  forget(id: string, { evenIfHealthy = false }: { readonly evenIfHealthy?: boolean | undefined } = {}): Promise<void> {
+    return cancellable(undefined, async () => {
+      this.#assertOpen()
+      const { isHeartbeatHealthy, state } = this.#requireInstance(id, { followsMembership: true })
+      if (isHeartbeatHealthy && !evenIfHealthy)
+        throw new RingError('INSTANCE_HEALTHY', `instance ${id} of ${this.key} is ${state} and has a recent heartbeat`)
+      const { store } = this.#options
+      let removed: InstanceDesc | undefined
+      await store.update(this.key, ringDesc, (ring) => {
+        removed = this.#backdatedTombstone(ring, id)
+        return ring.with([[id, removed]])
+      })
+      const stored = store.entry?.(this.key)?.state
+      if (removed === undefined || !(stored instanceof RingDesc) || stored.get(id) !== undefined) return
+      // A store with a short tombstone timeout dropped the backdated tombstone without gossiping it, so a current one
+      // is written.
+      const renewed = tombstone(removed, this.#system.wallNow())
+      await store.update(this.key, ringDesc, (ring) => ring.with([[id, renewed]]))
+    })
+  }
+
+  /** A tombstone dated by the heartbeats of other processes, or `undefined` to let the store date the removal. */
+  #backdatedTombstone(ring: RingDesc, id: string): InstanceDesc | undefined {
+    const entry = ring.get(id)
+    // Only a store that implements `entry` keeps tombstones.
+    if (entry === undefined || this.#options.store.entry?.(this.key) === undefined) return undefined
+    const wallNow = this.#system.wallNow()
+    const date = removalDate(entry, [ring.with([[this.instance.id, undefined]])], wallNow)
+    return date < wallNow && wallNow - date <= MAX_BACKDATING_MS ? tombstone(entry, date) : undefined
+  }
+
+  /** Every instance of the ring, in byte order of the ids. */
+  instances(): readonly InstanceView[] {
+    return this.view().instances
+  }
+
+  /**
+   * Returns the instances that can own keys, in byte order of their ids: ACTIVE, with a recent heartbeat, and not known
+   * to be dead.
+   */
+  working(): readonly InstanceView[] {
+    return this.#alive().instances.filter((instance) => instance.serves(takesWork))
+  }
+
+  /**
+   * Returns a key's owner, or `undefined` if there is none. Instances that are not ACTIVE or have no recent heartbeat
+   * are skipped. A number is not hashed: it is a position in the ring, so pass ids as strings.
+   */
+  owner(key: string | number, options: { readonly replicationFactor?: number | undefined } = {}): KeyOwner | undefined {
+    return keyOwner(this.#alive(), this.instance.id, key, options.replicationFactor)
+  }
+
+  /**
+   * Whether this instance is the {@link owner} of a key. Ownership is eventually consistent: during a network
+   * partition, two instances may both own a key. A numeric key is not hashed; see {@link owner}.
+   */
+  owns(key: string | number): boolean {
+    return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
+  }
+
+  /**
+   * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. On
+   * a node, the handler starts only if its member owns the key in its own copy of the ring, read with the caller's
+   * options. If it does not, or if the request was not delivered, the owner is looked up again and the request is
+   * retried. With `repeatable`, it is also retried when delivery is uncertain. Rejects with the last attempt's error,
+   * such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
+   * A number is not hashed: it is a position in the ring, so pass ids as strings.
+   */
+  request<Answer = unknown>(
+    key: string | number,
+    name: string,
+    body?: unknown,
+    options: OwnerRequestOptions = {},
+  ): Promise<Answer> {
+    return this.#requestOwner(key, name, body, options)
+  }
+
+  /** Returns a typed {@link request} method for a request from `defineRequest`. */
+  rpc<Definition extends RequestDefinition>(definition: Definition): RingRpc<Definition> {
+    if (!isRequestDefinition(definition))
+      throw new RingError('OPTION_INVALID', `rpc() takes the result of defineRequest(), not ${shown(definition)}`)
+    return {
+      request: (key, ...[body, options = {}]) => this.#requestOwner(key, definition.name, body, options, definition),
+    }
+  }
+
+  #requestOwner<Answer>(
+    key: string | number,
+    name: string,
+    body: unknown,
+    options: OwnerRequestOptions,
+    definition?: RequestDefinition,
+  ): Promise<Answer> {
+    const { ask } = this.#options
+    if (!ask)
+      return Promise.reject(
+        new RingError('OPTION_INVALID', 'ask: this option is required for requests. Rings created by a node have it.'),
+      )
+    const owner = (): InstanceView | undefined => {
+      this.#assertOpen()
+      return this.#alive().preferred(key, 1)[0]
+    }
+    return requestFromOwner(
+      owner,
+      (instance, time) => {
+        const answer = ask(instance, name, body, time, tokenOf(key))
+        return definition ? answer.then((value) => definition.parseAnswer(value, instance.id)) : answer
+      },
+      options,
+      this.#system,
+    ) as Promise<Answer>
+  }
+
+  /**
+   * Returns a key's replicas and quorum, exactly as dskit computes them. Throws {@link RingError} EMPTY_RING,
+   * NOT_ENOUGH_REPLICAS or REPLICATION_FACTOR_UNSUPPORTED. A numeric key is not hashed; see {@link owner}.
+   */
+  replicas(key: string | number, options: ReplicaOptions = {}): ReplicationSet {
+    const { op = 'write', replicationFactor, reading } = options
+    return this.view(reading).get(key, typeof op === 'string' ? operations[op] : op, { replicationFactor })
+  }
+
+  /**
+   * Returns a tenant's current shuffle shard: `size` instances, the same for every caller, so that a tenant that
+   * overloads its instances affects few other tenants. Cheap enough to call for every key. With `since` (Unix
+   * milliseconds), also includes instances that have been in the shard since then, in order to read data written to
+   * them.
+   */
+  shard(tenant: string, size: number, options: { readonly since?: number | undefined } = {}): TenantShard {
+    if (typeof tenant !== 'string') throw new RingError('OPTION_INVALID', `tenant: must be a string, not ${tenant}`)
+    if (!Number.isInteger(size) || size < 0)
+      throw new RingError('OPTION_INVALID', `size: must be a non-negative integer, not ${size}`)
+    const view = this.view().shard(tenant, size, { since: options.since as UnixMs | undefined })
+    return new TenantShard({ view, alive: this.#deadInShards.leftOut(view) }, this.instance.id)
+  }
+
+  /** A fingerprint of the ring; see {@link RingView.hash}. */
+  hash(): string {
+    return this.view().hash()
+  }
+
+  /**
+   * Yields subsequent changes: instances that join, leave or stop sending heartbeats, and the keys that move as a
+   * result. Changes may be coalesced. Ends when the signal aborts or the ring closes.
+   *
+   * Read the initial ownership after {@link join}: a process that restarts and takes over its former entry causes no
+   * change.
+   */
+  changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<RingChange> {
+    this.#assertOpen()
+    const { deaths, store } = this.#options
+    let before = this.#moment()
+    let disarm: Disarm = () => {}
+    const read = (): RingChange | undefined => {
+      const now = this.#moment()
+      const change = changeBetween(before, now, this.instance.id)
+      before = now
+      disarm()
+      // A heartbeat timeout causes no store event, so it needs a timer.
+      const { validUntil } = now.view
+      if (validUntil < Number.POSITIVE_INFINITY)
+        disarm = this.#system.arm(validUntil - this.#system.wallNow() + 1, notify)
+      return change
+    }
+    const notify = () => stream.push(undefined)
+    const stream = changeStream({
+      read,
+      signals: [signal, this.#closing.signal],
+      watch: (ended) => {
+        const stopWatching = deaths?.watch(notify)
+        whenAborted(ended, () => {
+          disarm()
+          stopWatching?.()
+        })
+        return store.watch(this.key, { signal: ended })
+      },
+    })
+    return stream.reader()
+  }
+
+  /** Stops heartbeats and rejects pending calls without leaving the ring. The entry will time out. */
+  async close(): Promise<void> {
+    if (this.#closing.signal.aborted) return
+    this.#closing.abort()
+    await this.#last?.close()
+  }
+
+  /** The same as {@link close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** @internal Returns the owner of a token that another member has sent, without the warning about numeric keys. */
+  ownerOfToken(token: number): InstanceView | undefined {
+    this.#numericKeys.skip(token)
+    return this.#alive().preferred(token, 1)[0]
+  }
+
+  #alive(): RingView {
+    return this.#dead.leftOut(this.view())
+  }
+
+  #moment(): RingMoment {
+    const view = this.view()
+    return { view, alive: this.#dead.leftOut(view) }
+  }
+
+  /** The current registration, or `undefined` once it has ended. */
+  get #registration(): Registration | undefined {
+    return this.#last?.isOver ? undefined : this.#last
+  }
+
+  #request(request: EntryRequest): Promise<void> {
+    return this.#requireRegistration().request(request)
+  }
+
+  #requireRegistration(): Registration {
+    this.#assertOpen()
+    const registration = this.#registration
+    if (registration === undefined) throw new RingError('NOT_JOINED', `${this.instance.id} has not joined ${this.key}`)
+    return registration
+  }
+
+  #requireInstance(id: string, reading?: Reading): InstanceView {
+    const instance = this.view(reading).instance(id)
+    if (instance === undefined) throw new RingError('INSTANCE_UNKNOWN', `there is no instance ${id} in ${this.key}`)
+    return instance
+  }
+
+  #assertOpen(): void {
+    if (this.#closing.signal.aborted) throw new RingError('CLOSED', `the ring ${this.key} was closed`)
+  }
+}
+
+/** Returns a key's owner in a view, or `undefined` if there is none. `self` is the id of the local instance. */
+function keyOwner(
+  view: RingView,
+  self: string,
+  key: string | number,
+  replicationFactor?: number,
+): KeyOwner | undefined {
+  const replicas = view.preferred(key, replicationFactor)
+  const instance = replicas[0]
+  return instance && { instance, isLocal: instance.id === self, replicas }
+}
+
+/** A snapshot of one tenant's shuffle shard. */
+export class TenantShard {
+  /** The shard as a ring view, for other lookups such as replicas with a quorum. */
+  readonly view: RingView
+  readonly #alive: RingView
+  readonly #self: string
+
+  /** `self` is the id of the local instance. */
+  constructor({ view, alive }: RingMoment, self: string) {
+    this.view = view
+    this.#alive = alive
+    this.#self = self
+  }
+
+  /** The shard's instances, in byte order of their ids. */
+  get instances(): readonly InstanceView[] {
+    return this.view.instances
+  }
+
+  /** Whether this instance is in the shard. */
+  get isOurs(): boolean {
+    return this.view.instance(this.#self) !== undefined
+  }
+
+  /** Returns a key's owner within the shard; see `Ring.owner`. A numeric key is not hashed. */
+  owner(key: string | number): KeyOwner | undefined {
+    return keyOwner(this.#alive, this.#self, key)
+  }
+
+  /** Whether this instance owns a key within the shard. A numeric key is not hashed. */
+  owns(key: string | number): boolean {
+    return this.#alive.preferred(key, 1)[0]?.id === this.#self
+  }
+}

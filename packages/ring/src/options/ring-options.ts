@@ -1,0 +1,278 @@
+/** The options of a ring and their validation: store, local instance, lookups, joining and leaving. */
+import type { ValueType } from '@hearsay/kv/contract'
+import { loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Checks,
+  checkedLater,
+  checkOptions,
+  count,
+  each,
+  flag,
+  hasMethods,
+  internal,
+  loggerWith,
+  must,
+  mustWithoutValue,
+  nonEmptyString,
+  oneOf,
+  required,
+  throwIfAny,
+} from '@hearsay/runtime/internal'
+import { invalidOptions } from '../errors.ts'
+import type { DeathWatch } from '../lookup/ring-changes.ts'
+import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/ring-view.ts'
+import type { AskInstance } from '../requests/owner-request.ts'
+import type { RingSystem } from '../system.ts'
+import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
+import { nodeRingOptionNames } from './node-ring-options.ts'
+
+/** The store interface that a ring requires. `KvStore` from `@hearsay/kv` implements it. */
+export interface RingStore {
+  /**
+   * Returns a key's value, with or without tombstones, or `undefined` if there is none. Returns the same object until
+   * the value changes.
+   */
+  get<State>(key: string, type: ValueType<State>): State | undefined
+  /**
+   * Replaces a key's value with the result of `fn`, which receives the current value or the type's empty value, and may
+   * be called more than once. The ring retries a rejected update unless the error's `code` is STOPPED, which means that
+   * the store was closed.
+   */
+  update<State>(
+    key: string,
+    type: ValueType<State>,
+    fn: (state: State) => State,
+  ): Promise<{ readonly changed: boolean }>
+  /** Yields an arbitrary value for each subsequent change to the key. Ends when the signal aborts. */
+  watch(key: string, options: { readonly signal: AbortSignal }): AsyncIterable<unknown>
+  /**
+   * Returns a key's value including tombstones. A store that hides tombstones from `update` needs this, so that an
+   * instance can date its entry after a tombstone that is ahead of its clock.
+   */
+  entry?(key: string): { readonly codecId: string; readonly state: unknown } | undefined
+  /** Registers a value type with the store. */
+  declare?(type: ValueType<unknown>): void
+  /** The keys that are known to hold a ring of instances, for `node.rings()`. */
+  ringKeys?(): readonly string[]
+  /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
+  remembered?(key: string): readonly string[]
+  /** @internal Records that an entry is this member's own, although it had no need to write it. */
+  adopt?(key: string, name: string, claim?: { hasForeignOwners: boolean | undefined }): void
+}
+
+/** Receives warnings. Any logger with a compatible `warn` method works. */
+export interface RingLogger {
+  warn(message: string, fields?: object): void
+}
+
+/**
+ * Resolves the logger of a ring, a partition owner or a pool. With a custom `system`, the default is to emit no process
+ * warnings.
+ */
+export const ringLoggerOf = ({
+  system,
+  logger = system ? false : undefined,
+}: {
+  readonly system?: object | undefined
+  readonly logger?: RingLogger | false | undefined
+}): Pick<ProblemLogger, 'warn'> => loggerOf<'warn'>(logger)
+
+/** The identity and location of an instance. */
+export interface RingInstanceOptions {
+  /** The instance id, which must be unique in the ring. */
+  readonly id: string
+  /** `host:port` that peers connect to. */
+  readonly address: string
+  /** The availability zone. A zone-aware ring places replicas in different zones. Default: none. */
+  readonly zone?: string | undefined
+  /** Application component id to version. Default: none. */
+  readonly versions?: ReadonlyMap<bigint, bigint> | undefined
+}
+
+/** Options of a ring. Times are in milliseconds. */
+export interface RingOptions extends RingViewOptions {
+  /** The ring's key in the store, such as `collectors/ring`. */
+  readonly key: string
+  /** The store that holds the ring. */
+  readonly store: RingStore
+  /** This instance. Nothing is registered before `Ring.join`. */
+  readonly instance: RingInstanceOptions
+  /**
+   * Interval between this instance's heartbeats. Must not exceed the heartbeat timeout. Default: a quarter of the
+   * heartbeat timeout, and no more than 15,000.
+   */
+  readonly heartbeatPeriodMs?: number | undefined
+  /**
+   * While joined, remove other instances whose last heartbeat is older than this, unless all other instances are
+   * silent. Default: never.
+   */
+  readonly autoForgetAfterMs?: number | undefined
+  /** Limit `autoForgetAfterMs` to entries that a hearsay node is known to have written. Default false. */
+  readonly autoForgetOnlyHearsay?: boolean | undefined
+  /** Persists this instance's tokens, so that it keeps its keys across restarts. Default: new tokens on every start. */
+  readonly tokenStore?: TokenStore | undefined
+  /**
+   * Detects dead instances before their heartbeats time out, so that `owner`, `owns` and `changes` skip them.
+   * `replicas` does not skip them, in order to match dskit's clients. Use the result of `watchDeaths`. Default: none.
+   */
+  readonly deaths?: DeathWatch | undefined
+  /** The transport for {@link Ring.request}. Set for a node's rings. Default: requests are rejected. */
+  readonly ask?: AskInstance | undefined
+  /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
+  readonly logger?: RingLogger | false | undefined
+  /** Clocks, timers and random numbers. Default: those of Node.js. */
+  readonly system?: RingSystem | undefined
+  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  readonly isPartOfNode?: boolean | undefined
+  /** @internal Set if the instance has a default id. Returns whether other programs may have entries in the ring. */
+  readonly sharesRing?: (() => boolean) | undefined
+  /** @internal Whether the id is the member's random name. The instance then replaces its predecessors' entries. */
+  readonly hasRandomId?: boolean | undefined
+}
+
+const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
+
+const ringChecks: Checks<RingOptions> = {
+  ...viewChecks,
+  ...each(['zoneAwareness', 'excludedZones', 'strategy'], checkedLater),
+  key: required(nonEmptyString),
+  store: checkStore,
+  instance: required((problems, value, path) => {
+    const instance = problems.group(value, path)
+    if (instance) nonEmptyString(problems, instance.id, `${path}.id`)
+  }),
+  logger: loggerWith('warn'),
+  deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
+  autoForgetOnlyHearsay: flag,
+  isPartOfNode: internal(flag),
+  hasRandomId: internal(flag),
+  sharesRing: internal(checkedLater),
+  ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
+}
+
+/** Reports problems under the names of `node.ring`, which builds `instance` from `instanceId`, `address` and `zone`. */
+function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions): void {
+  const entries = Object.entries(options)
+  const isKnown = ([name]: [string, unknown]): boolean => Object.hasOwn(ringChecks, name)
+  problems.names(Object.fromEntries(entries.filter((entry) => !isKnown(entry))), nodeRingOptionNames)
+  nonEmptyString(problems, options.instance.id, 'instanceId')
+  checkOptions(problems, Object.fromEntries(entries.filter(isKnown)), { ...ringChecks, instance: checkedLater })
+}
+
+/** The default heartbeat period, as in dskit. */
+const HEARTBEAT_PERIOD_MS = 15_000
+/** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
+const HEARTBEATS_PER_TIMEOUT = 4
+
+/** Returns the local instance's heartbeat period in milliseconds. */
+export const heartbeatPeriodOf = ({
+  heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS,
+  heartbeatPeriodMs = Math.min(HEARTBEAT_PERIOD_MS, heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT),
+}: RingOptions): number => heartbeatPeriodMs
+
+/**
+ * Throws {@link RingError} OPTION_INVALID if the options or their store are missing, since nothing else can be
+ * validated then.
+ */
+export function assertStore(options: { readonly store: RingStore }): void {
+  const problems = new OptionProblems()
+  if (problems.group(options, 'options')) checkStore(problems, options.store, 'store')
+  throwIfAny(problems, invalidOptions())
+}
+
+/** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
+export function checkRingOptions(options: RingOptions): void {
+  assertStore(options)
+  const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS, autoForgetAfterMs = 1 } = options
+  const periodMs = heartbeatPeriodOf(options)
+  const problems = new OptionProblems()
+  if (options.isPartOfNode) checkOptionsOfNodeRing(problems, options)
+  else checkOptions(problems, options, ringChecks)
+  problems.require(
+    periodMs > 0 && periodMs <= heartbeatTimeoutMs,
+    'heartbeatPeriodMs',
+    `must be greater than 0 and at most the heartbeat timeout of ${heartbeatTimeoutMs} ms, not ${periodMs}`,
+  )
+  aboveZero(problems, autoForgetAfterMs, 'autoForgetAfterMs')
+  throwIfAny(
+    problems,
+    invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
+  )
+}
+
+/** Options of `Ring.join`. Times are in milliseconds. */
+export interface JoinOptions {
+  /**
+   * Number of tokens to hold. An instance's share of the keys is proportional to it, and more tokens spread the keys
+   * more evenly. With 0, the instance is in the ring but owns no keys. Default 128.
+   */
+  readonly tokens?: number | undefined
+  /**
+   * The state to register with. An ACTIVE instance receives keys immediately; a JOINING one receives them after
+   * `setState('ACTIVE')`. Default ACTIVE.
+   */
+  readonly state?: 'ACTIVE' | 'JOINING' | 'PENDING' | undefined
+  /** How long the tokens must remain free of conflicts before the join resolves. Default 0. */
+  readonly observePeriodMs?: number | undefined
+  /** Cancels the join while it is pending, which then rejects with NOT_JOINED. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Generates the tokens. Only the `classic` lifecycler waits for the instance returned by `waitsFor`. Default: random
+   * tokens.
+   */
+  readonly generator?: TokenGenerator | undefined
+  /**
+   * Runs first when the instance leaves, while it still owns its keys. Use it to finish work in flight and stop
+   * accepting new work. `signal` aborts when time runs out.
+   */
+  readonly onDrain?: ((signal: AbortSignal) => Promise<void> | void) | undefined
+  /** Runs once the entry is LEAVING and other instances own the keys. Use it to hand over data. */
+  readonly onLeaving?: ((signal: AbortSignal) => Promise<void> | void) | undefined
+  /**
+   * Runs next if `onLeaving` is missing or has failed. Use it to persist data, like a dskit ingester's flush. Default:
+   * none.
+   */
+  readonly onFlush?: ((signal: AbortSignal) => Promise<void> | void) | undefined
+  /** How long the entry remains LEAVING after the hooks have run. Default 0. */
+  readonly finalSleepMs?: number | undefined
+  /** Keep the entry in the ring as LEAVING, for the next start to take over. Default false. */
+  readonly keepOnLeave?: boolean | undefined
+  /**
+   * `basic` registers the tokens and state in one step. `classic` follows dskit's ingesters: PENDING without tokens,
+   * JOINING while the tokens are observed, then ACTIVE. Default `basic`.
+   */
+  readonly lifecycler?: 'basic' | 'classic' | undefined
+  /** With `classic`, how long the instance stays PENDING. Default 0. */
+  readonly joinAfterMs?: number | undefined
+}
+
+/** Default number of tokens per instance. */
+export const DEFAULT_TOKENS = 128
+const MAX_TOKENS = 65_536
+
+const milliseconds = must('a number of milliseconds', (value) => ((value ?? 0) as number) >= 0)
+
+const joinChecks: Checks<JoinOptions> = {
+  tokens: count(0, MAX_TOKENS),
+  state: oneOf('ACTIVE', 'JOINING', 'PENDING'),
+  ...each(['observePeriodMs', 'finalSleepMs', 'joinAfterMs'], milliseconds),
+  ...each(['signal', 'generator', 'onDrain', 'onLeaving', 'onFlush', 'keepOnLeave', 'lifecycler'], checkedLater),
+}
+
+/** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
+export const checkJoinOptions = (options: JoinOptions, instanceId: string): void =>
+  assertOptions(options, joinChecks, invalidOptions(` (instance ${instanceId})`))
+
+/** Options of `Ring.leave`. */
+export interface LeaveOptions {
+  /** Stops waiting for the shutdown hooks when it aborts. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Keep the entry in the ring as LEAVING, for the next start to take over. Default: the `keepOnLeave` option of the
+   * join.
+   */
+  readonly keepEntry?: boolean | undefined
+  /** Also delete the saved tokens, so that the next start generates new ones. Default false. */
+  readonly forgetTokens?: boolean | undefined
+}
