@@ -67,7 +67,9 @@ describe.concurrent.each(readmes)('%s', (file) => {
 /** Table rows that contain figures and a link to their source page. */
 const figures = ['README.md', 'docs/performance.md'].flatMap((file) =>
   Array.from(
-    readFileSync(join(root, file), 'utf8').matchAll(/^\|([^|]+)\|(.*)\|[^|]*\]\(([^)]*reference\/[^)]*\.md)\) +\|$/gm),
+    readFileSync(join(root, file), 'utf8').matchAll(
+      /^\|([^|]+)\|(.*)\|[^|]*\]\(([^)]*measurements\/[^)]*\.md)\) +\|$/gm,
+    ),
     ([, title = '', cells = '', page = '']) => ({
       title: `${file}: ${title.trim()}`,
       page: join(root, file, '..', page),

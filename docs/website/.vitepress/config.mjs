@@ -58,6 +58,7 @@ const insides = [
   page('Protocol', 'protocol'),
   page('Testing', 'testing'),
   page('Performance', 'performance'),
+  page('Measurements', 'measurements/'),
 ]
 const packages = [
   ['apps', 'node'],

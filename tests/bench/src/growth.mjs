@@ -6,8 +6,8 @@ import { contest } from './contest.mjs'
 import { startGoSide } from './go-side.mjs'
 import { amount, markdown } from './table.mjs'
 
-const docs = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference')
-const plots = join(docs, 'evidence')
+const docs = join(import.meta.dirname, '..', '..', '..', 'docs', 'measurements')
+const plots = join(docs, 'plots')
 
 /** The largest ring of a quick run. */
 const QUICK = 100
@@ -79,7 +79,7 @@ const section = (id, title, rows) =>
   [
     `## ${title}`,
     '',
-    `![${title}: time against the size of the ring](evidence/ring-${id}.svg)`,
+    `![${title}: time against the size of the ring](plots/ring-${id}.svg)`,
     '',
     ...markdown([['instances', ...headings(rows)], ...lines(rows)], () => true),
     '',

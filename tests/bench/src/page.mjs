@@ -1,10 +1,10 @@
-// Generates docs/reference/speed.md: the results of one full run, and the package sizes.
+// Generates docs/measurements/speed.md: the results of one full run, and the package sizes.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { markdown, markdownTable } from './table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'speed.md')
+const page = join(import.meta.dirname, '..', '..', '..', 'docs', 'measurements', 'speed.md')
 
 /** Writes the page. */
 export function writePage({ rows, environment, packages }) {

@@ -18,10 +18,10 @@ afterEach(() => {
 })
 
 const evidence = (more: Partial<Evidence> = {}): Evidence => ({
-  id: 'e99',
+  id: 'e23',
   title: 'Nothing',
   about: 'About nothing.',
-  command: 'npm run simulate -- e99',
+  command: 'npm run simulate -- address-change',
   parameters: [['n', '3']],
   tables: [{ heading: 'Figures', columns: ['n', 'published'], rows: [[3, undefined]] }],
   plots: [{ name: 'all', caption: 'All', svg: '<svg/>' }],
@@ -91,17 +91,24 @@ describe('evidence pages', () => {
     folders.push(folder)
     writeEvidence(folder, evidence())
     writeEvidence(folder, evidence({ id: 'e9', title: 'Less', checks: [{ what: 'mean', found: 9, low: 0, high: 1 }] }))
-    const page = readFileSync(join(folder, 'e99.md'), 'utf8')
-    for (const part of ['# E99 Nothing', '1 of 1 bands hold', '![All](e99-all.svg)', '| mean', '| p99 ', 'A reason.'])
+    const page = readFileSync(join(folder, 'address-change.md'), 'utf8')
+    for (const part of [
+      '# E23 Nothing',
+      '1 of 1 bands hold',
+      '![All](address-change-all.svg)',
+      '| mean',
+      '| p99 ',
+      'A reason.',
+    ])
       expect(page).toContain(part)
-    expect(readFileSync(join(folder, 'e9.md'), 'utf8')).toContain('OUTSIDE')
+    expect(readFileSync(join(folder, 'mass-join.md'), 'utf8')).toContain('OUTSIDE')
     const rows = readFileSync(join(folder, 'README.md'), 'utf8')
       .split('\n')
       .filter((line) => line.startsWith('| ['))
-    expect(rows[0]).toContain('[E9 Less](e9.md)')
+    expect(rows[0]).toContain('[E9 Less](mass-join.md)')
     expect(rows[0]).toContain('0 of 1 bands hold')
-    expect(rows[1]).toContain('[E99 Nothing](e99.md)')
-    expect(readFileSync(join(folder, 'e99-all.svg'), 'utf8')).toBe('<svg/>')
+    expect(rows[1]).toContain('[E23 Nothing](address-change.md)')
+    expect(readFileSync(join(folder, 'address-change-all.svg'), 'utf8')).toBe('<svg/>')
   })
 })
 
@@ -113,21 +120,21 @@ describe('cached runs', () => {
 
   it('are looked up by their parameters and commit', () => {
     const out = folder()
-    new KeptRuns(out, 'e99', 'abc123').add({ seed: 1 }, { waits: [Number.NaN, undefined, 2], trace: 'x' })
+    new KeptRuns(out, 'e23', 'abc123').add({ seed: 1 }, { waits: [Number.NaN, undefined, 2], trace: 'x' })
     const [file] = readdirSync(out)
     // Simulates a process that exited while writing the next line.
     appendFileSync(join(out, file!), '{"seed":2}\tAAAA')
-    const again = new KeptRuns<object, object>(out, 'e99', 'abc123')
+    const again = new KeptRuns<object, object>(out, 'e23', 'abc123')
     expect(again.get({ seed: 1 })).toEqual({ waits: [Number.NaN, undefined, 2], trace: 'x' })
     expect(again.get({ seed: 2 })).toBeUndefined()
     again.add({ seed: 3 }, { trace: 'y' })
-    expect(new KeptRuns(out, 'e99', 'abc123').get({ seed: 3 })).toEqual({ trace: 'y' })
-    expect(new KeptRuns(out, 'e99', 'abc124').get({ seed: 1 })).toBeUndefined()
+    expect(new KeptRuns(out, 'e23', 'abc123').get({ seed: 3 })).toEqual({ trace: 'y' })
+    expect(new KeptRuns(out, 'e23', 'abc124').get({ seed: 1 })).toBeUndefined()
   })
 
   it.each(['abc123+', 'unknown', undefined])('are not stored for the commit %s', (commit) => {
     const out = folder()
-    new KeptRuns(out, 'e99', commit).add({ seed: 1 }, 1)
+    new KeptRuns(out, 'e23', commit).add({ seed: 1 }, 1)
     expect(readdirSync(out)).toEqual([])
   })
 })
@@ -197,7 +204,7 @@ describe('pooled runs', () => {
 })
 
 describe('evidence pages', () => {
-  const published = join(import.meta.dirname, '../../../docs/reference/evidence')
+  const published = join(import.meta.dirname, '../../../docs/measurements/experiments')
 
   it.each([[[]], [['--workers', '1']], [['--share', '10']]])('are published after a complete run: %j', (args) =>
     expect(readOptions(args).pages).toBe(published),

@@ -13,7 +13,7 @@ import { verdictsPage } from './table.ts'
 import { describeVerdict, sameVerdict } from './verdict.ts'
 
 /** Path of the generated page. */
-export const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'verdicts.md')
+export const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'measurements', 'malformed-input.md')
 
 /** Default numbers of packets and streams in a corpus. */
 export const DEFAULT_PACKETS = 2000
@@ -45,7 +45,9 @@ async function made(check: boolean): Promise<number> {
   const isStale = !existsSync(PAGE) || readFileSync(PAGE, 'utf8') !== page
   if (!check) writeFileSync(PAGE, page)
   else if (isStale)
-    console.log('docs/reference/verdicts.md is not what the peers do: run node tests/interop/src/verdicts.mjs')
+    console.log(
+      'docs/measurements/malformed-input.md is not what the peers do: run node tests/interop/src/verdicts.mjs',
+    )
   console.log(`${results.length} inputs of the rows, ${problems.length} with a verdict that is not expected`)
   return problems.length > 0 || (check && isStale) ? 1 : 0
 }

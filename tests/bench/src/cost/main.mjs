@@ -8,7 +8,7 @@ import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { ringJoin, ringLookups } from './ring.mjs'
 import { besideYjs, writeRate } from './store.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'cost.md')
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'cost.md')
 
 /**
  * The measurements in table order. Each is `async (size) => rows`, and `size` also has `quick` and the `profile`

@@ -96,5 +96,5 @@ function writePage(rows, about) {
     '',
     ...markdown(linesOf(rows), isNumber),
   ]
-  writeFileSync(join(root, 'docs/reference/failover.md'), `${parts.join('\n')}\n`)
+  writeFileSync(join(root, 'docs/measurements/failover.md'), `${parts.join('\n')}\n`)
 }

@@ -1,11 +1,11 @@
-// Formats result rows for a terminal and for docs/reference/messaging-speed.md.
+// Formats result rows for a terminal and for docs/measurements/messaging-speed.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isAbsolute, isMet } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'messaging-speed.md')
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'messaging-speed.md')
 
 const headings = ['what', 'beside', 'theirs', 'hearsay', 'ratio', '95 % interval', 'aim', 'met?']
 export const isNumber = (column) => column > 1

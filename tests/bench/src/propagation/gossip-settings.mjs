@@ -10,7 +10,7 @@ import { buildBundles } from './build.mjs'
 import { runCluster } from './cluster.mjs'
 import { workloads } from './workloads.mjs'
 
-const reference = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference')
+const docs = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements')
 
 const FAN_OUTS = [3, 6]
 const settings = [
@@ -90,7 +90,7 @@ async function writePage(rows, about) {
   )
   const title = 'Time until a ring change reaches the last of 24 processes'
   const axes = { x: { label: 'gossip interval, ms' }, y: { label: 'median, ms' } }
-  writeFileSync(join(reference, 'evidence', 'gossip-settings.svg'), plot({ title, ...axes, series }))
+  writeFileSync(join(docs, 'plots', 'gossip-settings.svg'), plot({ title, ...axes, series }))
   const parts = [
     '# Gossip settings beside dskit',
     '',
@@ -102,5 +102,5 @@ async function writePage(rows, about) {
     '',
     ...markdown(linesOf(rows), isNumber),
   ]
-  writeFileSync(join(reference, 'gossip-settings.md'), `${parts.join('\n')}\n`)
+  writeFileSync(join(docs, 'gossip-settings.md'), `${parts.join('\n')}\n`)
 }

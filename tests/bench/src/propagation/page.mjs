@@ -1,10 +1,10 @@
-// Formats result rows for a terminal and for docs/reference/propagation.md.
+// Formats result rows for a terminal and for docs/measurements/propagation.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { aligned, amount, markdown } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'propagation.md')
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'propagation.md')
 
 const systemTitles = {
   dskit: 'dskit',

@@ -1,10 +1,10 @@
-// Formats result rows for a terminal and for docs/reference/scaling.md.
+// Formats result rows for a terminal and for docs/measurements/scaling.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'scaling.md')
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'scaling.md')
 
 const format = (value, unit) => (unit === 'ns/s' ? `${amount(value, 'ns')}/s` : amount(value, unit))
 const isNumber = (column) => column > 2

@@ -9,7 +9,7 @@ import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { buildMember } from './cluster.mjs'
 import { calls, deploy, durable, firstCall, leave, storage, unawaited } from './measurements.mjs'
 
-const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'sharding-speed.md')
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'sharding-speed.md')
 
 /** The measurements, in table order. */
 const measurements = { calls, deploy, leave, 'first-call': firstCall, durable, storage, unawaited }

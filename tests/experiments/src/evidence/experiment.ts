@@ -1,6 +1,7 @@
 /** Runs an experiment from its command line, writes its page and returns an exit status. */
 import { type ExperimentOptions, readOptions } from './options.ts'
 import { type Evidence, holds, writeEvidence } from './page.ts'
+import { subjectOf } from './subjects.ts'
 import { figure } from './table.ts'
 import { range, standing } from './verdict.ts'
 
@@ -17,7 +18,8 @@ export async function runExperiment(
   const evidence = await experiment(options)
   writeEvidence(options.pages, evidence)
   tell(evidence)
-  console.log(`${evidence.id}: ${figure((performance.now() - started) / 1000)} s; ${options.pages}/${evidence.id}.md`)
+  const subject = subjectOf(evidence.id)
+  console.log(`${subject}: ${figure((performance.now() - started) / 1000)} s; ${options.pages}/${subject}.md`)
   return holds(evidence) ? 0 : 1
 }
 

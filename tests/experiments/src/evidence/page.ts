@@ -1,14 +1,15 @@
 /** Renders an experiment's page: its purpose, parameters, results, checks, and the command that reproduces it. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { machineryCommit } from './commit.ts'
+import { subjectOf, subjects } from './subjects.ts'
 import type { Cell, Column } from './table.ts'
 import { table } from './table.ts'
 import { allHold, type Check, range, standing } from './verdict.ts'
 
 /** One experiment's result. Nothing in it may depend on the machine or the day. */
 export interface Evidence {
-  /** Base name of the files, such as `e7`. */
+  /** Number of the experiment, such as `e7`. */
   readonly id: string
   readonly title: string
   /** What is measured and how, in Markdown. */
@@ -62,11 +63,11 @@ const BANDS =
 
 const TRACES_OF = 'Each digest is the SHA-256 of the trace hashes of one configuration’s runs, in seed order.'
 
-/** Writes `<id>.md` and its plots into a folder, and regenerates the folder's index. */
+/** Writes `<subject>.md` and its plots into a folder, and regenerates the folder's index. */
 export function writeEvidence(folder: string, evidence: Evidence): void {
   mkdirSync(folder, { recursive: true })
-  for (const { name, svg } of evidence.plots) writeFileSync(join(folder, `${evidence.id}-${name}.svg`), svg)
-  writeFileSync(join(folder, `${evidence.id}.md`), page(evidence))
+  for (const { name, svg } of evidence.plots) writeFileSync(join(folder, `${subjectOf(evidence.id)}-${name}.svg`), svg)
+  writeFileSync(join(folder, `${subjectOf(evidence.id)}.md`), page(evidence))
   writeFileSync(join(folder, 'README.md'), list(folder))
 }
 
@@ -85,7 +86,7 @@ function page(evidence: Evidence): string {
       parameters,
     ),
     ...tables.map(({ heading, columns, rows, note }) => sections([`## ${heading}`, table(columns, rows), note])),
-    ...plots.map(({ name, caption }) => `![${caption}](${id}-${name}.svg)`),
+    ...plots.map(({ name, caption }) => `![${caption}](${subjectOf(id)}-${name}.svg)`),
     checks.length > 0
       ? sections(['## Tolerance bands for the faithful profiles', BANDS, checkTable(checks)])
       : undefined,
@@ -160,9 +161,9 @@ const byteTable = (bytes: readonly ByteCheck[]): string =>
   )
 
 function list(folder: string): string {
-  const pages = readdirSync(folder)
-    .filter((name) => /^e\d+[a-z]?\.md$/.test(name))
-    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  const pages = [...subjects.values()]
+    .map((subject) => `${subject}.md`)
+    .filter((name) => existsSync(join(folder, name)))
   const rows = pages.map((name) => {
     const [heading = '', , verdict = ''] = readFileSync(join(folder, name), 'utf8').split('\n')
     return [`[${heading.replace('# ', '')}](${name})`, verdict.replaceAll('**', '')]

@@ -141,7 +141,7 @@ function durationTable(found: Found): Table {
 function notes(found: Found): readonly string[] {
   const percent = (load: Load): string => `${figure(found.percent(load, 'memberlist', 'LHA-Suspicion'))} %`
   return [
-    `**Result.** With long suspicions memberlist’s own members send ${percent('packets')} of SWIM’s packets and ${percent('bytes')} of its bytes. hearsay differs from memberlist by no more than the variation between runs. The library misses the same bands of [E2](e2.md) as hearsay, so the paper’s setup must differ in a way that it does not report.`,
+    `**Result.** With long suspicions memberlist’s own members send ${percent('packets')} of SWIM’s packets and ${percent('bytes')} of its bytes. hearsay differs from memberlist by no more than the variation between runs. The library misses the same bands of [E2](false-positives.md) as hearsay, so the paper’s setup must differ in a way that it does not report.`,
     '**Other variants.** These were measured with unpinned memberlist sources, so this command does not reproduce them. The sources of April 2017, when the paper was written, send 119 % of the packets and 119 % of the bytes in 16 configurations, against 119 % and 122 % here. Without gossip to suspects, as before December 2016, the packet count is unchanged, but most false positives occur at healthy members, against a published 0.4 %. Compression and 90 bytes of metadata raise one configuration from 128 % to 132 %.',
     '**Method.** The library is unmodified. To emulate plain SWIM, the harness removes confirmations from open suspicions. It also disables the buddy system, by resending each ping to a suspect without the suspect message.',
   ]

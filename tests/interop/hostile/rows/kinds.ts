@@ -1,4 +1,4 @@
-/** Categories of inputs, in the order of docs/reference/verdicts.md. */
+/** Categories of inputs, in the order of docs/measurements/malformed-input.md. */
 export const kinds = [
   // Packets.
   'empty packet',
