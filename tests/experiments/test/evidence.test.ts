@@ -93,7 +93,7 @@ describe('evidence pages', () => {
     writeEvidence(folder, evidence({ id: 'e9', title: 'Less', checks: [{ what: 'mean', found: 9, low: 0, high: 1 }] }))
     const page = readFileSync(join(folder, 'address-change.md'), 'utf8')
     for (const part of [
-      '# E23 Nothing',
+      '# Nothing',
       '1 of 1 bands hold',
       '![All](address-change-all.svg)',
       '| mean',
@@ -105,9 +105,9 @@ describe('evidence pages', () => {
     const rows = readFileSync(join(folder, 'README.md'), 'utf8')
       .split('\n')
       .filter((line) => line.startsWith('| ['))
-    expect(rows[0]).toContain('[E9 Less](mass-join.md)')
+    expect(rows[0]).toContain('[Less](mass-join.md)')
     expect(rows[0]).toContain('0 of 1 bands hold')
-    expect(rows[1]).toContain('[E23 Nothing](address-change.md)')
+    expect(rows[1]).toContain('[Nothing](address-change.md)')
     expect(readFileSync(join(folder, 'address-change-all.svg'), 'utf8')).toBe('<svg/>')
   })
 })

@@ -1,4 +1,6 @@
-/** Generates docs/measurements/malformed-input.md, which lists every input, each peer's response and their differences. */
+/**
+ * Generates docs/measurements/malformed-input.md, which lists every input, each peer's response and their differences.
+ */
 import { differences } from './differences.ts'
 import { describeGroup, groups } from './group.ts'
 import { unplayed } from './rows/index.ts'

@@ -1,4 +1,4 @@
-/** E23 Restart at another address: rolling restarts, and pods that crash. */
+/** Restart at another address: rolling restarts, and pods that crash. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** E5, detection by cluster size: the time until a crashed member is probed, suspected and declared dead. */
+/** Detection by cluster size: the time until a crashed member is probed, suspected and declared dead. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** Builds the report page of E5. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -21,7 +21,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   const found = new Found(swept)
   return {
     id: 'e5',
-    title: 'Detection against size',
+    title: 'Crash detection by cluster size',
     about:
       'A random member of a converged cluster crashes at a random time. The experiment measures the time to the first unanswered ping (the wait), to the first suspicion, and to the first declaration of death, in probe intervals of T = 1 s. The SWIM paper (2002, figure 3a) derives 1.582 periods, and measures means of 1.1 to 3.3 for 8 to 40 members, without a trend. Its members probe synchronously, so the faithful profile is also run with synchronous probes, counting whole periods.',
     command: commandOf('crash-detection', options),

@@ -1,4 +1,4 @@
-/** E21 Kernel check: tests peer selection and the broadcast queue in the synchronous rounds of Demers et al. */
+/** Kernel check: tests peer selection and the broadcast queue in the synchronous rounds of Demers et al. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

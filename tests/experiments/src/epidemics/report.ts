@@ -1,4 +1,4 @@
-/** Builds the report page of E21. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -27,7 +27,7 @@ export function report(
   const queued = cells.filter(({ variant }) => variant === 'push, queue')
   return {
     id: 'e21',
-    title: 'Kernel check',
+    title: 'Epidemics',
     about:
       'This experiment reproduces tables 1 to 3 of Demers et al. (1987) with the production peer selection (`pickPeers` over a table of 1000 peers). It also runs push gossip with the production broadcast queue, which drops an update after k transmissions. It would reveal biased selection or an incorrect transmission count. Both profiles share this code, so they share one column.',
     command: commandOf('epidemics', options),

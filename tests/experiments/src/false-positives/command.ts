@@ -1,4 +1,4 @@
-/** E2 Lifeguard false positives and load: the Interval experiment of the paper, tables IV and VI, figures 2 and 3. */
+/** Lifeguard false positives and load: the Interval experiment of the paper, tables IV and VI, figures 2 and 3. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** Builds the report page of E2. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -28,9 +28,9 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   const withDefaults = new Found(swept.filter(({ cell }) => cell.hasDefaults))
   return {
     id: 'e2',
-    title: 'Lifeguard false positives and load',
+    title: 'False positives and load',
     about:
-      'This is the Interval experiment of the Lifeguard paper (2017, tables IV and VI, figures 2 and 3). It is like E1, but anomalies of duration D repeat at intervals of I, until one ends after 120 s. FP counts declarations, by any member, that a healthy member has failed. FP− counts only declarations at healthy members. Each “% of SWIM” compares runs with the same seeds.',
+      'This is the Interval experiment of the Lifeguard paper (2017, tables IV and VI, figures 2 and 3). It is like [hang detection](hang-detection.md), but anomalies of duration D repeat at intervals of I, until one ends after 120 s. FP counts declarations, by any member, that a healthy member has failed. FP− counts only declarations at healthy members. Each “% of SWIM” compares runs with the same seeds.',
     command: commandOf('false-positives', options),
     parameters: [
       ['members', '128'],
@@ -39,7 +39,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
       ['I (ms)', found.pausesMs.join(', ')],
       ['repetitions', String(swept[0]!.results.length)],
       ['tuning', 'probe interval 1 s, timeout 0.5 s; α = 5, β = 6, K = 3'],
-      ['anomaly', 'as in E1'],
+      ['anomaly', 'as in [hang detection](hang-detection.md)'],
       ['reading', `${READING_MS} ms for each packet that an anomalous member reads`],
       ['seed of a run', '`seedOf("e2", C, D, I, repetition)`, the same for all configurations'],
     ],
@@ -313,7 +313,7 @@ function countPlot(found: Found, what: 'falsePositives' | 'atHealthy'): string {
 const rounded = (value: number | undefined): string | undefined => (value === undefined ? undefined : grouped(value))
 
 const notes: readonly string[] = [
-  '**False positives.** The reduction in false positives depends on how fast an anomalous member drains its receive queue, which the paper does not report; [E2b](read-rate.md) measures this sensitivity. With Go’s per-packet cost, the configurations rank in the published order. If the queue drained instantly, LHA-Probe would prevent no false positives, and long suspicion timeouts would prevent almost all.',
-  '**Load.** Long suspicion timeouts add packets only when members are declared dead: a third more with D = 16 s, and none with D = 2 s. This exceeds the published load, but matches memberlist. [E2c](memberlist-baseline.md) repeats the experiment with the library itself, which sends as many packets and has as many false positives as the faithful profile. The missed bands therefore point to conditions that the paper does not report, rather than to the implementation or the anomaly model.',
+  '**False positives.** The reduction in false positives depends on how fast an anomalous member drains its receive queue, which the paper does not report; [another experiment](read-rate.md) measures this sensitivity. With Go’s per-packet cost, the configurations rank in the published order. If the queue drained instantly, LHA-Probe would prevent no false positives, and long suspicion timeouts would prevent almost all.',
+  '**Load.** Long suspicion timeouts add packets only when members are declared dead: a third more with D = 16 s, and none with D = 2 s. This exceeds the published load, but matches memberlist. The [memberlist baseline](memberlist-baseline.md) repeats the experiment with the library itself, which sends as many packets and has as many false positives as the faithful profile. The missed bands therefore point to conditions that the paper does not report, rather than to the implementation or the anomaly model.',
   '**False positives at healthy members.** One false declaration that spreads causes an event at each of about a hundred members. These counts are therefore bursty, as in the paper, and their confidence interval is computed over runs rather than events.',
 ]

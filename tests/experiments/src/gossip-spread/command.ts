@@ -1,4 +1,4 @@
-/** E7 Dissemination: the time until one update reaches all members, by cluster size and packet loss. */
+/** Dissemination: the time until one update reaches all members, by cluster size and packet loss. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** Builds the report page of E7. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -21,7 +21,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   const found = new Found(swept)
   return {
     id: 'e7',
-    title: 'Dissemination',
+    title: 'Spread of gossip',
     about:
       'One member of a converged cluster changes its metadata. From then on, each packet is dropped with the given probability. The experiment measures the time until 50 %, 99 % and all of the members have the update, averaged over seeds.',
     command: commandOf('gossip-spread', options),

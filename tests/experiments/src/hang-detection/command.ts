@@ -1,4 +1,4 @@
-/** E1 Lifeguard latency: the Threshold experiment of the paper, table V. */
+/** Lifeguard latency: the Threshold experiment of the paper, table V. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** Builds the report page of E1. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -28,7 +28,7 @@ export function report(
   const found = new Found(swept)
   return {
     id: 'e1',
-    title: 'Lifeguard latency',
+    title: 'Detection of a hanging member',
     about:
       'This is the Threshold experiment of the Lifeguard paper (2017, table V), with 128 members. After 15 s, C random members block before each send and after each receive for a duration D, and then resume together. The run ends when all members see each other as healthy, or after 120 s. First detection is the time from the start of the anomaly until another member declares an anomalous member dead. Full dissemination is the time until all healthy members have done so. Only the two longest values of D are detectable, and each run contributes C samples.',
     command: commandOf('hang-detection', options),

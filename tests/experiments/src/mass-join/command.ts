@@ -1,4 +1,4 @@
-/** E9 Mass join: a thousand processes join through one seed. */
+/** Mass join: a thousand processes join through one seed. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

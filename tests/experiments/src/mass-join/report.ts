@@ -1,4 +1,4 @@
-/** Builds the report page of E9. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'

@@ -1,4 +1,4 @@
-/** E2c: repeats E2 with the real memberlist implementation. */
+/** Repeats `false-positives` with the real memberlist implementation. */
 
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'

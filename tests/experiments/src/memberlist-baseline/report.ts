@@ -1,4 +1,4 @@
-/** Builds the report page of E2c. */
+/** Builds the report page of the experiment. */
 
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence, Table } from '../evidence/page.ts'
@@ -20,7 +20,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
   const found = new Found(swept)
   return {
     id: 'e2c',
-    title: 'E2 with the members of memberlist itself',
+    title: 'False positives of memberlist itself',
     about:
       'This experiment repeats the Interval experiment of the Lifeguard paper with 128 members of memberlist v0.7.0, in one process on virtual time. The library runs with a transport that blocks before each send and after each receive, as the paper describes. It is compared with hearsay’s faithful profile in the simulator. If the two agree with each other but not with the paper, the discrepancy is caused neither by hearsay nor by the anomaly model.',
     command: commandOf('memberlist-baseline', options),
@@ -29,7 +29,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
       ['D (ms)', found.durationsMs.join(', ')],
       ['I (ms)', [...new Set(swept.map(({ cell }) => cell.pauseMs))].join(', ')],
       ['repetitions', String(swept[0]!.results.length)],
-      ['everything else', 'as in E2'],
+      ['everything else', 'as in [false positives](false-positives.md)'],
     ],
     tables: [loadTable(found), falseTable(found), durationTable(found)],
     plots: [],
@@ -141,7 +141,7 @@ function durationTable(found: Found): Table {
 function notes(found: Found): readonly string[] {
   const percent = (load: Load): string => `${figure(found.percent(load, 'memberlist', 'LHA-Suspicion'))} %`
   return [
-    `**Result.** With long suspicions memberlist’s own members send ${percent('packets')} of SWIM’s packets and ${percent('bytes')} of its bytes. hearsay differs from memberlist by no more than the variation between runs. The library misses the same bands of [E2](false-positives.md) as hearsay, so the paper’s setup must differ in a way that it does not report.`,
+    `**Result.** With long suspicions memberlist’s own members send ${percent('packets')} of SWIM’s packets and ${percent('bytes')} of its bytes. hearsay differs from memberlist by no more than the variation between runs. The library misses the same bands of [false positives](false-positives.md) as hearsay, so the paper’s setup must differ in a way that it does not report.`,
     '**Other variants.** These were measured with unpinned memberlist sources, so this command does not reproduce them. The sources of April 2017, when the paper was written, send 119 % of the packets and 119 % of the bytes in 16 configurations, against 119 % and 122 % here. Without gossip to suspects, as before December 2016, the packet count is unchanged, but most false positives occur at healthy members, against a published 0.4 %. Compression and 90 bytes of metadata raise one configuration from 128 % to 132 %.',
     '**Method.** The library is unmodified. To emulate plain SWIM, the harness removes confirmations from open suspicions. It also disables the buddy system, by resending each ping to a suspect without the suspect message.',
   ]
@@ -151,8 +151,8 @@ function notes(found: Found): readonly string[] {
 const VARIATION = { packets: 0.034, bytes: 0.014 } as const
 
 /**
- * Applies the tolerances of E2 around memberlist's results instead of the published ones. `repetitions` is set for a
- * single cell.
+ * Applies the tolerances of `false-positives` around memberlist's results instead of the published ones. `repetitions`
+ * is set for a single cell.
  */
 function checks(found: Found, repetitions: number | undefined): readonly Check[] {
   const others = found.names.filter((name) => name !== 'SWIM')

@@ -1,4 +1,4 @@
-/** E13 Partition and heal. */
+/** Partition and heal. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** Builds the report page of E13. */
+/** Builds the report page of the experiment. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -23,7 +23,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   const size = swept[0]!.cell.size
   return {
     id: 'e13',
-    title: 'Partition and heal',
+    title: 'Partition recovery',
     about:
       'A converged cluster is partitioned into groups, and the network is later restored. The experiment measures the time until all members see each other as alive. It compares plain memberlist (`faithful`), memberlist with Serf’s reconnect, memberlist with dskit’s rejoin, and hearsay.',
     command: commandOf('partition-recovery', options),

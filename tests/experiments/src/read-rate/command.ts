@@ -1,4 +1,4 @@
-/** E2b: the false positives of E2 for closely spaced anomalies, as a function of the time to read one packet. */
+/** The false positives for closely spaced anomalies, as a function of the time to read one packet. */
 
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'

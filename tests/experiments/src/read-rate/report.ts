@@ -1,4 +1,4 @@
-/** Builds the report page of E2b. */
+/** Builds the report page of the experiment. */
 
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence, Table } from '../evidence/page.ts'
@@ -22,7 +22,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
   const found = new Found(swept)
   return {
     id: 'e2b',
-    title: 'Sensitivity of E2 to the packet read rate',
+    title: 'False positives by packet read rate',
     about:
       'In the Interval experiment of the Lifeguard paper, a member is blocked for D, runs for I, and is blocked again. While it runs, it processes its queued packets, including refutations, one at a time. With I = 1 ms, it cannot drain the queue. The paper does not report the processing time per packet, so this experiment varies it from 0 to 0.05 ms.',
     command: commandOf('read-rate', options),
@@ -30,7 +30,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
       ['members, C', `128, ${found.count}`],
       ['D, I (ms)', found.places.map(([name]) => name).join('; ')],
       ['repetitions', String(swept[0]!.results.length)],
-      ['everything else', 'as in E2'],
+      ['everything else', 'as in [false positives](false-positives.md)'],
     ],
     tables: [sumTable(found), placeTable(found)],
     plots: [

@@ -1,4 +1,4 @@
-/** E0 Simulator: rate, determinism, scale. */
+/** Simulator: rate, determinism, scale. */
 
 import { machineryCommit } from '../evidence/commit.ts'
 import { runExperiment } from '../evidence/experiment.ts'

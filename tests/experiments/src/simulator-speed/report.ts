@@ -1,4 +1,4 @@
-/** Builds the report page of E0. */
+/** Builds the report page of the experiment. */
 import { availableParallelism, loadavg } from 'node:os'
 import type { ByteCheck, Evidence } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'

@@ -1,4 +1,4 @@
-/** E14 KV propagation: the time until a write reaches every store, with Mimir's defaults. */
+/** KV propagation: the time until a write reaches every store, with Mimir's defaults. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -1,4 +1,4 @@
-/** Builds the report page of E14. */
+/** Builds the report page of the experiment. */
 
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence } from '../evidence/page.ts'
@@ -32,7 +32,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   const name = ({ size, profile }: Cell): string => `n = ${size}, ${profile}`
   return {
     id: 'e14',
-    title: 'One writer among stores',
+    title: 'Store propagation',
     about:
       'Every member runs a key-value store. One member publishes a beacon every 15 s, like dskit’s propagation delay tracker. The experiment measures the time until 50 %, 99 % and all of the members have a beacon, averaged over beacons.',
     command: commandOf('store-propagation', options),
