@@ -65,7 +65,7 @@ function moveTable(swept: readonly Result[]): Table {
       const { size, others, mover, way, awayMs } = each.cell
       const seconds = secondsOf(each)
       return [
-        size,
+        String(size),
         others,
         mover,
         way,

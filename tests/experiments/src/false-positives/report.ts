@@ -217,8 +217,10 @@ function checks(found: Found): Check[] {
     const expected = found.published(profile, 'atHealthy')!
     checked.push({
       what: `${profile}: FP−, count`,
-      found: expected,
-      ...found.interval(profile, 'atHealthy'),
+      found: found.sum(profile, 'atHealthy'),
+      interval: found.interval(profile, 'atHealthy'),
+      low: expected,
+      high: expected,
     })
     if (profile === 'SWIM') continue
     checked.push(
