@@ -834,6 +834,10 @@ importers:
       '@hearsay/runtime':
         specifier: workspace:*
         version: link:../runtime
+    devDependencies:
+      yjs:
+        specifier: 'catalog:'
+        version: 13.6.33
 
   packages/simulator:
     dependencies:
@@ -1115,6 +1119,42 @@ importers:
       esbuild:
         specifier: 'catalog:'
         version: 0.27.7
+
+  tests/kit:
+    devDependencies:
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../../packages/etcd
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../../packages/ring
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../packages/ring-stores
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
+      '@hearsay/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      etcd3:
+        specifier: 'catalog:'
+        version: 1.1.2
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
 
   tests/leases:
     dependencies:

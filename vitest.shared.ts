@@ -30,7 +30,12 @@ export const nativeSources = {
   setupFiles: [fileURLToPath(new URL('scripts/vitest/register-hooks.mjs', import.meta.url))],
   server: {
     deps: {
-      external: [/\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//, /\/register-hooks\.mjs$/, /\/interop\/bin\//],
+      external: [
+        /\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//,
+        /\/tests\/kit\/simulation\//,
+        /\/register-hooks\.mjs$/,
+        /\/interop\/bin\//,
+      ],
     },
   },
   // Fewer garbage collections of short-lived messages, and no helper threads that compete with the other workers.

@@ -20,7 +20,7 @@ const PRELUDE = `
   import { createServer } from 'node:net'
   import { once } from 'node:events'
   import { readFileSync } from 'node:fs'
-  import { waitFor } from ${JSON.stringify(join(root, 'tests/interop/src/wait-for.ts'))}
+  import { waitFor } from ${JSON.stringify(join(root, 'tests/kit/processes/wait-for.ts'))}
   const isFirstRun = readFileSync('runs', 'utf8').length === 1
   const hang = () => new Promise(() => {})
   const failToStart = () => { throw new Error('/usr/bin/etcd did not start: no space left') }

@@ -9,7 +9,7 @@ import { execFileSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
-import { openBrowser } from './chromium.mjs'
+import { openBrowser } from '../kit/processes/chromium.mjs'
 
 /** Requests to this origin are answered from the folder, without a server. */
 const ORIGIN = 'http://manual.localhost'

@@ -13,7 +13,7 @@ export default defineConfig({
     name: 'leases',
     include: ['test/**/*.test.ts'],
     exclude: nightlyFilesToSkip,
-    globalSetup: ['src/build-peers.ts', 'src/run-folder.ts'],
+    globalSetup: ['src/build-peers.ts', '../kit/processes/run-folder.ts'],
     maxWorkers: 3,
     isolate: usual.isolate,
     testTimeout: usual.testTimeout,

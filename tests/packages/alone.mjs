@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import ts from 'typescript'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check } from './check.mjs'
+import { check } from '../kit/reports/check.mjs'
 
 const manifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 

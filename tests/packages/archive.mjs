@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
 import { nodeBinary } from '../../scripts/node-binary.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from './check.mjs'
+import { check, finish } from '../kit/reports/check.mjs'
 
 const NOBODY = 65534
 const isRoot = process.getuid() === 0

@@ -7,8 +7,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { root } from '../../scripts/lock.mjs'
-import { withSourceModule } from '../interop/src/typescript.mjs'
-import { check } from './check.mjs'
+import { withSourceModule } from '../kit/processes/typescript.mjs'
+import { check } from '../kit/reports/check.mjs'
 import { installAsReadmeSays } from './readme-alone.mjs'
 import { typecheckProgram } from './stranger.mjs'
 
@@ -68,7 +68,9 @@ export async function checkComposing(folder, installInto) {
       )
       installInto(nodeHome, '@hearsay/node')
       writeFileSync(join(nodeHome, 'member.mjs'), nodeProgram)
-      return withSourceModule('/src/dskit-peer.ts', ({ DskitPeer }) => runCluster(home, nodeHome, DskitPeer))
+      return withSourceModule(join(root, 'tests/kit/go/dskit-peer.ts'), ({ DskitPeer }) =>
+        runCluster(home, nodeHome, DskitPeer),
+      )
     },
   )
 }

@@ -6,8 +6,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { withSourceModule } from '../interop/src/typescript.mjs'
-import { check } from './check.mjs'
+import { withSourceModule } from '../kit/processes/typescript.mjs'
+import { check } from '../kit/reports/check.mjs'
 import { installAsReadmeSays } from './readme-alone.mjs'
 import { typecheckProgram } from './stranger.mjs'
 
@@ -64,7 +64,7 @@ export async function checkFirstPrograms(folder, packages, installInto) {
     }
   })
   await check('the first programs of etcd and ring-stores run against etcd', () =>
-    withSourceModule(join(root, 'tests/leases/src/servers/etcd.ts'), async ({ startEtcd, urlOf }) => {
+    withSourceModule(join(root, 'tests/kit/servers/etcd.ts'), async ({ startEtcd, urlOf }) => {
       const server = await startEtcd()
       try {
         for (const { name, source, code } of programs.filter(({ name }) => name in withEtcd)) {

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check } from './check.mjs'
+import { check } from '../kit/reports/check.mjs'
 import { firstResponse } from './next.mjs'
 
 const RELOAD_TIMEOUT_MS = 60_000

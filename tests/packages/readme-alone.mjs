@@ -3,7 +3,7 @@
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../scripts/packages/run.mjs'
-import { check } from './check.mjs'
+import { check } from '../kit/reports/check.mjs'
 
 /** Installs into `home` the packages of the first `npm install` command in a Markdown file. */
 export function installAsReadmeSays(home, file, installInto) {

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { requirePrograms } from '../../scripts/debian-packages.mjs'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from './check.mjs'
+import { check, finish } from '../kit/reports/check.mjs'
 
 requirePrograms({ curl: 'curl', ip: 'iproute2' })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-readme-'))

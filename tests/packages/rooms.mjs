@@ -14,7 +14,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { Database } from '../../examples/rooms/src/database.js'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
-import { check } from './check.mjs'
+import { check } from '../kit/reports/check.mjs'
 
 const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16

@@ -5,22 +5,28 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../scripts/free-port.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check } from './check.mjs'
-import { checkDenials, checkQuickStart, daemonFlags, floodAcceptQueue, restrict } from './runtimes-permissions.mjs'
-import { HEARSAY, HEARSAYD, PROGRAM, Processes } from './runtimes-process.mjs'
+import { check } from '../kit/reports/check.mjs'
+import {
+  checkDenials,
+  checkQuickStart,
+  daemonFlags,
+  floodAcceptQueue,
+  restrict,
+} from '../kit/runtimes/runtimes-permissions.mjs'
+import { HEARSAY, HEARSAYD, PROGRAM, Processes } from '../kit/runtimes/runtimes-process.mjs'
 import {
   checkClientCertificates,
   checkMutualTlsCluster,
   checkServerCertificates,
   createCertificates,
-} from './runtimes-tls.mjs'
+} from '../kit/runtimes/runtimes-tls.mjs'
 
 /**
  * Checks each executable in `nodes`, and optionally Deno and Bun. `folder` has the packages installed, and its parent
  * takes temporary files.
  */
 export async function checkRuntimes(folder, nodes, { withDenoAndBun }) {
-  copyFileSync(new URL(PROGRAM, import.meta.url), join(folder, PROGRAM))
+  copyFileSync(new URL(`../kit/runtimes/${PROGRAM}`, import.meta.url), join(folder, PROGRAM))
   const certificates = await createCertificates(folder)
   const runtimes = nodes.map((node) => ({
     name: `Node ${run(node, ['--version'], folder).trim()}`,

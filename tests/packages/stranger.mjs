@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check } from './check.mjs'
+import { check } from '../kit/reports/check.mjs'
 
 /**
  * Writes every ```ts block of each package's README as a separate program, after applying `correct`. Returns their

@@ -8,8 +8,8 @@ import { createInterface } from 'node:readline'
 import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { withSourceModule } from '../interop/src/typescript.mjs'
-import { check } from './check.mjs'
+import { withSourceModule } from '../kit/processes/typescript.mjs'
+import { check } from '../kit/reports/check.mjs'
 import { install, pack } from './tarballs.mjs'
 
 /** The commit that counts as the last release while no version is in the registry. */
@@ -49,7 +49,7 @@ export async function installBundled(folder, release) {
   const home = join(folder, 'node_modules', '@hearsay', 'node')
   mkdirSync(home, { recursive: true })
   writeFileSync(join(home, 'package.json'), '{"exports":"./index.mjs"}')
-  await withSourceModule(join(root, 'tests/released/sources.ts'), ({ bundleReleased }) =>
+  await withSourceModule(join(root, 'tests/kit/releases.ts'), ({ bundleReleased }) =>
     copyFileSync(bundleReleased(release, 'node'), join(home, 'index.mjs')),
   )
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { buildSync } from 'esbuild'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check } from './check.mjs'
+import { check } from '../kit/reports/check.mjs'
 
 const modules = { assert: 'node:assert', hearsay: '@hearsay/node', otel: '@opentelemetry/sdk-trace-node' }
 const program = `

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from '../packages/check.mjs'
+import { check, finish } from '../kit/reports/check.mjs'
 import { prepareClone, withDependencyManifests } from './wine/clone.mjs'
 import { WinePrefix } from './wine/prefix.mjs'
 

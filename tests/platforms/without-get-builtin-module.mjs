@@ -9,10 +9,10 @@ import { buildSync } from 'esbuild'
 import { root } from '../../scripts/lock.mjs'
 import { nodeBinary } from '../../scripts/node-binary.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { check, finish } from '../packages/check.mjs'
-import { floodAcceptQueue } from '../packages/runtimes-permissions.mjs'
-import { PROGRAM, Processes } from '../packages/runtimes-process.mjs'
-import { checkMutualTlsCluster, createCertificates } from '../packages/runtimes-tls.mjs'
+import { check, finish } from '../kit/reports/check.mjs'
+import { floodAcceptQueue } from '../kit/runtimes/runtimes-permissions.mjs'
+import { PROGRAM, Processes } from '../kit/runtimes/runtimes-process.mjs'
+import { checkMutualTlsCluster, createCertificates } from '../kit/runtimes/runtimes-tls.mjs'
 
 const PRINT_LISTENER_STORE = `
   import { AsyncLocalStorage } from 'node:async_hooks'
@@ -40,7 +40,7 @@ const bundle = (name, contents) =>
   })
 
 try {
-  bundle(PROGRAM, `import './tests/packages/${PROGRAM}'`)
+  bundle(PROGRAM, `import './tests/kit/runtimes/${PROGRAM}'`)
   const certificates = await createCertificates(folder)
   await check('members with mutual TLS form a cluster', () =>
     Processes.during(folder, (processes) => checkMutualTlsCluster(processes, [node], [node], certificates)),

@@ -3,7 +3,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
 import { nodeSystem } from '../../packages/membership/src/index.ts'
-import { importReleased, RELEASES } from './sources.ts'
+import { importReleased, RELEASES } from '../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import * as today from '../../packages/config/src/index.ts'
-import { checkoutRoot, importReleased } from './sources.ts'
+import { checkoutRoot, importReleased } from '../kit/releases.ts'
 
 const earlier = await importReleased<typeof today>('ac46a89', 'config')
 const later = await importReleased<typeof today>('9c2d927', 'config')

@@ -2,7 +2,7 @@
  * Corrections to the files of a release, each with its reason. Any other failure of an old program is a compatibility
  * bug.
  */
-import type { Release } from './sources.ts'
+import type { Release } from '../kit/releases.ts'
 
 export interface Correction {
   readonly releases: readonly Release[]

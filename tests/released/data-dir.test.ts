@@ -9,7 +9,7 @@ import * as today from '../../apps/node/src/index.ts'
 import { KvStore, register } from '../../packages/kv/src/index.ts'
 import { DataDir } from '../../packages/persistence/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
-import { importReleased, RELEASES } from './sources.ts'
+import { importReleased, RELEASES } from '../kit/releases.ts'
 
 type Version = Pick<typeof today, 'createNode' | 'register'>
 

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 import { KvStore, type KvStoreOptions, register } from '../../packages/kv/src/index.ts'
 import { growOnlySet } from '../../packages/kv/test/grow-only-set.ts'
 import { World } from '../../packages/simulator/src/index.ts'
-import { advance } from '../experiments/src/nodes/time.ts'
-import { importReleased, RELEASES, type Release } from './sources.ts'
+import { importReleased, RELEASES, type Release } from '../kit/releases.ts'
+import { advance } from '../kit/simulation/time.ts'
 
 const ABSENCE_MS = 11 * 60_000
 const source = { from: '10.0.0.1:7946', channel: 'stream' } as const

@@ -4,8 +4,8 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { checkoutRoot, git, RELEASED_COMMITS, type Release } from '../kit/releases.ts'
 import { CORRECTIONS } from './corrections.ts'
-import { checkoutRoot, git, RELEASED_COMMITS, type Release } from './sources.ts'
 
 export const folderOf = (release: Release): string => join(import.meta.dirname, '.build', release)
 

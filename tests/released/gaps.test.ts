@@ -4,8 +4,8 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
+import { importReleased, type Release } from '../kit/releases.ts'
 import { MixedCluster } from './mixed-cluster.ts'
-import { importReleased, type Release } from './sources.ts'
 
 const patience = { timeout: 60_000 }
 

@@ -2,7 +2,7 @@
 // network in memory. Push/pull is off, so that it cannot hide a lost change.
 import { expect, it, onTestFinished } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
-import { importReleased, RELEASES } from './sources.ts'
+import { importReleased, RELEASES } from '../kit/releases.ts'
 
 it.each(RELEASES)('changes spread both ways between gossip members and members of %s', async (release) => {
   const released = await importReleased<typeof today>(release, 'node')

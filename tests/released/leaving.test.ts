@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
-import { importReleased } from './sources.ts'
+import { importReleased } from '../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 

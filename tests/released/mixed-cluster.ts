@@ -1,8 +1,8 @@
 /** Whole nodes of today and of releases in one cluster, on virtual time. */
 import * as today from '../../apps/node/src/index.ts'
 import { Host, type HostProcess, World } from '../../packages/simulator/src/index.ts'
-import { advance, finish } from '../experiments/src/nodes/time.ts'
-import { importReleased, type Release } from './sources.ts'
+import { importReleased, type Release } from '../kit/releases.ts'
+import { advance, finish } from '../kit/simulation/time.ts'
 
 export type Version = Release | 'today'
 

@@ -3,7 +3,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased } from './sources.ts'
+import { importReleased } from '../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()

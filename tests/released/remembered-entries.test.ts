@@ -5,7 +5,7 @@ import * as today from '../../apps/node/src/index.ts'
 import { KvStore } from '../../packages/kv/src/index.ts'
 import { Memberlist, mimir } from '../../packages/membership/src/index.ts'
 import { Ring, ringDesc } from '../../packages/ring/src/index.ts'
-import { importReleased, RELEASES } from './sources.ts'
+import { importReleased, RELEASES } from '../kit/releases.ts'
 
 const KEY = 'collectors/ring'
 

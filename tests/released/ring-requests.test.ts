@@ -4,8 +4,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork, type RingOptions } from '../../apps/node/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
+import { importReleased } from '../kit/releases.ts'
 import { MixedCluster, type Version } from './mixed-cluster.ts'
-import { importReleased } from './sources.ts'
 
 it.each(['46ded5b', 'addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
   'a member of %s sends and handles the requests of a ring',

@@ -11,8 +11,8 @@ import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundling } from '../../docs/test/bundling.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
+import { checkoutRoot, git, RELEASED_COMMITS, RELEASES, type Release } from '../kit/releases.ts'
 import { folderOf } from './extract.ts'
-import { checkoutRoot, git, RELEASED_COMMITS, RELEASES, type Release } from './sources.ts'
 
 const root = checkoutRoot()
 

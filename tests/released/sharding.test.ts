@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest'
 import * as today from '../../packages/sharding/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
+import { importReleased } from '../kit/releases.ts'
 import { MixedCluster, type Version } from './mixed-cluster.ts'
-import { importReleased } from './sources.ts'
 
 const KEYS = Array.from({ length: 12 }, (_, at) => `room-${at}`)
 

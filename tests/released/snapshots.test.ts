@@ -10,8 +10,8 @@ import { MemoryDisk } from '../../packages/persistence/test/memory-disk.ts'
 import { Ring, ringDesc } from '../../packages/ring/src/index.ts'
 import { Host } from '../../packages/simulator/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
+import { importReleased } from '../kit/releases.ts'
 import { MixedCluster } from './mixed-cluster.ts'
-import { importReleased } from './sources.ts'
 
 const WRITERS = await Promise.all(
   ([...nightlyOnly('9c2d927'), '8a3fc914'] as const).map(

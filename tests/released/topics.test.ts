@@ -3,7 +3,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased } from './sources.ts'
+import { importReleased } from '../kit/releases.ts'
 
 it.each(['607bccd', '46ded5b'] as const)(
   'topics keep working through the rollback of a member to %s and its upgrade',

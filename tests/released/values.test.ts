@@ -3,8 +3,8 @@
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../packages/kv/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
+import { importReleased, RELEASES } from '../kit/releases.ts'
 import { MixedCluster } from './mixed-cluster.ts'
-import { importReleased, RELEASES } from './sources.ts'
 
 type Kv = typeof today
 

@@ -7,8 +7,8 @@ import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
 import { nightlyOnly } from '../../vitest.runs.ts'
 import { nativeSources, shared, usual } from '../../vitest.shared.ts'
+import { RELEASES, type Release } from '../kit/releases.ts'
 import { extract, folderOf } from './extract.ts'
-import { RELEASES, type Release } from './sources.ts'
 
 requireHistory()
 

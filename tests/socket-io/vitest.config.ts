@@ -13,7 +13,7 @@ export default defineConfig({
     name: 'socket-io',
     include: ['test/**/*.test.ts'],
     isolate: true,
-    globalSetup: '../leases/src/run-folder.ts',
+    globalSetup: '../kit/processes/run-folder.ts',
     maxWorkers: 2,
     expect: { poll: { ...usual.expect.poll, interval: 10 } },
     // The first run installs Redis.

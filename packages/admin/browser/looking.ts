@@ -12,7 +12,7 @@ import type { AdminSystem } from '../src/system.ts'
 /** The git-ignored directory for screenshots. */
 const pictures = join(import.meta.dirname, 'pictures')
 
-export { openBrowser } from '../../../tests/browser/chromium.mjs'
+export { openBrowser } from '../../../tests/kit/processes/chromium.mjs'
 
 /** The display settings for screenshots. */
 export const views = {

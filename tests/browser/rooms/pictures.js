@@ -1,7 +1,7 @@
 // Takes docs/pictures/rooms-*.png: node tests/browser/rooms/pictures.js
 import { join } from 'node:path'
 import { root } from '../../../scripts/lock.mjs'
-import { openBrowser } from '../chromium.mjs'
+import { openBrowser } from '../../kit/processes/chromium.mjs'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const browser = await openBrowser()

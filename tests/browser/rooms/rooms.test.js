@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest'
 import { Database } from '../../../examples/rooms/src/database.js'
 import { testDatabase } from '../../../examples/rooms/test/database-contract.js'
-import { startPostgres } from '../../leases/src/servers/postgres.ts'
-import { openBrowser } from '../chromium.mjs'
+import { openBrowser } from '../../kit/processes/chromium.mjs'
+import { startPostgres } from '../../kit/servers/postgres.ts'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const AUTHORS = ['guest-1', '<i>guest-2</i>', 'guest-3']

@@ -7,7 +7,7 @@ export default defineConfig({
     ...nativeSources,
     ...usual,
     name: 'rooms in a browser',
-    globalSetup: '../../leases/src/run-folder.ts',
+    globalSetup: '../../kit/processes/run-folder.ts',
     // These timeouts only end hangs. The first run installs Chromium and PostgreSQL.
     expect: { poll: { timeout: 90_000 } },
     hookTimeout: usual.testTimeout,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeOptions } from '@hearsay/node'
 import { build } from 'esbuild'
-import { packagesAt, RELEASED_COMMITS, type Release } from '../../released/sources.ts'
+import { packagesAt, RELEASED_COMMITS, type Release } from '../../kit/releases.ts'
 import type { commands } from './messenger.ts'
 
 type Commands = typeof commands

@@ -1,8 +1,8 @@
 /** Durable sharded state with real processes and PostgreSQL, checked against a ledger of all calls. */
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest'
-import type { ServerProcess } from '../../leases/src/processes.ts'
-import createRunFolder from '../../leases/src/run-folder.ts'
-import { startPostgres } from '../../leases/src/servers/postgres.ts'
+import type { ServerProcess } from '../../kit/processes/programs.ts'
+import createRunFolder from '../../kit/processes/run-folder.ts'
+import { startPostgres } from '../../kit/servers/postgres.ts'
 import { DurableCluster, KEYS } from '../src/durable/cluster.ts'
 import { buildHost } from '../src/durable/host-process.ts'
 

@@ -2,8 +2,8 @@
 // invariant.
 
 import { describe, expect, it } from 'vitest'
+import type { LinkCount } from '../../kit/namespaces/faults.ts'
 import { differencesOf } from '../src/chaos/cluster.ts'
-import type { LinkCount } from '../src/chaos/faults.ts'
 import { enoughPackets, judged, outsideBand, wrongDeaths } from '../src/chaos/finding.ts'
 import { meaning, type Report } from '../src/chaos/report.ts'
 

@@ -1,8 +1,8 @@
 // Goal: when a member ends unexpectedly, the error says which one, and why. Method: a Go member that exits on a
 // malformed request.
 import { expect, it } from 'vitest'
+import { Network } from '../../kit/namespaces/network.ts'
 import { ChaosMember } from '../src/chaos/member.ts'
-import { Network } from '../src/chaos/network.ts'
 
 it('a request to a member that has failed rejects with its name, exit code and error output', async () => {
   await using network = await Network.make('ended', 1)

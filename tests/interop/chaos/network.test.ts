@@ -6,10 +6,10 @@ import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { onLinks } from '../src/chaos/faults.ts'
-import { removeLeftovers } from '../src/chaos/leftovers.ts'
-import { Network } from '../src/chaos/network.ts'
-import { run } from '../src/chaos/tools.ts'
+import { onLinks } from '../../kit/namespaces/faults.ts'
+import { removeLeftovers } from '../../kit/namespaces/leftovers.ts'
+import { Network } from '../../kit/namespaces/network.ts'
+import { run } from '../../kit/namespaces/tools.ts'
 
 /**
  * Number of datagrams that a port has received. Nothing listens there, so the kernel counts them on arrival even on a

@@ -3,11 +3,11 @@
 // pending. One healthy member runs a release that accepts every gossiped death, as Go members do.
 import { lan } from '@hearsay/membership'
 import { expect, it } from 'vitest'
-import { memberPort, Network } from '../src/chaos/network.ts'
-import { run } from '../src/chaos/tools.ts'
+import { memberPort, Network } from '../../kit/namespaces/network.ts'
+import { run } from '../../kit/namespaces/tools.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { detection } from '../src/patience.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const AFFECTED = 4
 const rejectAll = `table ip firewall {

@@ -2,11 +2,11 @@
 // when it heals. Method: four nodes in network namespaces, whose bridge drops the traffic of one pair. One
 // candidate for a relay is a release without relaying.
 import { expect, it } from 'vitest'
-import { type Fault, links, onLinks } from '../src/chaos/faults.ts'
-import { memberPort, Network } from '../src/chaos/network.ts'
+import { type Fault, links, onLinks } from '../../kit/namespaces/faults.ts'
+import { memberPort, Network } from '../../kit/namespaces/network.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const both = [...links([0], [1]), ...links([1], [0])]
 

@@ -3,10 +3,10 @@
 // them is dropped, or its uplink is limited.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { links, onLinks } from '../src/chaos/faults.ts'
-import { Network } from '../src/chaos/network.ts'
+import { links, onLinks } from '../../kit/namespaces/faults.ts'
+import { Network } from '../../kit/namespaces/network.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 it.concurrent('a member whose TCP traffic is dropped receives changes by gossip, and the problem is logged', async () => {
   await using network = await Network.make('streams', 3)

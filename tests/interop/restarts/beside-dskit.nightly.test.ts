@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { mimir } from '@hearsay/membership'
 import { PartitionState } from '@hearsay/ring'
 import { it } from 'vitest'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
 import {
   HOST_COUNT,
   type Member,
@@ -18,13 +19,12 @@ import {
   Steps,
   shortfalls,
   situations,
-} from '../../whole-nodes/test/dskit-situations.ts'
-import { onLinks } from '../src/chaos/faults.ts'
-import { memberPort, Network } from '../src/chaos/network.ts'
-import { DskitPeer } from '../src/dskit-peer.ts'
-import type { GoPeer } from '../src/go-peer.ts'
+} from '../../kit/go/dskit-situations.ts'
+import type { GoPeer } from '../../kit/go/go-peer.ts'
+import { onLinks } from '../../kit/namespaces/faults.ts'
+import { memberPort, Network } from '../../kit/namespaces/network.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 /** dskit's defaults, in place of the generous timeouts of the other interop tests. */
 const goTimeouts = Object.fromEntries(

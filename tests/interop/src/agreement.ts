@@ -1,8 +1,8 @@
 /** Whether Go members and ours have the same records. */
 import type { HearsayNode } from '@hearsay/node'
-import type { MemberState } from './go-peer.ts'
+import type { MemberState } from '../../kit/go/go-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import type { MemberlistPeer } from './memberlist-peer.ts'
-import { waitFor } from './wait-for.ts'
 
 /** Expected status of each member by name, and optionally its address. */
 export type Wanted = Readonly<Record<string, Pick<MemberState, 'status'> & Partial<Pick<MemberState, 'address'>>>>

@@ -3,10 +3,10 @@
  */
 
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
-import { etcdProgram } from '../../leases/src/servers/etcd.ts'
-import { consulProgram } from './consul-program.ts'
+import { goBinary } from '../../kit/go/go-build.ts'
+import { consulProgram } from '../../kit/servers/consul-program.ts'
+import { etcdProgram } from '../../kit/servers/etcd.ts'
 import { goMemberBinary } from './differential/go-member-binary.ts'
-import { goBinary } from './go-build.ts'
 import { buildMemberlistPeers } from './memberlist-peer.ts'
 
 export function setup(): void {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TlsOptions } from '@hearsay/transport'
 import { type Authority, authority, type CertificateWish } from '../../../packages/transport/test/certificates.ts'
-import type { DskitFlags } from './dskit-peer.ts'
+import type { DskitFlags } from '../../kit/go/dskit-peer.ts'
 
 /** The files of one member. Disposing of it removes them. */
 export interface MemberFiles {

@@ -2,6 +2,7 @@
 // tests/interop/vectors/serf/messages.jsonl. Needs Debian's package serf, or apt-get. Ports and clocks change between
 // runs, so review the diff.
 
-import { runProgram } from './typescript.mjs'
+import { join } from 'node:path'
+import { runProgram } from '../../kit/processes/typescript.mjs'
 
-await runProgram('/src/agents/record-serf.ts')
+await runProgram(join(import.meta.dirname, 'agents/record-serf.ts'))

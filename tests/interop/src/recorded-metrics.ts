@@ -10,7 +10,7 @@ import { type Admin, createAdmin } from '@hearsay/admin'
 import { createNode, type HearsayNode, type MemoryNetwork, type NodeOptions } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
-import { advance, finish } from '../../experiments/src/nodes/time.ts'
+import { advance, finish } from '../../kit/simulation/time.ts'
 
 const SCRAPE_SECONDS = 15
 const JOB = 'cluster'

@@ -4,7 +4,7 @@ import { parseConfig, problemLines } from '@hearsay/config'
 import { type Daemon, runDaemon } from '@hearsay/daemon'
 import { InstanceDesc, InstanceState, Ring, type RingOptions, type RingStore, ringDesc } from '@hearsay/ring'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
-import runFolder from '../../leases/src/run-folder.ts'
+import runFolder from '../../kit/processes/run-folder.ts'
 
 export const KEY = 'collectors/ring'
 

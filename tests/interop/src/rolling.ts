@@ -1,9 +1,9 @@
 /** A live cluster of Go members and ours whose settings are changed by restarting one member after the other. */
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts'
 import { aliveIn, type Heard, hearing, ourNode } from './our-node.ts'
-import { waitFor } from './wait-for.ts'
 
 /** Settings of one migration step, as both Go and hearsay options. */
 export interface Settings {

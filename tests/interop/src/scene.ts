@@ -1,10 +1,10 @@
 /** A cluster of two Go and two hearsay members, with checks of each membership feature from every member's side. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts'
 import { aliveIn, type Heard, hearing, metaOf, ourNode, statusOf } from './our-node.ts'
 import { goProbes, often } from './patience.ts'
-import { waitFor } from './wait-for.ts'
 
 /** Startup options of the four members. */
 export interface SceneOptions {

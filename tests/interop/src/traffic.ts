@@ -1,7 +1,7 @@
 /** Numbered messages between all members of a cluster, without pause. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import type { Scene } from './scene.ts'
-import { waitFor } from './wait-for.ts'
 
 /** A member that sends and receives test messages. */
 export interface Party {

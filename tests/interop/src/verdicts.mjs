@@ -9,11 +9,12 @@
 // Fails on every difference that is not listed in tests/interop/hostile/differences.ts.
 
 import { spawnSync } from 'node:child_process'
-import { runProgram } from './typescript.mjs'
+import { join } from 'node:path'
+import { runProgram } from '../../kit/processes/typescript.mjs'
 
 if (spawnSync('go', ['version']).error) {
   console.error('verdicts.mjs needs Go 1.25 or newer on the PATH')
   process.exit(1)
 }
 
-await runProgram('/hostile/command.ts')
+await runProgram(join(import.meta.dirname, '../hostile/command.ts'))

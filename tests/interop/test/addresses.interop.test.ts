@@ -4,11 +4,11 @@
 import { networkInterfaces } from 'node:os'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { aliveIn, hearing, metaOf, ourNode, statusOf } from '../src/our-node.ts'
 import { goProbes, often } from '../src/patience.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const times = { gossipIntervalMs: 50, ...goProbes(often), pushPullIntervalMs: 500 }
 const tuning = { gossip: { intervalMs: 50 }, probe: often, pushPull: { intervalMs: 500 } }

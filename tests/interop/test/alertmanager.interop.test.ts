@@ -6,9 +6,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { expect, it, onTestFinished } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { Alertmanager } from '../src/agents/alertmanager.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 it('a hearsay member is listed last among Alertmanager peers, and silences replicate before and after it leaves', async () => {
   await using first = await Alertmanager.start()

@@ -6,9 +6,9 @@ import { type TlsOptions, tcpTransport } from '@hearsay/transport'
 import { expect, it, type TestContext } from 'vitest'
 import { verdict } from '../../../packages/admin/page/verdict.ts'
 import { authority } from '../../../packages/transport/test/certificates.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { withPatience } from '../src/patience.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 /** Starts a, b and c. Until `heal`, a and b cannot open streams to each other. */
 async function brokenTrio({ onTestFinished }: TestContext, tls?: TlsOptions) {

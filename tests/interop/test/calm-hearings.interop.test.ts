@@ -7,14 +7,14 @@ import type { HearsayNode } from '@hearsay/node'
 import { udpTcpTransport } from '@hearsay/transport'
 import { defaultVersions, parseAddress } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
+import type { GoEvent } from '../../kit/go/go-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { agreed } from '../src/agreement.ts'
-import type { GoEvent } from '../src/go-peer.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode, statusOf } from '../src/our-node.ts'
 import { goProbes, often } from '../src/patience.ts'
 import { StandIn } from '../src/stand-in.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const REFUTES = /Refuting a (dead|suspect) message/
 const quiet = { gossipIntervalMs: 50, probeIntervalMs: 60_000, probeTimeoutMs: 30_000, pushPullIntervalMs: 60_000 }

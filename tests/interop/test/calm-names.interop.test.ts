@@ -7,14 +7,14 @@ import type { HearsayNode } from '@hearsay/node'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import type { GoEvent } from '../../kit/go/go-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { agreed } from '../src/agreement.ts'
-import type { GoEvent } from '../src/go-peer.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode, statusOf } from '../src/our-node.ts'
 import { detection, goProbes, often, seldom } from '../src/patience.ts'
 import { StandIn } from '../src/stand-in.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const times = { gossipIntervalMs: 50, ...goProbes(often), pushPullIntervalMs: 1000 }
 const tuning = { gossip: { intervalMs: 50 }, probe: often, pushPull: { intervalMs: 1000 } }

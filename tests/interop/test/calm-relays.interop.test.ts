@@ -6,12 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { lan, Memberlist, type Policy, type Tuning } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { agreed } from '../src/agreement.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { detection } from '../src/patience.ts'
 import { StandIn } from '../src/stand-in.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const MAX_RELAYS = 256
 /** Disables TCP pings and periodic push/pull, because a fake member has no streams. */

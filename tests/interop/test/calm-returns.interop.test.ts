@@ -3,11 +3,11 @@
 // leaving and restarts.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { agreed } from '../src/agreement.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode } from '../src/our-node.ts'
 import { seldom } from '../src/patience.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const alive = { status: 'alive' } as const
 const common = { profile: 'lan', kvTraffic: false } as const

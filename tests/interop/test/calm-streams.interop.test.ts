@@ -5,10 +5,10 @@
 import type { Address, DialOptions, Listening, TransportHandler, TransportStream } from '@hearsay/transport'
 import { udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 /**
  * Delays incoming packets until the operating system has started to connect a stream, but has not yet reported the

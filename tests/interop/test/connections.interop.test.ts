@@ -4,9 +4,9 @@ import { Memberlist, mimir } from '@hearsay/membership'
 import { tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const bind = { bindAddress: '127.0.0.1', bindPort: 0 }
 const hello = new Uint8Array(64).fill(0xc1)

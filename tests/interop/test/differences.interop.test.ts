@@ -2,9 +2,9 @@
 // for each mismatch. The tests check hearsay's counters and log.
 
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { keptLog, type LogLine, ourNode, statusOf } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const ourKey = Uint8Array.from({ length: 32 }, (_, index) => 11 * index + 3)
 const theirKey = Uint8Array.from({ length: 32 }, (_, index) => 7 * index + 5)

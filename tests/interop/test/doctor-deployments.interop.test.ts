@@ -17,12 +17,12 @@ import { createNode } from '@hearsay/node'
 import { operations, ringDesc } from '@hearsay/ring'
 import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest'
 import { connectionOf } from '../../../packages/cli/src/connection.ts'
-import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
+import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { type Component, type Deployment, deployments } from '../src/grafana-deployments.ts'
 import { type DirectReports, daemonReports, directReports, replicasOf } from '../src/health-reports.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { type OracleSet, RingOracle } from '../src/ring-oracle.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-deployments-'))
 /** Its runtime file exists only on the server. The secondary store is this HTTP server, so it cannot be read. */

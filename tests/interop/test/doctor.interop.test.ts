@@ -13,10 +13,10 @@ import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { afterAll, describe, type TestContext, test } from 'vitest'
 import { openingRing } from '../../../packages/admin/page/ring-choice.ts'
 import { verdict } from '../../../packages/admin/page/verdict.ts'
+import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
-import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
 import { hearsay } from '../src/hearsay-command.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const RING = 'collectors/ring'
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-doctor-'))

@@ -2,10 +2,10 @@
 // Method: real dskit stores with a label and TLS, or with the settings that a test names.
 import { ringDesc } from '@hearsay/ring'
 import { afterAll, describe, expect, it } from 'vitest'
+import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { authorities, member } from '../src/certificates.ts'
-import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const key = 'collectors/ring'
 const [ca] = await authorities()

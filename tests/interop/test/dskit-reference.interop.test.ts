@@ -7,9 +7,9 @@ import { createAdmin } from '@hearsay/admin'
 import { parseConfig } from '@hearsay/daemon'
 import type { HearsayNode } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer, type MetricFamily } from '../src/dskit-peer.ts'
+import { DskitPeer, type MetricFamily } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 /** Parses the metric families of a scrape. A histogram is listed under its base name. */
 async function familiesOf(node: HearsayNode): Promise<Map<string, MetricFamily>> {

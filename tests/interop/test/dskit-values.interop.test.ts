@@ -14,9 +14,9 @@ import {
 } from '@hearsay/ring'
 import { tcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const types = { partitionRingDesc, replicaDesc, propagationDelayTracker } as const
 type Codec = keyof typeof types

@@ -4,9 +4,9 @@
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const CHANGES = 300
 

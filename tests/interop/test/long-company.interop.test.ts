@@ -6,10 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeText } from '@hearsay/encoding'
 import { expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { Alertmanager } from '../src/agents/alertmanager.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { keptLog, ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const minutes = Number(process.env.HEARSAY_COMPANY_MINUTES ?? 0.25)
 const rounds = Math.max(3, Math.round(minutes))

@@ -6,10 +6,10 @@ import { serveHttp } from '@hearsay/admin/internal'
 import { createNode } from '@hearsay/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { lookupKey } from '../../../packages/admin/src/api/lookup-key.ts'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { type CommandResult, hearsay } from '../src/hearsay-command.ts'
 import { RingOracle } from '../src/ring-oracle.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const RING = 'collectors/ring'
 const cleanUps: (() => unknown)[] = []

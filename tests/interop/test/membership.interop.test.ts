@@ -4,11 +4,11 @@
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { metaOf, ourNode, statusOf } from '../src/our-node.ts'
 import { detection, goProbes, often } from '../src/patience.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const times = goProbes(often)
 const tuning = { probe: often }

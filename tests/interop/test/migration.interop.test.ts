@@ -5,11 +5,11 @@ import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { RollingCluster, type Settings } from '../src/rolling.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const key = Uint8Array.from({ length: 32 }, (_, index) => 9 * index + 4)
 

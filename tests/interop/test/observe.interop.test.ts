@@ -5,11 +5,11 @@ import { EventEmitter } from 'node:events'
 import { command } from '@hearsay/daemon'
 import { observe } from '@hearsay/node'
 import { afterAll, describe, expect, it } from 'vitest'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { authorities, member, nameless } from '../src/certificates.ts'
-import { DskitPeer } from '../src/dskit-peer.ts'
 import { MemberlistPeer, type MemberlistVersion } from '../src/memberlist-peer.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 /** Runs the command and returns its output. Throws with its error output on failure. */
 async function hearsay(...argv: string[]): Promise<string> {

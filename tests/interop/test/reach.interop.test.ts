@@ -5,11 +5,11 @@ import { createHash } from 'node:crypto'
 import { observe } from '@hearsay/node'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode, statusOf } from '../src/our-node.ts'
 import { detection, goProbes } from '../src/patience.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 /** Leaves more than a second for stream and indirect pings after the direct ping times out. */
 const probe = { intervalMs: 2000, timeoutMs: 700 }

@@ -3,9 +3,9 @@
 // Only delivered changes count, not repairs by push/pull or anti-entropy.
 import { expect, it, onTestFinished } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const CHANGES = 20
 /** A periodic push/pull could overtake gossip, and the changes that it delivers are not counted. */

@@ -9,14 +9,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { RELEASES } from '../../released/sources.ts'
+import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
+import { RELEASES } from '../../kit/releases.ts'
 import { authorities, member } from '../src/certificates.ts'
-import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 import { type Party, Traffic } from '../src/traffic.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const [ca] = await authorities()
 const certificate = await member(ca)

@@ -4,12 +4,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { partitionRingDesc, ringDesc } from '@hearsay/ring'
 import { it } from 'vitest'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { daemonReports } from '../src/health-reports.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { keptLog, ourNode } from '../src/our-node.ts'
 import { startDaemon } from '../src/ring-store-scene.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const KEY = 'collectors/ring'
 const PUSH_PULL_MS = 500

@@ -2,9 +2,9 @@
 // does. Method: two unlabelled clusters of real dskit processes with short timers.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
+import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { aliveIn, keptLog, ourNode, statusOf } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const key = 'collectors/ring'
 const brisk: DskitFlags = { 'pullpush-interval': '1s', 'gossip-to-dead-nodes-time': '1ms' }

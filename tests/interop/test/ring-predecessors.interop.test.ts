@@ -2,10 +2,10 @@
 // hearsay and for dskit. Method: a process is killed twice and restarted on its port.
 import { expect, it, onTestFinished } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const key = 'collectors/ring'
 const TOKENS = 32

@@ -4,9 +4,9 @@
 
 import type { HearsayNode } from '@hearsay/node'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const key = 'collectors/ring'
 const TOKENS = 32

@@ -10,11 +10,12 @@ import { ringDesc } from '@hearsay/ring'
 import { consulRingStore, type KvstoreSettings, multiRingStore, readRings } from '@hearsay/ring-stores'
 import { describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { HOST, temporaryFolder } from '../../leases/src/processes.ts'
-import { NO_FSYNC, startEtcd } from '../../leases/src/servers/etcd.ts'
-import { createCertificates } from '../../leases/src/servers/etcd-security.ts'
+import { HOST, temporaryFolder } from '../../kit/processes/programs.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
+import { NO_FSYNC, startEtcd } from '../../kit/servers/etcd.ts'
+import { createCertificates } from '../../kit/servers/etcd-security.ts'
+import { consulServer, etcdServer, ringServers } from '../../kit/servers/ring-servers.ts'
 import { keptLog } from '../src/our-node.ts'
-import { consulServer, etcdServer, ringServers } from '../src/ring-servers.ts'
 import {
   addInstance,
   closedAfterTest,
@@ -24,7 +25,6 @@ import {
   startDaemon,
   useServerFolders,
 } from '../src/ring-store-scene.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 useServerFolders()
 

@@ -4,9 +4,11 @@ import { join } from 'node:path'
 import { PartitionRing, PartitionState, ringDesc } from '@hearsay/ring'
 import { multiRingStore } from '@hearsay/ring-stores'
 import { describe, expect, it } from 'vitest'
-import { temporaryFolder } from '../../leases/src/processes.ts'
+import { StorePeer } from '../../kit/go/store-peer.ts'
+import { temporaryFolder } from '../../kit/processes/programs.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
+import { consulServer, ringServers } from '../../kit/servers/ring-servers.ts'
 import { ourNode } from '../src/our-node.ts'
-import { consulServer, ringServers } from '../src/ring-servers.ts'
 import {
   addInstance,
   closedAfterTest,
@@ -16,8 +18,6 @@ import {
   startDaemon,
   useServerFolders,
 } from '../src/ring-store-scene.ts'
-import { StorePeer } from '../src/store-peer.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 useServerFolders()
 

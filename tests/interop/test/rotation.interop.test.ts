@@ -3,11 +3,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { Scene } from '../src/scene.ts'
 import { partiesOf, Traffic } from '../src/traffic.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const oldKey = Uint8Array.from({ length: 16 }, (_, index) => 3 * index + 1)
 const newKey = Uint8Array.from({ length: 32 }, (_, index) => 5 * index + 2)

@@ -4,9 +4,9 @@
 import { encodeText } from '@hearsay/encoding'
 import type { NodeOptions } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { ourNode, statusOf } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const options = (join: readonly string[]): NodeOptions => ({ profile: 'serf', join, tags: { role: 'web', dc: 'eu' } })
 const text = (payload: Uint8Array): string => new TextDecoder().decode(payload)

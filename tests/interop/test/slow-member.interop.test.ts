@@ -5,13 +5,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeOptions } from '@hearsay/node'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { RELEASED_COMMITS } from '../../released/sources.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import type { GoPeer } from '../../kit/go/go-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
+import { RELEASED_COMMITS } from '../../kit/releases.ts'
 import { buildProgram, type Program } from '../src/busy/build.ts'
 import { BusyNode } from '../src/busy/busy-node.ts'
 import { authorities, type MemberFiles, member } from '../src/certificates.ts'
-import { DskitPeer } from '../src/dskit-peer.ts'
-import type { GoPeer } from '../src/go-peer.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const TURN_MS = 200
 /**

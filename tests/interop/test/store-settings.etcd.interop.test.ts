@@ -10,12 +10,12 @@ import { type Config, parseConfig } from '@hearsay/config'
 import { readMultiSwitch } from '@hearsay/config/internal'
 import { readRings } from '@hearsay/ring-stores'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { HOST, temporaryFolder } from '../../leases/src/processes.ts'
+import { StorePeer } from '../../kit/go/store-peer.ts'
+import { HOST, temporaryFolder } from '../../kit/processes/programs.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
+import { consulServer, etcdServer, type RingServer } from '../../kit/servers/ring-servers.ts'
 import { hearsay } from '../src/hearsay-command.ts'
-import { consulServer, etcdServer, type RingServer } from '../src/ring-servers.ts'
 import { addInstance, closedAfterTest, idsIn, KEY, startDaemon, useServerFolders } from '../src/ring-store-scene.ts'
-import { StorePeer } from '../src/store-peer.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 useServerFolders()
 

@@ -4,10 +4,10 @@
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { tcpTransport } from '@hearsay/transport'
 import { afterAll, describe, expect, it } from 'vitest'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { authorities, member, nameless } from '../src/certificates.ts'
-import { DskitPeer } from '../src/dskit-peer.ts'
 import { aliveIn, keptLog, type LogLine, ourNode, statusOf } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const key = 'collectors/ring'
 const [ca, foreign] = await authorities()

@@ -3,10 +3,10 @@
 // metadata.
 import type { NodeOptions } from '@hearsay/node'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { aliveIn, ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 // In a zone without a bridge, dskit skips zone-aware routing and logs a warning.
 const zoneAware = {

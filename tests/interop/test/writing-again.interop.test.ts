@@ -5,9 +5,9 @@ import { lastWriterMap } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
 import { expect, it } from 'vitest'
-import { DskitPeer } from '../src/dskit-peer.ts'
+import { DskitPeer } from '../../kit/go/dskit-peer.ts'
+import { waitFor } from '../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
-import { waitFor } from '../src/wait-for.ts'
 
 const KEY = 'flags'
 const flags = lastWriterMap<string>()

@@ -4,12 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { etcdLeases, kubernetesLeases, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
 import { Etcd3 } from 'etcd3'
 import { Redis } from 'ioredis'
+import { HOST } from '../../kit/processes/programs.ts'
+import { startEtcd } from '../../kit/servers/etcd.ts'
+import { answers, poolOf, startPostgres } from '../../kit/servers/postgres.ts'
+import { startRedis, untilItGivesLeases } from '../../kit/servers/redis.ts'
 import type { Target } from './holder-log.ts'
-import { HOST } from './processes.ts'
-import { startEtcd } from './servers/etcd.ts'
 import { startKubernetes } from './servers/kubernetes.ts'
-import { answers, poolOf, startPostgres } from './servers/postgres.ts'
-import { startRedis, untilItGivesLeases } from './servers/redis.ts'
 
 export interface Backend {
   readonly port: number

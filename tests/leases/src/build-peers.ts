@@ -1,9 +1,9 @@
 /** Installs and compiles the servers before the first test, so that the timeouts of tests need not allow for that. */
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 import { isFull } from '../../../vitest.runs.ts'
+import { programOf } from '../../kit/processes/programs.ts'
+import { etcdProgram, etcdVersions } from '../../kit/servers/etcd.ts'
 import { buildCompetitor } from './go-competitor.ts'
-import { programOf } from './processes.ts'
-import { etcdProgram, etcdVersions } from './servers/etcd.ts'
 
 export function setup(): void {
   requirePrograms({

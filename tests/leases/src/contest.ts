@@ -8,7 +8,7 @@ import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { type CutNetwork, startNetwork } from './cut-network.ts'
+import { type CutNetwork, startNetwork } from '../../kit/servers/cut-network.ts'
 import { clock, type Entry, type LogEntry, type Target } from './holder-log.ts'
 
 /** A competing process. */

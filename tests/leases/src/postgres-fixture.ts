@@ -5,9 +5,9 @@ import type * as Lease from '@hearsay/lease'
 import { build } from 'esbuild'
 import type pg from 'pg'
 import { afterAll, beforeAll } from 'vitest'
-import { packagesAt, RELEASED_COMMITS, type Release } from '../../released/sources.ts'
-import { type ServerProcess, temporaryFolder } from './processes.ts'
-import { poolOf, startPgBouncer, startPostgres } from './servers/postgres.ts'
+import { type ServerProcess, temporaryFolder } from '../../kit/processes/programs.ts'
+import { packagesAt, RELEASED_COMMITS, type Release } from '../../kit/releases.ts'
+import { poolOf, startPgBouncer, startPostgres } from '../../kit/servers/postgres.ts'
 
 export interface TestDatabase {
   readonly name: string

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { packagesAt, RELEASED_COMMITS, type Release } from '../../released/sources.ts'
+import { packagesAt, RELEASED_COMMITS, type Release } from '../../kit/releases.ts'
 import type { Target } from './holder-log.ts'
 import type { Commands } from './released-worker.ts'
 

@@ -7,9 +7,8 @@ import { createEtcdClient, type EtcdClientOptions } from '@hearsay/etcd'
 import { Etcd3 } from 'etcd3'
 import { describe, it, type TestContext } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { startNetwork } from '../src/cut-network.ts'
-import { pairOf, watchLog } from '../src/etcd-watch-log.ts'
-import { HOST } from '../src/processes.ts'
+import { HOST } from '../../kit/processes/programs.ts'
+import { startNetwork } from '../../kit/servers/cut-network.ts'
 import {
   type EtcdVersion,
   etcdProgram,
@@ -18,7 +17,8 @@ import {
   NO_FSYNC,
   startEtcd,
   urlOf,
-} from '../src/servers/etcd.ts'
+} from '../../kit/servers/etcd.ts'
+import { pairOf, watchLog } from '../src/etcd-watch-log.ts'
 
 for (const version of etcdVersions) etcdProgram(version)
 

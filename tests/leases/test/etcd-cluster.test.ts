@@ -4,8 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
 import { beforeAll, describe, it, type TestContext, vi } from 'vitest'
-import { watchLog } from '../src/etcd-watch-log.ts'
-import { raisePriority, type ServerProcess } from '../src/processes.ts'
+import { raisePriority, type ServerProcess } from '../../kit/processes/programs.ts'
 import {
   type EtcdCluster,
   type EtcdVersion,
@@ -14,7 +13,8 @@ import {
   metricOf,
   startEtcdCluster,
   urlOf,
-} from '../src/servers/etcd.ts'
+} from '../../kit/servers/etcd.ts'
+import { watchLog } from '../src/etcd-watch-log.ts'
 
 // Each test runs three servers and up to 24 clients. More of them at once starve each other on a small machine.
 vi.setConfig({ maxConcurrency: 3 })

@@ -11,10 +11,10 @@ import { build } from 'esbuild'
 import { Etcd3 } from 'etcd3'
 import { afterAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { temporaryFolder } from '../../kit/processes/programs.ts'
+import { etcdProgram, etcdVersions, NO_FSYNC, startEtcd, urlOf } from '../../kit/servers/etcd.ts'
 import { crowd } from '../src/crowd.ts'
-import { temporaryFolder } from '../src/processes.ts'
 import { runSample } from '../src/readme.ts'
-import { etcdProgram, etcdVersions, NO_FSYNC, startEtcd, urlOf } from '../src/servers/etcd.ts'
 
 const { signal } = new AbortController()
 for (const version of etcdVersions) etcdProgram(version)

@@ -7,9 +7,8 @@ import { createEtcdClient, type EtcdClientOptions, type EtcdTlsOptions } from '@
 import { createLeases, etcdLeases } from '@hearsay/lease'
 import { Etcd3, type IOptions } from 'etcd3'
 import { describe, it, type TestContext } from 'vitest'
-import { startNetwork } from '../src/cut-network.ts'
-import { watchLog } from '../src/etcd-watch-log.ts'
-import { HOST } from '../src/processes.ts'
+import { HOST } from '../../kit/processes/programs.ts'
+import { startNetwork } from '../../kit/servers/cut-network.ts'
 import {
   type EtcdVersion,
   etcdProgram,
@@ -18,8 +17,9 @@ import {
   NO_FSYNC,
   startEtcd,
   urlOf,
-} from '../src/servers/etcd.ts'
-import { createCertificates, enableAuth, PASSWORD, tokenFlags } from '../src/servers/etcd-security.ts'
+} from '../../kit/servers/etcd.ts'
+import { createCertificates, enableAuth, PASSWORD, tokenFlags } from '../../kit/servers/etcd-security.ts'
+import { watchLog } from '../src/etcd-watch-log.ts'
 
 const KEY = 'hearsay/leases/k'
 const service = { username: 'service', password: PASSWORD }

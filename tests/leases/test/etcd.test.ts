@@ -7,10 +7,10 @@ import { leaseStoreTests } from '@hearsay/lease/test-kit'
 import * as cockatiel from 'cockatiel'
 import { Etcd3, type IOptions } from 'etcd3'
 import { afterAll, describe, expect, it } from 'vitest'
+import { HOST } from '../../kit/processes/programs.ts'
+import { startEtcd } from '../../kit/servers/etcd.ts'
 import { crowd } from '../src/crowd.ts'
-import { HOST } from '../src/processes.ts'
 import { runSample } from '../src/readme.ts'
-import { startEtcd } from '../src/servers/etcd.ts'
 
 const server = await startEtcd()
 const hosts = `http://${HOST}:${server.port}`

@@ -4,10 +4,10 @@
 import { createLeases, fencedTransaction, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
 import { Redis } from 'ioredis'
 import { afterAll, expect, it, vi } from 'vitest'
-import { type CutNetwork, startNetwork } from '../src/cut-network.ts'
-import { HOST, type ServerProcess } from '../src/processes.ts'
-import { answers, poolOf, startPostgres, startStandby } from '../src/servers/postgres.ts'
-import { startRedis } from '../src/servers/redis.ts'
+import { HOST, type ServerProcess } from '../../kit/processes/programs.ts'
+import { type CutNetwork, startNetwork } from '../../kit/servers/cut-network.ts'
+import { answers, poolOf, startPostgres, startStandby } from '../../kit/servers/postgres.ts'
+import { startRedis } from '../../kit/servers/redis.ts'
 
 /** Cleanup functions, which also run after a failed test. */
 const ends: (() => unknown)[] = []

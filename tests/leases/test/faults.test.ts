@@ -4,13 +4,13 @@
 
 import { loadavg } from 'node:os'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { HOST } from '../../kit/processes/programs.ts'
 import { type Backend, backends } from '../src/backends.ts'
 import { buildHolder, Contest } from '../src/contest.ts'
 import { crowd } from '../src/crowd.ts'
 import { causeFaults, type Fault, type FaultTimes } from '../src/faults.ts'
 import { type LogEntry, problemsOf, type Target } from '../src/holder-log.ts'
 import { type Measurement, writePage } from '../src/page.ts'
-import { HOST } from '../src/processes.ts'
 
 const isFull = process.env.HEARSAY_LEASES === 'full'
 const [durationMs, rounds] = isFull ? [10_000, 2] : [3000, 1]

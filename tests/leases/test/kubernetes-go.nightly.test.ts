@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, kubernetesLeases, type LeaseStore } from '@hearsay/lease'
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
+import { temporaryFolder } from '../../kit/processes/programs.ts'
 import { buildCompetitor, GoCompetitor } from '../src/go-competitor.ts'
-import { temporaryFolder } from '../src/processes.ts'
 import { type Kubernetes, startKubernetes } from '../src/servers/kubernetes.ts'
 
 /** Lease duration, the same as in the Go program. */

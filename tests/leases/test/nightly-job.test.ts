@@ -15,8 +15,8 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { runs } from '../../../vitest.runs.ts'
-import { HOST, type ServerProcess, temporaryFolder } from '../src/processes.ts'
-import { startPostgres, USER } from '../src/servers/postgres.ts'
+import { HOST, type ServerProcess, temporaryFolder } from '../../kit/processes/programs.ts'
+import { startPostgres, USER } from '../../kit/servers/postgres.ts'
 
 const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? runs(60))
 const MEMBERS = 4

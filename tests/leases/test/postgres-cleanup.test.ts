@@ -11,6 +11,7 @@ import {
 } from '@hearsay/lease'
 import { describe, expect, it, vi } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
+import { poolOf, startWithClock } from '../../kit/servers/postgres.ts'
 import {
   ask,
   collectingLogger,
@@ -20,7 +21,6 @@ import {
   type TestDatabase,
   usePostgres,
 } from '../src/postgres-fixture.ts'
-import { poolOf, startWithClock } from '../src/servers/postgres.ts'
 
 const createDatabase = usePostgres()
 

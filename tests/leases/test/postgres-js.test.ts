@@ -7,8 +7,8 @@ import type pg from 'pg'
 import postgres from 'postgres'
 import postgres3 from 'postgres-3'
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it, vi } from 'vitest'
+import { HOST } from '../../kit/processes/programs.ts'
 import { ask, PATIENTLY, signal, type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
-import { HOST } from '../src/processes.ts'
 
 const createDatabase = usePostgres()
 const instances: postgres.Sql[] = []

@@ -3,8 +3,8 @@
 import { postgresLeases, postgresLeasesSql } from '@hearsay/lease'
 import type pg from 'pg'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { ServerProcess } from '../src/processes.ts'
-import { answers, poolOf, startPostgres } from '../src/servers/postgres.ts'
+import type { ServerProcess } from '../../kit/processes/programs.ts'
+import { answers, poolOf, startPostgres } from '../../kit/servers/postgres.ts'
 
 let server: ServerProcess
 let pool: pg.Pool

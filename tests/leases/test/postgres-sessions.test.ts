@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, fencedTransaction, postgresLeases, postgresLeasesSql } from '@hearsay/lease'
 import type pg from 'pg'
 import { describe, expect, it } from 'vitest'
+import { answers, poolOf, startPostgres } from '../../kit/servers/postgres.ts'
 import { ask, collectingLogger, releasedPostgres, signal, usePostgres } from '../src/postgres-fixture.ts'
-import { answers, poolOf, startPostgres } from '../src/servers/postgres.ts'
 
 const createDatabase = usePostgres()
 const SCHEMAS = "SELECT schemaname FROM pg_tables WHERE tablename = 'hearsay_leases' ORDER BY 1"

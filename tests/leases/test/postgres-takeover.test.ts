@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { createLeases, fencedTransaction, type LeaseState, postgresLeases, postgresLeasesSql } from '@hearsay/lease'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { HOST } from '../../kit/processes/programs.ts'
 import { ask, PATIENTLY, signal, type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
 import type { HolderSettings } from '../src/postgres-holder.ts'
-import { HOST } from '../src/processes.ts'
 
 const DURATION_MS = 3000
 const SLEEPERS = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname = current_database()"

@@ -13,11 +13,11 @@ import {
 import { leaseStoreTests } from '@hearsay/lease/test-kit'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { HOST, type ServerProcess } from '../../kit/processes/programs.ts'
+import { startNetwork } from '../../kit/servers/cut-network.ts'
+import { answers, poolOf, startPgBouncer, startPostgres, startWithClock, USER } from '../../kit/servers/postgres.ts'
 import { keepsHolderWhileClockIsSet } from '../src/clock.ts'
-import { startNetwork } from '../src/cut-network.ts'
-import { HOST, type ServerProcess } from '../src/processes.ts'
 import { runSample } from '../src/readme.ts'
-import { answers, poolOf, startPgBouncer, startPostgres, startWithClock, USER } from '../src/servers/postgres.ts'
 
 let server: ServerProcess
 let admin: pg.Pool

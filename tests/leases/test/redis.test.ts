@@ -8,11 +8,11 @@ import { createClient as createClient4, createCluster as createCluster4 } from '
 import { createClient as createClient5, createCluster as createCluster5 } from 'redis-5'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { HOST } from '../../kit/processes/programs.ts'
+import { startRedis, untilItGivesLeases } from '../../kit/servers/redis.ts'
 import { keepsHolderWhileClockIsSet } from '../src/clock.ts'
 import { crowd } from '../src/crowd.ts'
-import { HOST } from '../src/processes.ts'
 import { runSample, sectionOf } from '../src/readme.ts'
-import { startRedis, untilItGivesLeases } from '../src/servers/redis.ts'
 
 const shortestMs = 100
 // The default, 10,000 above the server's port, can be the ephemeral port of another connection.

@@ -8,9 +8,9 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import ts from 'typescript'
 import { afterAll, it } from 'vitest'
-import { HOST } from '../src/processes.ts'
+import { HOST } from '../../kit/processes/programs.ts'
+import { poolOf, startPostgres, USER } from '../../kit/servers/postgres.ts'
 import { sectionOf } from '../src/readme.ts'
-import { poolOf, startPostgres, USER } from '../src/servers/postgres.ts'
 
 const TICKS = 10
 const server = await startPostgres()

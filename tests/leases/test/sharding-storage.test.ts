@@ -17,11 +17,11 @@ import pg from 'pg'
 import postgres from 'postgres'
 import { beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
-import { importReleased } from '../../released/sources.ts'
-import { startNetwork } from '../src/cut-network.ts'
+import { HOST, temporaryFolder } from '../../kit/processes/programs.ts'
+import { importReleased } from '../../kit/releases.ts'
+import { startNetwork } from '../../kit/servers/cut-network.ts'
+import { USER } from '../../kit/servers/postgres.ts'
 import { type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
-import { HOST, temporaryFolder } from '../src/processes.ts'
-import { USER } from '../src/servers/postgres.ts'
 
 const current = { postgresStorage, sqliteStorage, shardedState }
 const released = await importReleased<typeof current>('8a3fc914', 'sharding')

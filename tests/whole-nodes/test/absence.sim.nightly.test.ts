@@ -14,7 +14,7 @@ import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { advance, finish } from '../../experiments/src/nodes/time.ts'
+import { advance, finish } from '../../kit/simulation/time.ts'
 
 const MINUTE_MS = 60_000
 const DAY_MS = 24 * 60 * MINUTE_MS

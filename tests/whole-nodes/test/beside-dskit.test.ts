@@ -7,7 +7,6 @@ import { PartitionState, partitionRingDesc, Ring, ringDesc } from '@hearsay/ring
 import type { HostProcess } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { generation, namesIn, Scene, seeds } from './dskit-scene.ts'
 import {
   HOST_COUNT,
   type Member,
@@ -19,8 +18,9 @@ import {
   Steps,
   shortfalls,
   situations,
-} from './dskit-situations.ts'
-import { upTo } from './topic-cluster.ts'
+} from '../../kit/go/dskit-situations.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { generation, namesIn, Scene, seeds } from './dskit-scene.ts'
 
 const addressOf = (host: number) => `10.0.0.${host + 1}:7946`
 

@@ -1,8 +1,8 @@
 // Goal: when the link between two hosts or zones breaks, requests work again within 5 s, and the relays share the load.
 // Method: whole nodes with default timing on virtual time.
 import { expect, it } from 'vitest'
-import { relayTrial } from '../../experiments/src/relays/scenarios.ts'
-import { zoneScenarios } from '../../experiments/src/relays/zones.ts'
+import { relayTrial } from './links/link-scenarios.ts'
+import { zoneScenarios } from './links/zone-scenarios.ts'
 
 // Known limit: between zones that a single member connects, about half of all seeds have a false death within a minute,
 // also in 8a3fc914. So that scenario shows only that a run without one is possible.

@@ -4,7 +4,7 @@ import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { advance, finish } from '../../experiments/src/nodes/time.ts'
+import { advance, finish } from '../../kit/simulation/time.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

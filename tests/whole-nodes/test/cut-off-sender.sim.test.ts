@@ -1,8 +1,8 @@
 // Goal: a message whose call resolved is delivered, or its receiver gets a gap, or its sender a warning. Method: whole
 // nodes on virtual time, with a proxy in front of the sender.
 import { describe, expect, it } from 'vitest'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 const UNDELIVERED = 'HEARSAY_MESSAGES_UNDELIVERED'
 const UNACKNOWLEDGED = 'HEARSAY_MESSAGES_UNACKNOWLEDGED'

@@ -4,7 +4,7 @@ import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { advance, finish } from '../../experiments/src/nodes/time.ts'
+import { advance, finish } from '../../kit/simulation/time.ts'
 
 interface Member {
   readonly node: HearsayNode

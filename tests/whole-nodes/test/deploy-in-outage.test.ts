@@ -1,8 +1,8 @@
 // Goal: a deploy or a stop of the witnesses during an outage hides no lost message. Method: whole nodes on virtual
 // time.
 import { expect, it } from 'vitest'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member } from './topic-cluster.ts'
+import { Cluster, type Member } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 const GAP = expect.stringMatching(/^gap of /)
 

@@ -4,8 +4,8 @@ import { encodeZoneMeta, Memberlist, mimir, ZoneRole, ZoneRouting } from '@hears
 import { createNode, type NodeOptions } from '@hearsay/node'
 import { PartitionRing, partitionRingDesc, Ring, replicaDesc, ringDesc } from '@hearsay/ring'
 import { Host } from '@hearsay/simulator'
-import { PARTITIONS, type Placement, RING } from './dskit-situations.ts'
-import { Cluster, upTo } from './topic-cluster.ts'
+import { PARTITIONS, type Placement, RING } from '../../kit/go/dskit-situations.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
 
 export const seeds = upTo(3).map((at) => `10.0.1.${at + 1}:7946`)
 export const generation = (prefix: string) => upTo(3).map((at) => `${prefix}-${at}`)

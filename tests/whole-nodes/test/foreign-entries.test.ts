@@ -12,8 +12,8 @@ import {
 } from '@hearsay/ring'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
+import { RING as KEY, PARTITIONS as PARTS } from '../../kit/go/dskit-situations.ts'
 import { generation, namesIn, Scene, seeds } from './dskit-scene.ts'
-import { RING as KEY, PARTITIONS as PARTS } from './dskit-situations.ts'
 
 /** Time within which the survivors of a crash have declared all servers dead. */
 const VERDICTS_MS = 200_000

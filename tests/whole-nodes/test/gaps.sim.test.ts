@@ -2,7 +2,7 @@
 // on virtual time.
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from '../../kit/simulation/cluster.ts'
 
 const SEEDS = runs(2, 1)
 

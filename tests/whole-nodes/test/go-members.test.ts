@@ -5,8 +5,8 @@ import { Memberlist } from '@hearsay/membership'
 import { register } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 const NOT_TRANSFERRED = 'HEARSAY_STORE_NOT_TRANSFERRED'
 

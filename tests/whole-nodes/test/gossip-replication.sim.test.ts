@@ -2,8 +2,8 @@
 // working. Method: whole nodes on virtual time, with probes on.
 import { type NodeOptions, register } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
-import { scene } from './sharding-scene.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from '../../kit/simulation/cluster.ts'
+import { scene } from '../../kit/simulation/sharding-scene.ts'
 
 const classic = (intervalMs = 200, nodes = 3, pushPullMs = 30_000): NodeOptions => ({
   replication: 'gossip',

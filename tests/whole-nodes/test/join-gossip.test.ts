@@ -2,7 +2,7 @@
 import { createNode, register } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
-import { Cluster, upTo } from './topic-cluster.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
 
 const KEYS = 3000
 

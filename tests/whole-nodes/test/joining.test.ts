@@ -4,8 +4,8 @@ import { createAdmin } from '@hearsay/admin'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, LoadBalancer, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
-import { advance, finish } from '../../experiments/src/nodes/time.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { advance, finish } from '../../kit/simulation/time.ts'
 
 const BALANCER = '10.0.1.1:7946'
 const addressOf = (index: number): string => `10.0.0.${index + 1}:7946`

@@ -2,8 +2,8 @@
 // nodes on virtual time.
 import { register } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 async function setUp(size: number) {
   const cluster = new Cluster()

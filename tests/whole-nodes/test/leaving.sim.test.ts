@@ -2,7 +2,7 @@
 // whole nodes on virtual time.
 import { register } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
 
 /** Time to announce the leave: two gossip rounds of 200 ms, and the steps around them. */
 const GOODBYE_MS = 500

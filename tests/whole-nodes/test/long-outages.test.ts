@@ -1,7 +1,7 @@
 // Goal: an early gap or warning does not silence a later loss. Method: whole nodes on virtual time.
 import { expect, it } from 'vitest'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, upTo } from './topic-cluster.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 async function setUp() {
   const cluster = new Cluster()

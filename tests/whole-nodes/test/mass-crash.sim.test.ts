@@ -3,7 +3,7 @@
  * options.
  */
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
 
 const KILLED_WITHIN_MS = 15_000
 const HEARTBEAT_TIMEOUT_MS = 60_000

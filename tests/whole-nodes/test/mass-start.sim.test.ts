@@ -4,7 +4,7 @@ import { createNode, InstanceDesc, ringDesc } from '@hearsay/node'
 import { Host, type HostProcess } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { Cluster, upTo } from './topic-cluster.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
 
 const MEMBERS = 24
 const PAIRS = (MEMBERS * (MEMBERS - 1)) / 2

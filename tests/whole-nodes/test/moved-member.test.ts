@@ -2,8 +2,8 @@
 // time. The peers list the old address as alive, suspect or dead, depending on the delay.
 import { defineKey } from '@hearsay/node'
 import { expect, it } from 'vitest'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 it.each([300, 800, 3000, 8000])(
   'a member that moves %i ms after its crash can send and receive at once',

@@ -2,7 +2,7 @@
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
-import { advance, finish, runUntil } from '../../experiments/src/nodes/time.ts'
+import { advance, finish, runUntil } from '../../kit/simulation/time.ts'
 
 export interface Member {
   readonly node: HearsayNode

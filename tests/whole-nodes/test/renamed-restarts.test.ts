@@ -3,8 +3,8 @@
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
-import { scene } from './sharding-scene.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from '../../kit/simulation/cluster.ts'
+import { scene } from '../../kit/simulation/sharding-scene.ts'
 
 const keys = upTo(40).map(String)
 const unnamed = { name: undefined }

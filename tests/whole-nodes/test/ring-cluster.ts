@@ -2,7 +2,7 @@
 import { createNode, type HearsayNode, type NodeOptions, type Ring, type RingOptions } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
-import { advance, finish, runUntil } from '../../experiments/src/nodes/time.ts'
+import { advance, finish, runUntil } from '../../kit/simulation/time.ts'
 
 export const KEYS = Array.from({ length: 128 }, (_, index) => index * 2 ** 25)
 

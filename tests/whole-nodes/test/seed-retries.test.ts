@@ -3,9 +3,9 @@
 import { counter, createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { describe, expect, it, vi } from 'vitest'
-import { runUntil } from '../../experiments/src/nodes/time.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
+import { runUntil } from '../../kit/simulation/time.ts'
 import { namesIn, Scene, seeds } from './dskit-scene.ts'
-import { Cluster, upTo } from './topic-cluster.ts'
 
 const [SEED, OTHER, MOVED] = ['10.0.0.1:7946', '10.0.0.2:7946', '10.0.0.3:7946']
 const FOREIGN = '10.0.0.4:7946'

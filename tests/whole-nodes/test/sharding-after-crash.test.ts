@@ -1,7 +1,7 @@
 // Goal: the crash of one host costs no call that its successors have acknowledged. Method: whole nodes on virtual time.
 import { expect, it } from 'vitest'
-import { fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 async function survivorOf({ cluster, start }: ReturnType<typeof scene>, options: Record<string, unknown>) {
   const [survivor, , crashing] = [await start('a', options), await start('b', options), await start('c', options)]

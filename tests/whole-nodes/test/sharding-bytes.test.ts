@@ -1,8 +1,8 @@
 // Goal: a fault costs no acknowledged call if the snapshot is bytes. Method: whole nodes on virtual time.
 import { deserialize, serialize } from 'node:v8'
 import { describe, expect, it } from 'vitest'
-import { fail, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { fail, scene } from '../../kit/simulation/sharding-scene.ts'
 
 /** Like a Yjs document, it has private content, and an id that is part of its encoding. */
 class Doc {

@@ -2,8 +2,8 @@
 // virtual time.
 import { methodContext } from '@hearsay/sharding'
 import { expect, it } from 'vitest'
-import { codeOf, fail, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, scene } from '../../kit/simulation/sharding-scene.ts'
 
 it.each([
   ['directly', (call: () => Promise<unknown>) => void call()],

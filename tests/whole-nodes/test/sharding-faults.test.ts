@@ -1,8 +1,8 @@
 // Goal: failing saves and failing hosts cost no acknowledged call. Method: whole nodes on virtual time.
 import { methodContext } from '@hearsay/sharding'
 import { describe, expect, it } from 'vitest'
-import { codeOf, fail, never, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, never, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 it('saves that time out do not delay the saves of other keys', async () => {
   const { cluster, database, start, save, sleep, finish } = scene()

@@ -1,8 +1,8 @@
 // Goal: a row that differs from the saved state is not taken for another writer's, nor the reverse. Method: whole nodes
 // on virtual time, with the acknowledged calls as the oracle.
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 it.each([3, 4])('a save of version %i that fails between its two statements is repeated', async (failing) => {
   const { cluster, database, start, job, finish } = scene()

@@ -1,8 +1,8 @@
 // Goal: a conditional save that commits late, and a `load` that does not return the bare row, cost no call.
 // Method: whole nodes on virtual time, with the acknowledged calls as the oracle.
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 /** A table that is locked from the start. The client gives up after 2 s, and the server after `statementMs`. */
 function lockedScene(lockMs: number, statementMs = Number.POSITIVE_INFINITY) {

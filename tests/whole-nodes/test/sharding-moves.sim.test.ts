@@ -1,8 +1,8 @@
 // Goal: a state without `save` survives everything but a crash. Method: whole nodes on virtual time.
 import { shardedState } from '@hearsay/sharding'
 import { expect, it } from 'vitest'
-import { codeOf, type Room, scene } from './sharding-scene.ts'
-import { Cluster, upTo } from './topic-cluster.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 const KEYS = upTo(30).map(String)
 type Host = Awaited<ReturnType<ReturnType<typeof scene>['start']>>

@@ -1,8 +1,8 @@
 // Goal: unconditional saves that overlap or commit out of order lose no call that a copy still has. Method: whole nodes
 // on virtual time, with a database that takes a few milliseconds.
 import { expect, it } from 'vitest'
-import { fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 /** Starts three hosts, and returns some keys that `holder` has. */
 async function setUp({ cluster, start, job, finish }: ReturnType<typeof scene>, options: Record<string, unknown>) {

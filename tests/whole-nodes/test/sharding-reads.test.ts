@@ -1,6 +1,6 @@
 // Goal: with `reads`, only the listed methods of a durable state are answered from a copy that may be stale.
 import { expect, it } from 'vitest'
-import { codeOf, type Room, scene } from './sharding-scene.ts'
+import { codeOf, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 const methods = {
   /** Changes nothing if the room is already empty. */

@@ -2,7 +2,7 @@
 // Method: virtual time, with a stand-in for the pool. `tests/leases` has the test on real PostgreSQL.
 import { postgresStorage } from '@hearsay/sharding'
 import { describe, expect, it } from 'vitest'
-import { codeOf, never, type Room, scene } from './sharding-scene.ts'
+import { codeOf, never, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 function memoryStorage() {
   const rows = new Map<unknown, Record<string, unknown>>()

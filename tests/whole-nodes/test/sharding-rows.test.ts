@@ -2,8 +2,8 @@
 // virtual time, with rows that differ from what was saved.
 import { deserialize, serialize } from 'node:v8'
 import { expect, it } from 'vitest'
-import { fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 const KEYS = upTo(12).map(String)
 

@@ -1,8 +1,8 @@
 // Goal: a host writes and reads only what its calls need, and acknowledges no durable call that the row lacks.
 // Method: whole nodes on virtual time, with a database that counts its operations.
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 const KEYS = upTo(12).map(String)
 

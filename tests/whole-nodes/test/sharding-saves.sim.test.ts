@@ -1,8 +1,8 @@
 // Goal: changes reach the database in time, and a copy is discarded only if it is stale. Method: whole nodes on virtual
 // time, with a database that fails in the ways that real clients do.
 import { describe, expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 const KEYS = upTo(30).map(String)
 const asJson = <T>(value: T): T => JSON.parse(JSON.stringify(value))

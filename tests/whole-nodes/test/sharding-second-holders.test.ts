@@ -1,8 +1,8 @@
 // Goal: a second holder, known or not, costs no acknowledged call that could be kept, and none silently. Method: whole
 // nodes on virtual time, and edits of the database that stand for a host outside the cluster.
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { Cluster, upTo } from './topic-cluster.ts'
+import { Cluster, upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 /** Starts a durable host that has saved `value: 5e9`, after which an unknown host has saved `value: 3e9`. */
 async function outdated() {

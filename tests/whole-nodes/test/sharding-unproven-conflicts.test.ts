@@ -1,8 +1,8 @@
 // Goal: a row that differs without proving another writer costs no acknowledged call, and is never overwritten
 // silently. Method: whole nodes on virtual time, with a `load` whose result changes by itself.
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 type Stage = ReturnType<typeof scene>
 

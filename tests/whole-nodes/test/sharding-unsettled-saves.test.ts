@@ -1,8 +1,8 @@
 // Goal: a save that was refused, or whose outcome is unknown, costs no later call. Method: whole nodes on virtual time,
 // with the acknowledged calls as the oracle.
 import { expect, it } from 'vitest'
-import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 it('a durable call is rejected if its refused save has emptied a buffer', async () => {
   const { cluster, start, job, finish } = scene()

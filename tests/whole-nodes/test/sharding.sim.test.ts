@@ -4,8 +4,8 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { overtakenClaim } from '../../experiments/src/sharding/overtaken-claim.ts'
-import { codeOf, fail, never, type Room, scene } from './sharding-scene.ts'
-import { upTo } from './topic-cluster.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { codeOf, fail, never, type Room, scene } from '../../kit/simulation/sharding-scene.ts'
 
 describe('a sharded method', () => {
   it('that throws rejects its call with the cause, and the key stays usable', async () => {

@@ -2,7 +2,7 @@
 import { defineRequest } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { Cluster, type Member } from './topic-cluster.ts'
+import { Cluster, type Member } from '../../kit/simulation/cluster.ts'
 
 async function setUp() {
   const cluster = new Cluster()

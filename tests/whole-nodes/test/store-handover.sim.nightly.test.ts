@@ -9,8 +9,8 @@ import { expect, it } from 'vitest'
 import { MAX_COMPARED_KEYS } from '../../../packages/kv/src/peers/anti-entropy.ts'
 import { bucketOf, placeOf } from '../../../packages/kv/src/replication/digests.ts'
 import { runs } from '../../../vitest.runs.ts'
-import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
+import { Sidecar } from '../../kit/simulation/sidecar.ts'
 
 const KEYS = 160
 const VALUE_BYTES = 10_000

@@ -3,7 +3,7 @@
 import type { Subscription } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from '../../kit/simulation/cluster.ts'
 
 const SEEDS = Number(process.env.TOPIC_SEEDS ?? runs(8, 2))
 const STEPS = 300

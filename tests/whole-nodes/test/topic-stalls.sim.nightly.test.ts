@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { PassThrough } from 'node:stream'
 import { defineTopic, type HearsayNode } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
-import { type Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { type Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
 
 const kilobytes = (count: number) => new Uint8Array(count * 1024)
 const now = ({ process }: Member) => process.options.system.now()

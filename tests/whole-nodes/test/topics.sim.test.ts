@@ -3,7 +3,7 @@
 import { defineTopic } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly, runs } from '../../../vitest.runs.ts'
-import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from '../../kit/simulation/cluster.ts'
 
 const metricsOf = ({ node }: Member) => node.metrics().messaging
 const kilobytes = (count: number) => new Uint8Array(count * 1024)

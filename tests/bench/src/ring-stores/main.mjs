@@ -3,7 +3,7 @@
 //   npm run bench -- --ring-stores [--json]
 
 import { join } from 'node:path'
-import { withSourceModule } from '../../../interop/src/typescript.mjs'
+import { withSourceModule } from '../../../kit/processes/typescript.mjs'
 import { ourSide, startOurs } from '../our-side.mjs'
 import { median } from '../statistics.mjs'
 import { aligned } from '../table.mjs'

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { withSourceModule } from '../../../interop/src/typescript.mjs'
+import { withSourceModule } from '../../../kit/processes/typescript.mjs'
 import { bundle } from '../messaging/build.mjs'
 import { startChild } from '../processes/child.mjs'
 

@@ -1,6 +1,6 @@
 /** Hosts of durable rooms on one table. Each keeps calling every room, and all calls are recorded in a ledger. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { poolOf } from '../../../leases/src/servers/postgres.ts'
+import { poolOf } from '../../../kit/servers/postgres.ts'
 import { HostProcess } from './host-process.ts'
 import { type Call, isAcknowledgedAppend, violationsOf } from './ledger.ts'
 

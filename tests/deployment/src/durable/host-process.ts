@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { temporaryFolder } from '../../../leases/src/processes.ts'
+import { temporaryFolder } from '../../../kit/processes/programs.ts'
 import type { commands, HostSettings } from './host.ts'
 
 type Commands = typeof commands

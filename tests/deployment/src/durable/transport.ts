@@ -1,7 +1,7 @@
 /** A transport on loopback whose links to chosen peers can be cut silently. A partition needs a cut at both ends. */
 import { parseAddress, type Transport, udpTcpTransport } from '@hearsay/transport'
-import { type CutNetwork, startNetwork } from '../../../leases/src/cut-network.ts'
-import { HOST } from '../../../leases/src/processes.ts'
+import { HOST } from '../../../kit/processes/programs.ts'
+import { type CutNetwork, startNetwork } from '../../../kit/servers/cut-network.ts'
 
 export interface PartitionableTransport {
   readonly transport: Transport

@@ -1,7 +1,7 @@
 /** Builds the report page of the experiment. */
+import { plot } from '../../../kit/reports/plot.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
-import { plot } from '../evidence/plot.ts'
 import { type CellResult, traceDigests } from '../evidence/sweep.ts'
 import type { Check } from '../evidence/verdict.ts'
 import { distribution, median, percentile } from '../statistics/summary.ts'

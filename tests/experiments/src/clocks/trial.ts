@@ -2,7 +2,7 @@
 import { counter, createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import {
   type ClocksCase,
   type Edit,

@@ -1,9 +1,9 @@
 /** Builds the report page of the experiment. */
+import { plot } from '../../../kit/reports/plot.ts'
+import { figure } from '../../../kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
-import { plot } from '../evidence/plot.ts'
 import { type CellResult, traceDigests } from '../evidence/sweep.ts'
-import { figure } from '../evidence/table.ts'
 import type { Check } from '../evidence/verdict.ts'
 import { meanInterval, slope } from '../statistics/intervals.ts'
 import { distribution, mean, percentile } from '../statistics/summary.ts'

@@ -1,6 +1,6 @@
 /** Generates a case from a seed: a cluster, its faults and its workload. */
 import { World } from '@hearsay/simulator'
-import { RELEASES, type Release } from '../../../released/sources.ts'
+import { RELEASES, type Release } from '../../../kit/releases.ts'
 
 /**
  * The implementation that a member runs. `go` is modelled as a store without connections under memberlist's policy.

@@ -5,7 +5,7 @@
 import * as today from '@hearsay/kv'
 import { faithful } from '@hearsay/membership'
 import { Cluster, type FormOptions, type SimNode, type SimProcess } from '@hearsay/simulator'
-import { importReleased, RELEASES } from '../../../released/sources.ts'
+import { importReleased, RELEASES } from '../../../kit/releases.ts'
 import { StoreConnections } from '../store-connections/connections.ts'
 import type { DisseminationCase, Program } from './case.ts'
 import { LinkFaults } from './link-faults.ts'

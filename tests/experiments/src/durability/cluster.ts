@@ -1,7 +1,7 @@
 /** The processes, network and database of one run. */
 import { Host, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
-import { advance, finish, runUntil } from '../nodes/time.ts'
+import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { Database } from './database.ts'
 import { Ledger } from './ledger.ts'
 import { type Environment, Service } from './service.ts'

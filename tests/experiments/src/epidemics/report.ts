@@ -1,8 +1,8 @@
 /** Builds the report page of the experiment. */
+import { plot } from '../../../kit/reports/plot.ts'
+import { figure } from '../../../kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
-import { plot } from '../evidence/plot.ts'
-import { figure } from '../evidence/table.ts'
 import type { Check } from '../evidence/verdict.ts'
 import { type Interval, meanInterval, poissonInterval } from '../statistics/intervals.ts'
 import { mean } from '../statistics/summary.ts'

@@ -1,8 +1,9 @@
 /** Runs an experiment from its command line, writes its page and returns an exit status. */
+
+import { figure } from '../../../kit/reports/table.ts'
 import { type ExperimentOptions, readOptions } from './options.ts'
 import { type Evidence, holds, writeEvidence } from './page.ts'
 import { subjectOf } from './subjects.ts'
-import { figure } from './table.ts'
 import { range, standing } from './verdict.ts'
 
 /**

@@ -1,10 +1,10 @@
 /** Renders an experiment's page: its purpose, parameters, results, checks, and the command that reproduces it. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Cell, Column } from '../../../kit/reports/table.ts'
+import { table } from '../../../kit/reports/table.ts'
 import { machineryCommit } from './commit.ts'
 import { subjectOf, subjects } from './subjects.ts'
-import type { Cell, Column } from './table.ts'
-import { table } from './table.ts'
 import { allHold, type Check, range, standing } from './verdict.ts'
 
 /** One experiment's result. Nothing in it may depend on the machine or the day. */

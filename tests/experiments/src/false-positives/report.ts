@@ -1,10 +1,10 @@
 /** Builds the report page of the experiment. */
+import { plot } from '../../../kit/reports/plot.ts'
+import { figure, grouped } from '../../../kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
-import { plot } from '../evidence/plot.ts'
 import { digest } from '../evidence/run-log.ts'
 import type { CellResult } from '../evidence/sweep.ts'
-import { figure, grouped } from '../evidence/table.ts'
 import type { Check } from '../evidence/verdict.ts'
 import { READING_MS } from '../profiles/anomaly.ts'
 import { type ProfileName, profiles } from '../profiles/profile.ts'

@@ -1,10 +1,10 @@
 /** Builds the report page of the experiment. */
 
+import { figure, grouped } from '../../../kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence, Table } from '../evidence/page.ts'
 import { digest } from '../evidence/run-log.ts'
 import type { CellResult } from '../evidence/sweep.ts'
-import { figure, grouped } from '../evidence/table.ts'
 import type { Check } from '../evidence/verdict.ts'
 import { figures } from '../false-positives/published.ts'
 import type { Accusations } from '../false-positives/run.ts'

@@ -2,10 +2,10 @@
 import { getHeapCodeStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { World } from '@hearsay/simulator'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import { Deployment } from '../nodes/deployment.ts'
 import { settledLaws } from '../nodes/laws.ts'
 import { Ledger } from '../nodes/ledger.ts'
-import { advance, finish } from '../nodes/time.ts'
 import { BAN_COUNTER, Workload } from './workload.ts'
 
 const MINUTE_MS = 60_000

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
-import { checkoutRoot } from '../../../released/sources.ts'
+import { checkoutRoot } from '../../../kit/releases.ts'
 
 /** A change to one marked line, which is activated by its name. */
 export interface Switch {

@@ -1,10 +1,10 @@
 /** The replicas of a service on simulated hosts, as an orchestrator starts and stops them. */
 import { Host, type World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import type { NodesCase } from './case.ts'
 import type { Ledger } from './ledger.ts'
 import { Service } from './service.ts'
-import { advance, finish } from './time.ts'
 
 const DNS_NAME = 'members.internal'
 const PORT = 7946

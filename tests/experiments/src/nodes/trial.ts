@@ -3,12 +3,12 @@
  * end.
  */
 import { World } from '@hearsay/simulator'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import { type NodesCase, type Step, settleMs } from './case.ts'
 import { Deployment } from './deployment.ts'
 import { type Law, type NodesViolation, settledLaws, type Trigger } from './laws.ts'
 import { Ledger } from './ledger.ts'
 import { EXPIRING_PREFIX, ITEM_PREFIX, PUBLISHED_KEYS, type Service } from './service.ts'
-import { advance, finish } from './time.ts'
 
 const MINUTE_MS = 60_000
 /** Number of times that the invariants are checked after settling, one second apart. */

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, LoadBalancer, World } from '@hearsay/simulator'
-import { advance, finish, runUntil } from '../nodes/time.ts'
+import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
 import { runEpisode } from './episodes.ts'

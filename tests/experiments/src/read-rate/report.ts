@@ -1,10 +1,10 @@
 /** Builds the report page of the experiment. */
 
+import { plot } from '../../../kit/reports/plot.ts'
+import { figure, grouped } from '../../../kit/reports/table.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence, Table } from '../evidence/page.ts'
-import { plot } from '../evidence/plot.ts'
 import { type CellResult, traceDigests } from '../evidence/sweep.ts'
-import { figure, grouped } from '../evidence/table.ts'
 import type { Check } from '../evidence/verdict.ts'
 import { counts, figures, RUNS_EACH } from '../false-positives/published.ts'
 import type { Accusations } from '../false-positives/run.ts'

@@ -4,7 +4,7 @@ import { faithful, Memberlist } from '@hearsay/membership'
 import { createNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
-import { advance, finish, runUntil } from '../nodes/time.ts'
+import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { percentile } from '../statistics/summary.ts'
 import type { Scenario } from './scenarios.ts'
 

@@ -5,7 +5,7 @@ import { EventEmitter, on } from 'node:events'
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import { Host, type Violation, World } from '@hearsay/simulator'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import { overriding } from './confused-ring.ts'
 
 /** Long enough for any handover here, and shorter than the timeout of a claim. */

@@ -2,7 +2,7 @@
 import { createNode } from '@hearsay/node'
 import { type ShardedState, type ShardedStateOptions, shardedState } from '@hearsay/sharding'
 import { Host, type HostProcess, type Violation, World } from '@hearsay/simulator'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import type { Room } from './model.ts'
 
 const methods = { append: (room: Room): number => room.ops.push(0), read: (room: Room): number[] => room.ops }

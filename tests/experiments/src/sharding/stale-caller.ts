@@ -2,7 +2,7 @@
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import { Host, type Violation, World } from '@hearsay/simulator'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 import { overriding } from './confused-ring.ts'
 
 const DELAY_MS = 20

@@ -3,7 +3,7 @@
  */
 import { Host, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
-import { advance, finish, runUntil } from '../nodes/time.ts'
+import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import type { TrialResult } from './journal.ts'
 import { type Mode, Model } from './model.ts'
 import { type Environment, KEYS, Service } from './service.ts'

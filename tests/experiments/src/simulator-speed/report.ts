@@ -1,9 +1,9 @@
 /** Builds the report page of the experiment. */
 import { availableParallelism, loadavg } from 'node:os'
+import { plot } from '../../../kit/reports/plot.ts'
+import { figure, grouped } from '../../../kit/reports/table.ts'
 import type { ByteCheck, Evidence } from '../evidence/page.ts'
-import { plot } from '../evidence/plot.ts'
 import { digest } from '../evidence/run-log.ts'
-import { figure, grouped } from '../evidence/table.ts'
 import type { Cell } from './command.ts'
 import type { Cost } from './run.ts'
 

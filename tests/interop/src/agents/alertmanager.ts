@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 import { freePort } from '../../../../scripts/free-port.mjs'
-import { PATIENCE_MS, waitFor } from '../wait-for.ts'
+import { PATIENCE_MS, waitFor } from '../../../kit/processes/wait-for.ts'
 import { Agent } from './agent.ts'
 
 /** Cluster status from `/api/v2/status`. */

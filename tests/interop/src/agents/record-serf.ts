@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { toHex } from '@hearsay/encoding'
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
-import { PATIENCE_MS, waitFor } from '../wait-for.ts'
+import { PATIENCE_MS, waitFor } from '../../../kit/processes/wait-for.ts'
 import { SerfAgent } from './serf-agent.ts'
 
 /** One line of the file. */

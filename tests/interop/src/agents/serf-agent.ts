@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 import { freePort } from '../../../../scripts/free-port.mjs'
-import { PATIENCE_MS, waitFor } from '../wait-for.ts'
+import { PATIENCE_MS, waitFor } from '../../../kit/processes/wait-for.ts'
 import { Agent } from './agent.ts'
 
 const execute = promisify(execFile)

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { packagesAt } from '../../../released/sources.ts'
+import { packagesAt } from '../../../kit/releases.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '..', '..')

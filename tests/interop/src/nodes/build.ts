@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { intoPlace, packagesAt, RELEASED_COMMITS, type Release } from '../../../released/sources.ts'
+import { intoPlace, packagesAt, RELEASED_COMMITS, type Release } from '../../../kit/releases.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '..', '..')

@@ -1,20 +1,14 @@
 /** Runs a hearsay node in a separate process, built from the working tree or from a release. */
 import { spawn } from 'node:child_process'
 import type { NodeMetrics, NodeOptions } from '@hearsay/node'
-import { memberPort, type Network } from '../chaos/network.ts'
-import { GoPeer, type MemberState } from '../go-peer.ts'
+import { GoPeer, type MemberState } from '../../../kit/go/go-peer.ts'
+import { memberPort, type Place } from '../../../kit/namespaces/network.ts'
 import { withPatience } from '../patience.ts'
 import { nodeProgram, type Version } from './build.ts'
 
 /** Node options as plain data, with encryption keys as hex. */
 export type ProcessOptions = Omit<NodeOptions, 'encryptionKeys' | 'logger'> & {
   readonly encryptionKeys?: readonly string[]
-}
-
-/** A bridge port in an isolated network. */
-export interface Place {
-  readonly network: Network
-  readonly port: number
 }
 
 /** An instance of a ring. */

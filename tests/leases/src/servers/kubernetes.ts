@@ -13,9 +13,9 @@ import {
   type V1RoleBinding,
 } from '@kubernetes/client-node'
 import { freePort } from '../../../../scripts/free-port.mjs'
-import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes.ts'
+import { HOST, programOf, ServerProcess, temporaryFolder } from '../../../kit/processes/programs.ts'
+import { startEtcd } from '../../../kit/servers/etcd.ts'
 import { sectionOf } from '../readme.ts'
-import { startEtcd } from './etcd.ts'
 
 const READY_MS = 300_000
 /** The name, the number and the group of each user in Kubernetes. The token is the key. */

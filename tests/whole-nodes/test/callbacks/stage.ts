@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
-import { finish } from '../../../experiments/src/nodes/time.ts'
+import { finish } from '../../../kit/simulation/time.ts'
 
 /** The context of the application, as a web framework would set it for each request. */
 export const tenant = new AsyncLocalStorage<string>()

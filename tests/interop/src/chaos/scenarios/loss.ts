@@ -1,7 +1,7 @@
 /** Every directed link loses a share of its packets, of streams as well. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { links, onLinks } from '../../../../kit/namespaces/faults.ts'
 import { allNames, type Cluster } from '../cluster.ts'
-import { links, onLinks } from '../faults.ts'
 import { enoughPackets, type Finding, judged } from '../finding.ts'
 import { Watch } from '../watch.ts'
 

@@ -2,10 +2,9 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { decodeFullState, type KvPair } from '@hearsay/kv/internal'
 import type { ReplicaDescJson } from '@hearsay/ring'
-import { memberPort } from './chaos/network.ts'
+import { memberPort, type Place } from '../namespaces/network.ts'
 import { goBinary } from './go-build.ts'
 import { GoPeer } from './go-peer.ts'
-import type { Place } from './nodes/node-process.ts'
 
 /**
  * Each packet is a connection, with a handshake of its own under TLS, for which a busy machine may need longer than

@@ -4,7 +4,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Etcd3 } from 'etcd3'
-import { programOf, temporaryFolder } from '../processes.ts'
+import { programOf, temporaryFolder } from '../processes/programs.ts'
 
 export const PASSWORD = 'correct-horse'
 

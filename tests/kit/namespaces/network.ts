@@ -13,6 +13,12 @@ export const MAX_PORTS = 90
 /** The port that every member listens on. */
 export const memberPort = 7946
 
+/** A bridge port in an isolated network. */
+export interface Place {
+  readonly network: Network
+  readonly port: number
+}
+
 /** A bridge with ports numbered from 0, each linked to a member's namespace. Dispose of it with `await using`. */
 export class Network {
   /** The bridge's packet filters, initially empty. */

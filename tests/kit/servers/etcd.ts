@@ -4,9 +4,9 @@ import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
-import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes.ts'
+import { freePort } from '../../../scripts/free-port.mjs'
+import { nightlyOnly } from '../../../vitest.runs.ts'
+import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes/programs.ts'
 import { startPeerNetwork } from './etcd-peers.ts'
 
 export type EtcdVersion = '3.4' | '3.6'
@@ -31,7 +31,7 @@ export function etcdProgram(version: EtcdVersion): string {
 
 /** Debian 12 and conda-forge stop at etcd 3.4, so the newer server is compiled from etcd's Go module. */
 function compile(): string {
-  const file = fileURLToPath(new URL('../../node_modules/.built/etcd', import.meta.url))
+  const file = fileURLToPath(new URL('../node_modules/.built/etcd', import.meta.url))
   mkdirSync(dirname(file), { recursive: true })
   const build = [
     programOf('go', { conda: ['go'] }),
@@ -43,7 +43,7 @@ function compile(): string {
   ]
   // One test file compiles, and the others then find the program up to date.
   execFileSync('flock', [`${file}.lock`, ...build], {
-    cwd: fileURLToPath(new URL('../../etcd', import.meta.url)),
+    cwd: fileURLToPath(new URL('etcd', import.meta.url)),
     stdio: ['ignore', 'inherit', 'inherit'],
   })
   return file

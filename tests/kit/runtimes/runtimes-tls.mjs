@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { connect, createServer } from 'node:tls'
 import { pathToFileURL } from 'node:url'
 import { buildSync } from 'esbuild'
-import { root } from '../../scripts/lock.mjs'
+import { root } from '../../../scripts/lock.mjs'
 
 const DAY_MS = 86_400_000
 

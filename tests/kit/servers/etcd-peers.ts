@@ -1,7 +1,7 @@
 /** Proxies between the members of an etcd cluster, which can cut one member off in both directions. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { HOST } from '../processes.ts'
+import { HOST } from '../processes/programs.ts'
 
 export interface PeerNetwork {
   /** The peer URL that each member must advertise. */

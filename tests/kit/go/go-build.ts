@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'no
 import { join } from 'node:path'
 import { dskitMemberlist } from '../../../scripts/dskit-memberlist.mjs'
 
-const here = join(import.meta.dirname, '..')
+const interop = join(import.meta.dirname, '..', '..', 'interop')
 
 /** Build options of a Go program. */
 export interface GoBuildOptions {
@@ -14,11 +14,11 @@ export interface GoBuildOptions {
 }
 
 /**
- * Returns the path of a program under `go/`, building it if necessary. The build blocks the event loop, so a suite that
- * needs several builds calls this before it starts any member. Throws if Go is missing or the build fails.
+ * Returns the path of a program in `tests/interop/go`, building it if necessary. The build blocks the event loop, so a
+ * suite that needs several builds calls this before it starts any member. Throws if Go is missing or the build fails.
  */
 export function goBinary(name: string, { modfile = 'go.mod' }: GoBuildOptions = {}): string {
-  const binary = join(here, 'bin', `${name}-${modfile.replace(/\.?mod$/, '')}-${fingerprint(name, modfile)}`)
+  const binary = join(interop, 'bin', `${name}-${modfile.replace(/\.?mod$/, '')}-${fingerprint(name, modfile)}`)
   if (!existsSync(binary)) build(name, modfile, binary)
   return binary
 }
@@ -30,21 +30,21 @@ function fingerprint(name: string, modfile: string): string {
     hash.update(`${file}\0`).update(readFileSync(join(folder, file)))
   }
   for (const part of [name, 'lines']) {
-    const folder = join(here, 'go', part)
+    const folder = join(interop, 'go', part)
     for (const file of readdirSync(folder).sort()) if (file.endsWith('.go')) add(folder, file)
   }
-  for (const file of [modfile, modfile.replace(/mod$/, 'sum')]) add(join(here, 'go', name), file)
+  for (const file of [modfile, modfile.replace(/mod$/, 'sum')]) add(join(interop, 'go', name), file)
   return hash.digest('hex').slice(0, 16)
 }
 
 function build(name: string, modfile: string, binary: string): void {
-  mkdirSync(join(here, 'bin'), { recursive: true })
-  dskitMemberlist(join(here, '..', '..'))
+  mkdirSync(join(interop, 'bin'), { recursive: true })
+  dskitMemberlist(join(interop, '..', '..'))
   // Another run may be building the same binary, so each writes a temporary file and renames it.
   const fresh = `${binary}.${randomUUID()}`
   try {
     execFileSync('go', ['build', `-modfile=${modfile}`, '-o', fresh, '.'], {
-      cwd: join(here, 'go', name),
+      cwd: join(interop, 'go', name),
       stdio: ['ignore', 'inherit', 'inherit'],
     })
   } catch (error) {

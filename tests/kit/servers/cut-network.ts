@@ -1,7 +1,7 @@
 /** A TCP proxy between a client and a server that can be cut, so that connections stay open but deliver nothing. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { HOST } from './processes.ts'
+import { HOST } from '../processes/programs.ts'
 
 export interface CutNetwork {
   /** Connections to this port go to the server. */

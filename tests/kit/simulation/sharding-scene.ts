@@ -1,7 +1,7 @@
 /** Hosts of a sharded state of rooms, and their database, on virtual time. */
 import type { NodeOptions } from '@hearsay/node'
 import { methodContext, shardedState } from '@hearsay/sharding'
-import { Cluster, type Member } from './topic-cluster.ts'
+import { Cluster, type Member } from './cluster.ts'
 
 export type Room = { ops: unknown[]; version?: number }
 

@@ -1,8 +1,8 @@
 /** Scenarios for a link that drops only large packets (a path MTU black hole), and for slow links that resemble one. */
 import assert from 'node:assert/strict'
 import { defineKey, type NodeOptions } from '@hearsay/node'
-import { type Cluster, type Member, RECOVERY_MS } from './cluster.ts'
-import type { Scenario } from './scenarios.ts'
+import type { Scenario } from './link-scenarios.ts'
+import { type Cluster, type Member, RECOVERY_MS } from './relay-cluster.ts'
 
 type Trio = [Member, Member, Member]
 

@@ -4,9 +4,9 @@ import { chownSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { freePort } from '../../../../scripts/free-port.mjs'
-import { clockIn } from '../clock.ts'
-import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes.ts'
+import { freePort } from '../../../scripts/free-port.mjs'
+import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes/programs.ts'
+import { clockIn } from './clock.ts'
 
 export const USER = 'postgres'
 const isRoot = process.getuid?.() === 0

@@ -1,8 +1,8 @@
 /** Scenarios in which the link between two hosts or zones breaks, and with it every link between their members. */
 import assert from 'node:assert/strict'
 import { faithful } from '@hearsay/membership'
-import { Cluster, type Member, RECOVERY_MS } from './cluster.ts'
-import type { Scenario } from './scenarios.ts'
+import type { Scenario } from './link-scenarios.ts'
+import { Cluster, type Member, RECOVERY_MS } from './relay-cluster.ts'
 
 /**
  * Each digit of `layout` is the zone of a member, in the order of their names. Zone 2 reaches both others. Each member

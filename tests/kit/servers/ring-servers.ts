@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { createEtcdClient } from '@hearsay/etcd'
 import { consulRingStore, etcdRingStore, type RemoteRingStore, type RemoteStoreOptions } from '@hearsay/ring-stores'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { HOST, ServerProcess, temporaryFolder } from '../../leases/src/processes.ts'
-import { NO_FSYNC, startEtcd, urlOf } from '../../leases/src/servers/etcd.ts'
+import { HOST, ServerProcess, temporaryFolder } from '../processes/programs.ts'
+import { PATIENCE_MS, waitFor } from '../processes/wait-for.ts'
 import { consulProgram } from './consul-program.ts'
-import { PATIENCE_MS, waitFor } from './wait-for.ts'
+import { NO_FSYNC, startEtcd, urlOf } from './etcd.ts'
 
 export interface RingServer extends AsyncDisposable {
   readonly process: ServerProcess

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { createViteServer } from 'vitest/node'
 
 /**
- * Loads a module by absolute path or relative to `tests/interop/`, and resolves to the result of `use` on its exports.
+ * Loads a module by absolute path, and resolves to the result of `use` on its exports.
  */
 export async function withSourceModule(module, use) {
   const conditions = ['@hearsay/source']
@@ -28,7 +28,7 @@ export async function withSourceModule(module, use) {
   }
 }
 
-/** Calls `main(arguments)` of a module relative to `tests/interop/`, and exits with the returned status. */
+/** Calls `main(arguments)` of a module with an absolute path, and exits with the returned status. */
 export async function runProgram(module) {
   let status = 1
   try {

@@ -3,9 +3,9 @@
  * prefix `collectors/`.
  */
 
+import { waitFor } from '../processes/wait-for.ts'
 import type { GoInstance } from './dskit-peer.ts'
 import { GoPeer } from './go-peer.ts'
-import { waitFor } from './wait-for.ts'
 
 /** A partition ring in Go's JSON. */
 export interface GoPartitions {

@@ -4,7 +4,7 @@ import { Memberlist, type MemberlistOptions } from '@hearsay/membership'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish } from '../../../kit/simulation/time.ts'
 
 /** The documented time within which calls work again. */
 export const RECOVERY_MS = 5000

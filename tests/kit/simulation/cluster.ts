@@ -1,8 +1,8 @@
 /** Whole nodes with default options on virtual time. */
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
-import { advance, finish } from '../../experiments/src/nodes/time.ts'
 import type { Sidecar } from './sidecar.ts'
+import { advance, finish } from './time.ts'
 
 export interface Member {
   readonly node: HearsayNode

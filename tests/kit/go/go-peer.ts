@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { PATIENCE_MS, waitFor } from '../processes/wait-for.ts'
 import { type GoBuildOptions, goBinary } from './go-build.ts'
-import { PATIENCE_MS, waitFor } from './wait-for.ts'
 
 /** An event from the Go process. Byte fields are base64. */
 export interface GoEvent {

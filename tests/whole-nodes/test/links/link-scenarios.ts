@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { NodeOptions } from '@hearsay/node'
 import type { Violation } from '@hearsay/simulator'
-import { Cluster, type Member, RECOVERY_MS } from './cluster.ts'
+import { Cluster, type Member, RECOVERY_MS } from './relay-cluster.ts'
 
 /** The longest delay between direct dials, plus a margin. */
 const HEAL_MS = 4500
