@@ -63,9 +63,9 @@ function timeTable(swept: readonly Result[]): Table {
       'N',
       'within',
       { heading: 'profile', align: 'left' },
-      'ZooKeeper',
-      'memberlist',
-      'Rapid',
+      'ZooKeeper published',
+      'memberlist published',
+      'Rapid published',
       'model',
       'complete',
       'worst',
@@ -117,7 +117,9 @@ function costTable(swept: readonly Result[]): Table {
       String(cell.size),
       `${cell.spreadMs / 1000} s`,
       cell.profile,
-      cell.size === 1000 && cell.spreadMs === 500 ? String(table1.memberlist) : undefined,
+      cell.size === 1000 && cell.spreadMs === 500 && cell.profile === 'faithful'
+        ? String(table1.memberlist)
+        : undefined,
       mean(results.map(({ sizes }) => sizes)),
       grouped(mean(results.map(({ bytesEach }) => bytesEach))),
       grouped(mean(results.map(({ seedPackets }) => seedPackets))),
