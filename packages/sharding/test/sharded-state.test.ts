@@ -1,4 +1,4 @@
-// Goal: types, options and arguments. Method: one node. Clusters are in tests/whole-nodes.
+// Goal: types, options and arguments. Method: one node. Clusters are in the folder `cluster`.
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
 import { afterEach, beforeEach, expect, expectTypeOf, it } from 'vitest'
 import { type Methods, methodContext, type ShardedStateOptions, ShardingError, shardedState } from '../src/index.ts'

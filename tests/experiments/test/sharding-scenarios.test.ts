@@ -1,5 +1,6 @@
 // Goal: a sharded state survives races that the random cases of its simulations seldom reach.
 import { describe, expect, it } from 'vitest'
+import { overtakenClaim } from '../src/sharding/overtaken-claim.ts'
 import { delayedResult, newKeyInOffer, outdatedCopy } from '../src/sharding/rare-cases.ts'
 import { staleCaller } from '../src/sharding/stale-caller.ts'
 
@@ -12,4 +13,8 @@ describe('a sharded state', () => {
   ])('%s', async (_, scenario) => {
     expect(await scenario()).toEqual([])
   })
+})
+
+it('a member does not take ownership of a shard that moves between the responses of its old and new holder', async () => {
+  expect(await overtakenClaim()).toEqual([])
 })

@@ -1,0 +1,100 @@
+// Goal: unawaited calls run once and in order, and keys can be listed, unloaded and discarded. Method: whole nodes on
+// virtual time.
+
+import { expect, it } from 'vitest'
+import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
+import { codeOf, fail, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
+import { methodContext } from '../../src/index.ts'
+
+it.each([
+  ['directly', (call: () => Promise<unknown>) => void call()],
+  ['with a catch handler', (call: () => Promise<unknown>) => void call().catch(() => {})],
+  ['in an async function', (call: () => Promise<unknown>) => void (async () => void (await call()))()],
+])('a slow method can start a call %s that leads back to its key', async (_, begin) => {
+  const { cluster, start, job, sleep, finish } = scene()
+  const { rooms, warnings } = await start('a')
+  const callBack = job(() => rooms.for('x').append('through y'))
+  const method = job(async ({ ops }) => {
+    begin(() => rooms.for('x').append('to itself'))
+    begin(() => rooms.for('y').run(callBack))
+    await sleep(2000)
+    ops.push('first')
+  })
+  await finish(rooms.for('x').run(method))
+  await cluster.wait(100)
+  expect([await finish(rooms.for('x').read()), warnings]).toEqual([['first', 'to itself', 'through y'], []])
+})
+
+it('a cycle is detected when a method awaits its call only later', async () => {
+  const { start, job, sleep, finish } = scene()
+  const { rooms } = await start('a')
+  const method = job(async () => {
+    const call = rooms.for('x').append(1)
+    await sleep(500)
+    await Promise.all([call])
+  })
+  await expect(finish(rooms.for('x').run(method), 1000)).rejects.toMatchObject({ cause: { code: 'CALL_CYCLE' } })
+  expect(await finish(rooms.for('x').read())).toEqual([])
+})
+
+it('the unawaited calls of a key keep their order through a rolling deploy', async () => {
+  const { cluster, start, job, finish } = scene()
+  const client = await start('client', { host: false })
+  const hosts = new Map([
+    ['0', await start('0')],
+    ['1', await start('1')],
+  ])
+  const keys = upTo(8).map(String)
+  const forward = job((room, host) => {
+    const { key } = methodContext()
+    room.count = Number(room.count ?? 0) + 1
+    for (const target of [key, `log of ${key}`]) void hosts.get(host)!.rooms.for(target).append(room.count)
+  })
+  let count = 0
+  let isCalling = true
+  const callAll = (): void => {
+    if (!isCalling) return
+    count++
+    for (const key of keys) void client.rooms.for(key).run(forward)
+    cluster.world.schedule(3, callAll)
+  }
+  callAll()
+  for (const old of upTo(3)) {
+    hosts.set(String(old + 2), await start(String(old + 2)))
+    await finish(hosts.get(String(old))!.node.leave())
+  }
+  isCalling = false
+  await cluster.wait(2000)
+  for (const key of keys.flatMap((each) => [each, `log of ${each}`]))
+    expect(await finish(client.rooms.for(key).read()), key).toEqual(upTo(count + 1).slice(1))
+})
+
+it('more unawaited calls than a member accepts at once are each sent once, in order', async () => {
+  const { start, finish } = scene()
+  await start('a')
+  const { rooms, node } = await start('client', { host: false })
+  const room = rooms.for('x')
+  await finish(room.read())
+  const lengths = await finish(Promise.all(upTo(70_000).map((op) => room.append(op))))
+  expect(lengths.findIndex((length, at) => length !== at + 1)).toBe(-1)
+  expect(node.metrics().messaging.sentByName.get('sharding/rooms/call')).toMatchObject({ errors: 0 })
+})
+
+it('any member lists the live keys, and unloads one after saving it', async () => {
+  const { database, start, save, finish } = scene()
+  for (const name of ['a', 'b']) await start(name, { save })
+  const { rooms } = await start('client', { host: false })
+  const keys = upTo(9000).map(String).sort()
+  await finish(Promise.all(keys.map((key) => rooms.for(key).append(1))))
+  await finish(Promise.all([rooms.unload('0'), rooms.unload('absent')]))
+  expect([await finish(rooms.keys()), [...database]]).toEqual([keys.slice(1), [['0', { ops: [1] }]]])
+})
+
+it('unload keeps a key that cannot be saved, and discard drops and reports it', async () => {
+  const { start, finish } = scene()
+  const { rooms, warnings } = await start('a', { save: fail })
+  const room = rooms.for('x')
+  const calls = [room.append(1), rooms.unload('x'), room.read(), room.discard(), room.read()]
+  expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, 'NOT_SAVED', [1], undefined, []])
+  expect(warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
+})

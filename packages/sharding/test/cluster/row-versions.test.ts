@@ -1,0 +1,93 @@
+// Goal: a callback that overwrites `_version` or `_etag` does not stop the saves of the ready-made storage.
+// Method: virtual time, with a stand-in for the pool. `tests/leases` has the test on real PostgreSQL.
+
+import { describe, expect, it } from 'vitest'
+import { codeOf, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
+import { postgresStorage } from '../../src/index.ts'
+
+function memoryStorage() {
+  const rows = new Map<unknown, Record<string, unknown>>()
+  async function query({ text, values }: { text: string; values: unknown[] }) {
+    if (text.startsWith('SELECT')) return { rows: [rows.get(values[0]) ?? []].flat(), rowCount: null }
+    const [version, etag, state, key, oldVersion, oldEtag] = values
+    const isCurrent = rows.get(key)?.version === oldVersion && rows.get(key)?.etag === oldEtag
+    if (isCurrent) rows.set(key, { version, etag, state })
+    return { rows: [], rowCount: Number(isCurrent) }
+  }
+  return postgresStorage<Room>({ query }, { table: 'rooms', initial: () => ({ ops: [] }) })
+}
+type Storage = ReturnType<typeof memoryStorage>
+
+const overwrite = (room: object) => void Object.assign(room, { _version: 0, _etag: '' })
+
+describe.each([
+  ['the storage', (storage: Storage) => storage],
+  [
+    'a wrapped storage',
+    (storage: Storage): Storage => ({
+      load: async (key) => ({ ...(await storage.load(key)) }),
+      save: (key, state) => storage.save(key, state),
+    }),
+  ],
+])('%s', (_, wrap) => {
+  async function savedRoom(options = {}) {
+    const stage = scene()
+    const storage = memoryStorage()
+    const start = (name: string) => stage.start(name, { ...wrap(storage), ...options })
+    const host = await start('a')
+    await stage.finish(host.rooms.for('x').append(1))
+    await stage.finish(stage.sleep(6000))
+    async function appendAndRead({ rooms } = host) {
+      await stage.finish(rooms.for('x').append(2))
+      await stage.finish(stage.sleep(6000))
+      return (await storage.load('x')).ops
+    }
+    return { ...stage, start, storage, host, appendAndRead }
+  }
+
+  it.each<[string, (room: Room, storage: Storage) => unknown]>([
+    ['assigns an old version', overwrite],
+    [
+      'assigns the version of another key',
+      async (room, { load }) => Object.assign(room, await load('y'), { ops: [1] }),
+    ],
+    ['deletes the version', (room) => Reflect.deleteProperty(room, '_etag')],
+    ['assigns an old version and throws', (room) => overwrite(room) ?? Promise.reject(new Error('invalid'))],
+    ['assigns an old version and hangs', (room) => overwrite(room) ?? never()],
+    ['saves the state itself', (room, { save }) => save('x', room as never)],
+    [
+      'reloads a newer row',
+      async (room, { load, save }) => {
+        const row = await load('x')
+        await save('x', row)
+        Object.assign(room, row)
+      },
+    ],
+  ])('keeps saving after a method that %s', async (_, method) => {
+    const { host, finish, job, storage, appendAndRead } = await savedRoom()
+    await finish(codeOf(host.rooms.for('x').run(job((room) => method(room, storage)))))
+    expect(await appendAndRead()).toEqual([1, 2])
+  })
+
+  it('keeps saving on a new holder that has not loaded or saved any key', async () => {
+    const { host, start, finish, job, appendAndRead } = await savedRoom()
+    const next = await start('b')
+    await finish(host.node.leave())
+    await finish(next.rooms.for('x').run(job(overwrite)))
+    expect([await appendAndRead(next), next.warnings]).toEqual([[1, 2], []])
+  })
+
+  it('saves a copy that onConflict has assigned to the newer row', async () => {
+    const onConflict = (_: string, kept: Room, discarded: Room) => Object.assign(kept, discarded)
+    const { storage, appendAndRead } = await savedRoom({ onConflict })
+    await storage.save('x', { ...(await storage.load('x')), ops: ['outside'] })
+    expect(await appendAndRead()).toEqual([1, 2])
+  })
+})
+
+it('the methods of a hand-written storage may change properties named _version and _etag', async () => {
+  const { start, save, finish, job } = scene()
+  const { rooms } = await start('a', { load: () => ({ ops: [], _version: 7, _etag: 'a' }), save })
+  await finish(rooms.for('x').run(job(overwrite)))
+  expect(await finish(rooms.for('x').run(job((room) => room._version)))).toBe(0)
+})

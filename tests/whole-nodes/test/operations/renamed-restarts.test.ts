@@ -1,0 +1,82 @@
+// Goal: a crashed member that restarts on its port under a new name delays no call and costs no saved change.
+// Method: whole nodes with default names on virtual time.
+import { createNode, type HearsayNode } from '@hearsay/node'
+import { Host } from '@hearsay/simulator'
+import { expect, it } from 'vitest'
+import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
+import { scene } from '../../../kit/simulation/sharding-scene.ts'
+
+const keys = upTo(40).map(String)
+const unnamed = { name: undefined }
+
+it.each([2, 3, 10])('ring requests among %i members succeed within 0.5 s of each restart', async (size) => {
+  const cluster = new Cluster()
+  const survivors: Member[] = []
+  const start = async (host: string) => {
+    const member = await cluster.start(host, survivors[0], unnamed)
+    member.node.handle('echo', (body) => body)
+    await cluster.finish(member.node.ring('work').join())
+    return member
+  }
+  for (const index of upTo(size - 1)) survivors.push(await start(`m${index}`))
+  await start('crashing')
+  await cluster.wait(5000)
+  for (const downMs of [0, 300, 2500, 0]) {
+    cluster.crash('crashing')
+    await cluster.wait(downMs)
+    const restarted = await start('crashing')
+    for (const { node } of [survivors.at(-1)!, restarted]) {
+      const answers = Promise.all(keys.map((key) => node.ring('work').request(key, 'echo', key)))
+      expect(await cluster.finish(answers, 500)).toEqual(keys)
+    }
+    await cluster.wait(500)
+  }
+})
+
+it.each([false, true])('sharded state keeps every saved change in a crash loop (durable: %s)', async (durable) => {
+  const { cluster, start, saveIfCurrent, finish } = scene()
+  const options = { save: saveIfCurrent, ...(durable ? { durable } : { saveIntervalMs: 1000 }) }
+  const [a, b] = [await start('a', options, unnamed), await start('b', options, unnamed)]
+  const restart = () => start('c', options, { ...unnamed, join: [a.node.address] })
+  await restart()
+  for (const round of upTo(4)) {
+    await cluster.wait(2500)
+    cluster.crash('c')
+    await cluster.wait(300)
+    await restart()
+    await finish(Promise.all(keys.map((key) => a.rooms.for(key).append(round))), 2000)
+  }
+  await cluster.wait(30_000)
+  expect(await finish(Promise.all(keys.map((key) => b.rooms.for(key).read())))).toEqual(keys.map(() => upTo(4)))
+  expect([...a.warnings, ...b.warnings]).toEqual([])
+})
+
+it.each([1, 2, 3])(
+  'a member survives another that advertises its address and opens connections, seed %i',
+  async (seed) => {
+    const cluster = new Cluster(seed)
+    const start = (name: string, host: number, advertised = host, seedHost = 1) => {
+      const { options } = new Host(cluster.world, cluster.network, `10.0.0.${host}:7946`).spawn()
+      const { transport } = options
+      // As with the TCP transport, packets use the open connections.
+      Object.defineProperty(transport, 'carriedPackets', { value: { sent() {}, received() {} } })
+      const listen = transport.listen.bind(transport)
+      transport.listen = async (handler) => ({ ...(await listen(handler)), advertised: `10.0.0.${advertised}:7946` })
+      return cluster.finish(
+        createNode({ ...options, name, join: host > 1 ? [`10.0.0.${seedHost}:7946`] : [], logger: false }),
+      )
+    }
+    const deaths: string[] = []
+    const watch = (node: HearsayNode) =>
+      node.on('member', ({ type, member }) => type === 'fail' && deaths.push(member.name))
+    watch(await start('a', 1))
+    watch(await start('holder', 3))
+    await cluster.wait(3000)
+    const mistaken = await start('mistaken', 4, 3)
+    // This member learns of the mistaken one before the holder.
+    watch(await start('b', 2, 2, 4))
+    for (const name of ['a', 'b']) await cluster.finish(mistaken.send(name, 'hello'))
+    await cluster.wait(60_000)
+    expect(deaths.filter((name) => name !== 'mistaken')).toEqual([])
+  },
+)
