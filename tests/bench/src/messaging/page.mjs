@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isAbsolute, isMet } from '../guards.mjs'
+import { isAbsolute, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'messaging-speed.md')
@@ -22,7 +22,7 @@ function cellsOf(row) {
     ratio === undefined ? '–' : digits(ratio),
     interval === undefined ? '–' : interval.map(digits).join(' – '),
     aim === undefined ? '–' : `${aim.least === undefined ? '≤' : '≥'} ${wanted}`,
-    aim === undefined ? '–' : isMet(row) ? 'yes' : 'MISSED',
+    verdictOf(row),
   ]
 }
 

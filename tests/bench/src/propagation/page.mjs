@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'propagation.md')
@@ -34,8 +35,8 @@ const about = ({ node, go, dskit, cpu, memoryGiB, load, commit }) =>
 
 /** Prints the table, with targets. */
 export function print(rows, environment) {
-  const headings = ['measurement', 'system', 'what', 'members', 'value', '÷ dskit', 'target', 'met?']
-  const lines = rows.map(({ measurement, system, what, members, value, unit, ratio, target, met }) => [
+  const headings = ['measurement', 'system', 'what', 'members', 'value', '÷ dskit', 'aim', 'met?']
+  const lines = rows.map(({ measurement, system, what, members, value, unit, ratio, target, met, guard }) => [
     measurement,
     system,
     what,
@@ -43,7 +44,7 @@ export function print(rows, environment) {
     format(value, unit),
     ratio === undefined ? '–' : formatRatio(ratio),
     target === undefined ? '–' : formatTarget(target, unit),
-    met === undefined ? '–' : met ? 'yes' : 'MISSED',
+    verdictOf({ value, unit, ratio, met, guard }),
   ])
   console.log(`${about(environment)}\n`)
   for (const line of aligned([headings, ...lines], (column) => column > 2)) console.log(line)

@@ -21,6 +21,13 @@ const cpuPerReceiver = { what: 'CPU per change and receiver', unit: 'ms' }
 
 const maxP99Ms = (members) => (members <= 60 ? 100 : undefined)
 
+/** Returns the guard of a row whose target is only an aim. tests/bench/README.md has the measured levels. */
+function guardOf({ measurement, members }, metric) {
+  if (measurement === 'registrations' && metric === 'worstP99Ms') return { most: 0.6 }
+  if (measurement === 'rotating-writers' && metric === 'p99Ms' && members === 60) return { most: 500 }
+  return undefined
+}
+
 /** Combines the runs of one system into the median of each figure, and the extreme latencies. */
 export function summarize(results) {
   const all = (metric) => results.map((figures) => figures[metric])
@@ -39,7 +46,8 @@ export function comparisonRows(run, figures, dskit) {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     if (dskit === undefined) return row
     const ratio = row.value / dskit[baseline]
-    return maxRatio === undefined ? { ...row, ratio } : { ...row, ratio, target: { maxRatio }, met: ratio <= maxRatio }
+    if (maxRatio === undefined) return { ...row, ratio }
+    return { ...row, ratio, target: { maxRatio }, met: ratio <= maxRatio, guard: guardOf(run, metric) }
   })
 }
 
@@ -50,7 +58,7 @@ export function rotatingWritersRows(run, figures) {
   return Object.entries(shown).map(([metric, { what, unit }]) => {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     const max = metric === 'p99Ms' ? maxP99Ms(run.members) : undefined
-    return max === undefined ? row : { ...row, target: { max }, met: row.value <= max }
+    return max === undefined ? row : { ...row, target: { max }, met: row.value <= max, guard: guardOf(run, metric) }
   })
 }
 

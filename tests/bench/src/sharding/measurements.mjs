@@ -194,7 +194,7 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
           await caller.ask('fill', system, 0, durableKeys)
           made[system] += durableKeys
         }
-      const measure = async (what, keys, least) => {
+      const measure = async (what, keys, bounds) => {
         const round = async (_, system) => {
           const figures = await caller.ask('saturate', system, keys, roundMs)
           made[system] += figures.calls
@@ -207,14 +207,17 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
         const other = `PostgreSQL ${version}, FOR UPDATE, pool of ${pools[best]}`
         const both = (figure) => [column(found.sharding, figure), column(found[best], figure)]
         return [
-          compare({ what, other, unit: '/s', aim: { least } }, ...both('rate')),
+          compare({ what, other, unit: '/s', ...bounds }, ...both('rate')),
           compare({ what: `${what}, p99`, other, unit: 'ns' }, ...both('p99')),
         ]
       }
       const what = isReadyMade ? 'postgresStorage, durable calls' : 'durable calls'
       const rows = [
-        ...(await measure(`${what} to one key`, 1, 5)),
-        ...(await measure(`${what} to ${count(durableKeys)} keys`, durableKeys, 1)),
+        ...(await measure(`${what} to one key`, 1, { aim: { least: 5 } })),
+        ...(await measure(`${what} to ${count(durableKeys)} keys`, durableKeys, {
+          aim: { least: 1 },
+          guard: { least: 0.8 },
+        })),
       ]
       // The calls must be in the table, not only in the memory of the hosts.
       for (const [system, calls] of Object.entries({ saved: made.sharding, ...made }))
