@@ -1,6 +1,5 @@
 // Every ```ts block of a README or a page must run unmodified: it is bundled from the sources, run by Node.js, and must
-// exit by itself with status 0. Figures quoted in the README and in docs/performance.md must appear on the pages that
-// they cite.
+// exit by itself with status 0.
 
 import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -61,31 +60,5 @@ describe.concurrent.each(readmes)('%s', (file) => {
     const running = promisify(execFile)(process.execPath, [join(scratch, `${name}.mjs`)], { timeout: 250_000 })
     await running
     expect(running.child.exitCode).toBe(0)
-  })
-})
-
-/** Table rows that contain figures and a link to their source page. */
-const figures = ['README.md', 'docs/performance.md'].flatMap((file) =>
-  Array.from(
-    readFileSync(join(root, file), 'utf8').matchAll(
-      /^\|([^|]+)\|(.*)\|[^|]*\]\(([^)]*measurements\/[^)]*\.md)\) +\|$/gm,
-    ),
-    ([, title = '', cells = '', page = '']) => ({
-      title: `${file}: ${title.trim()}`,
-      page: join(root, file, '..', page),
-      numbers: cells.match(/\d[\d.,]*\d|\d/g) ?? [],
-    }),
-  ).filter(({ numbers }) => numbers.length > 0),
-)
-
-describe('quoted figures match their source page', () => {
-  it('finds more than 15 rows with figures', () => expect(figures.length).toBeGreaterThan(15))
-
-  it.each(figures)('$title', ({ page, numbers }) => {
-    const rows = readFileSync(page, 'utf8')
-      .split('\n')
-      .filter((line) => line.startsWith('|'))
-    const known = new Set(rows.flatMap((row) => row.match(/\d[\d.,]*\d|\d/g) ?? []))
-    expect(numbers.filter((number) => !known.has(number))).toEqual([])
   })
 })

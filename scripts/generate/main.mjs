@@ -1,4 +1,4 @@
-// Regenerates the files that are derived from the source: the reference pages and the assets of the live page.
+// Regenerates the derived files: the reference pages, the quoted figures and the assets of the live page.
 //
 //   npm run generate               writes them
 //   npm run generate -- --check    writes nothing, and fails if one is out of date
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { root } from '../lock.mjs'
 
 /** The assets come first: they are part of the source that the other generators read. */
-const GENERATORS = ['page-assets', 'limits', 'configuration', 'http-api', 'reference']
+const GENERATORS = ['page-assets', 'limits', 'configuration', 'http-api', 'reference', 'quotes']
 
 const args = process.argv.slice(2)
 if (args.some((argument) => argument !== '--check')) {

@@ -4,10 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Crowd, type Outcome } from './crowd.ts'
 import { startDaemon } from './daemon.ts'
+import { writeCrowdTable } from './page.ts'
 import { type Visits, visit } from './visitors.ts'
 import { type Day, week } from './week.ts'
 
-const usage = `npm run scale -- crowd [--nodes 100] [--processes 4] [--minutes 5]
+const usage = `npm run scale -- crowd [--nodes 100] [--processes 4] [--minutes 5] [--write]
   Real members on loopback, in a few processes, that write values and hold a ring. Status 0 if all agree in the end.
 
 npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minutes 5]
@@ -30,7 +31,7 @@ export async function main(argv: readonly string[]): Promise<number> {
   const number = (name: keyof typeof values, otherwise: number): number => Number(values[name] ?? otherwise)
   const processes = number('processes', 4)
   const ms = number('minutes', 5) * 60_000
-  if (positionals[0] === 'crowd') return crowd(number('nodes', 100), processes, ms)
+  if (positionals[0] === 'crowd') return crowd(number('nodes', 100), processes, ms, values.write)
   if (positionals[0] === 'visitors')
     return visitors(number('nodes', 20), processes, ms, number('viewers', 50), number('requests', 200))
   if (positionals[0] === 'week') {
@@ -43,19 +44,28 @@ export async function main(argv: readonly string[]): Promise<number> {
 
 function parse(argv: readonly string[]) {
   const text = { type: 'string' } as const
-  const options = { nodes: text, processes: text, minutes: text, viewers: text, requests: text }
+  const options = {
+    nodes: text,
+    processes: text,
+    minutes: text,
+    viewers: text,
+    requests: text,
+    write: { type: 'boolean' } as const,
+  }
   return parseArgs({ args: [...argv], options, allowPositionals: true })
 }
 
-async function crowd(nodes: number, processes: number, ms: number): Promise<number> {
+async function crowd(nodes: number, processes: number, ms: number, write = false): Promise<number> {
   const began = performance.now()
   const all = await Crowd.gather(nodes, processes)
   try {
     say('members', `${nodes} in ${processes} processes, on ${cpus().length} processors`)
-    say('everybody knew everybody after', seconds(performance.now() - began))
+    const formedAfterMs = performance.now() - began
+    say('everybody knew everybody after', seconds(formedAfterMs))
     await sleep(ms)
     const outcome = await all.judge()
     tell(outcome, ms)
+    if (write && outcome.agree) writeCrowdTable(outcome, processes, formedAfterMs)
     return outcome.agree ? 0 : 1
   } finally {
     all.end()

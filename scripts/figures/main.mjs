@@ -1,0 +1,61 @@
+// Repeats measurements, and rewrites their pages in docs/measurements and the tables that quote them.
+//
+//   npm run figures                       the group "quoted"
+//   npm run figures -- cost simulated     parts and groups, in this order
+//   npm run figures -- --list [NAMES]     prints the parts, and runs nothing
+
+import { spawnSync } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import { aligned } from '../../tests/bench/src/table.mjs'
+import { root } from '../lock.mjs'
+import { run, runAttached } from '../packages/run.mjs'
+import { groupsOf, parts } from './parts.mjs'
+
+const isListing = process.argv.includes('--list')
+const names = process.argv.slice(2).filter((argument) => argument !== '--list')
+if (names.length === 0) names.push(isListing ? 'all' : 'quoted')
+const selected = [...new Set(names.flatMap(partsNamed))]
+
+if (isListing) print(selected.map((part) => [part.name, groupsOf(part).join(', '), part.command.join(' ')]))
+else {
+  print(selected.map(renew))
+  runAttached(process.execPath, ['scripts/generate/quotes.mjs'])
+}
+
+/** @param {string} name */
+function partsNamed(name) {
+  const found = parts.filter((part) => part.name === name || groupsOf(part).includes(name))
+  if (found.length > 0) return found
+  console.error(`figures: unknown part "${name}"; npm run figures -- --list names the parts and their groups`)
+  process.exit(2)
+}
+
+/**
+ * Runs one part, and returns its row of the summary. A failure sets the exit status, and lets the other parts run.
+ *
+ * @param {import('./parts.mjs').Part} part
+ */
+function renew({ name, folder, command, env, missesBands }) {
+  console.log(`figures: measuring ${name} …`)
+  const page = join(root, 'docs', 'measurements', folder, `${name}.md`)
+  const modifiedAt = () => statSync(page, { throwIfNoEntry: false })?.mtimeMs
+  const before = modifiedAt()
+  const started = performance.now()
+  const { status } = spawnSync(process.execPath, ['scripts/run.mjs', ...command], {
+    cwd: root,
+    env: { ...process.env, ...env },
+    stdio: 'inherit',
+  })
+  const isWritten = modifiedAt() !== before
+  if (isWritten) run('biome', ['format', '--write', '--no-errors-on-unmatched', page], root)
+  const hasPassed = isWritten && (status === 0 || (missesBands && status === 1))
+  if (!hasPassed) process.exitCode = 1
+  const result = hasPassed ? 'renewed' : isWritten ? 'renewed, but FAILED a check' : 'FAILED, not renewed'
+  return [name, `${((performance.now() - started) / 60_000).toFixed(1)} min`, result]
+}
+
+/** @param {string[][]} rows */
+function print(rows) {
+  for (const line of aligned(rows, () => false)) console.log(line.trimEnd())
+}

@@ -1,0 +1,59 @@
+// The measurements that `npm run figures` can repeat.
+
+/**
+ * @typedef {object} Part
+ * @property {string} name The page that it writes, without folder and extension.
+ * @property {string} folder The page's folder within docs/measurements.
+ * @property {string[]} command Arguments of scripts/run.mjs.
+ * @property {'real-time' | 'simulated'} clock Real-time parts need an idle machine.
+ * @property {boolean} [isQuoted] Whether the README or docs/performance.md quotes the page.
+ * @property {boolean} [missesBands] The command exits with 1 for differences from a paper, which its page explains.
+ * @property {Record<string, string>} [env]
+ */
+
+/** @type {(name: string, command: string, more?: Partial<Part>) => Part} */
+const realTime = (name, command, more) => ({
+  name,
+  folder: '.',
+  command: command.split(' '),
+  clock: 'real-time',
+  ...more,
+})
+
+/** @type {(name: string, more?: Partial<Part>) => Part} */
+const experiment = (name, more) => ({
+  name,
+  folder: 'experiments',
+  command: ['simulate', name],
+  clock: 'simulated',
+  ...more,
+})
+
+export const parts = [
+  realTime('propagation', 'bench --propagation --write', { isQuoted: true }),
+  realTime('cost', 'bench --cost --write', { isQuoted: true }),
+  realTime('messaging-speed', 'bench --messaging --write', { isQuoted: true }),
+  realTime('many-members', 'scale crowd --write', { isQuoted: true }),
+  realTime('speed', 'bench --write', { isQuoted: true }),
+  realTime('failover', 'bench --failover --write'),
+  realTime('gossip-settings', 'bench --gossip --write'),
+  realTime('sharding-speed', 'bench --sharding --write'),
+  realTime('scaling', 'bench --scaling --write'),
+  realTime('ring-growth', 'bench --growth'),
+  realTime('leases', 'leases faults', { env: { HEARSAY_LEASES: 'full' } }),
+  experiment('simulator-speed', { clock: 'real-time' }),
+  experiment('partition-recovery', { isQuoted: true }),
+  experiment('mass-join', { isQuoted: true }),
+  experiment('address-change', { isQuoted: true }),
+  experiment('gossip-spread', { isQuoted: true }),
+  experiment('crash-detection', { isQuoted: true }),
+  experiment('false-positives', { isQuoted: true, missesBands: true }),
+  experiment('epidemics'),
+  experiment('store-propagation'),
+  experiment('hang-detection'),
+  experiment('read-rate'),
+  experiment('memberlist-baseline'),
+]
+
+/** @type {(part: Part) => string[]} */
+export const groupsOf = ({ clock, isQuoted }) => ['all', clock, ...(isQuoted ? ['quoted'] : [])]

@@ -1,0 +1,175 @@
+// The source of every figure that the tables of the README and of docs/performance.md quote.
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../lock.mjs'
+import { readCell } from './tables.mjs'
+
+/** @type {(page: string, section?: string) => (column: string, ...row: string[]) => string} */
+function source(page, section) {
+  const text = readFileSync(join(root, 'docs', 'measurements', `${page}.md`), 'utf8')
+  return (column, ...row) => readCell(text, { section, row, column })
+}
+
+const DEFAULT_PROFILE = 'hearsay, default profile'
+const YJS = 'Yjs 13.6.33'
+const PUBLISH = 'CPU to publish one object at a time to 3 subscribers'
+
+/** The text of a peer's figure, by the name in the column "beside". `%` stands for the figure. */
+const peerTexts = {
+  [YJS]: 'Yjs %',
+  Map: '`Map` %',
+  'Moleculer, TCP': 'Moleculer %',
+  'NATS, TLS': 'NATS with TLS %',
+  'sorting their tokens': '% to sort its tokens',
+  'the same without': '% without',
+  'the same at rest': '% when idle',
+}
+
+/** @type {(page: string) => (what: string, ...peers: string[]) => string[]} */
+const besidePeers =
+  (page) =>
+  (what, ...peers) => {
+    const cell = source(page)
+    const theirs = peers.map((peer) => (peerTexts[peer] ?? `${peer} %`).replace('%', cell('theirs', what, peer)))
+    return [cell('hearsay', what, ...peers.slice(0, 1)), theirs.join(', ')]
+  }
+const cost = besidePeers('cost')
+const messages = besidePeers('messaging-speed')
+
+/** @type {(section: string) => (what: string, prefix?: string) => string[]} */
+const besideDskit =
+  (section) =>
+  (what, prefix = '') => {
+    const cell = source('propagation', section)
+    return [cell(DEFAULT_PROFILE, what), prefix + cell('dskit', what)]
+  }
+const registrations = besideDskit('Registrations')
+const heartbeats = besideDskit('Heartbeats')
+const propagation = source('propagation')
+const speed = source('speed')
+
+/** @param {string[]} row */
+const besideGo = (...row) => [speed('hearsay', ...row), speed('Go', ...row)]
+
+/** @param {(policy: string) => string} figureOf */
+const secondsByPolicy = (figureOf) => ['faithful', 'improved'].map((policy) => `${figureOf(policy)} s`)
+
+const falsePositives = source('experiments/false-positives', 'False positives with the default settings')
+
+/** @param {string} variant */
+function recovery(variant) {
+  const seconds = source('experiments/partition-recovery')('all, mean (s)', '50/50', '600 s', variant)
+  return seconds === '–' ? 'never' : `${seconds} s`
+}
+
+/**
+ * The cells between a row's title and its link, by file and title. Omitted cells are empty.
+ *
+ * @type {Record<string, Record<string, string[]>>}
+ */
+export const quotes = {
+  'README.md': {
+    'A ring change reaches the last of 24 processes, median': registrations('median to the last member', 'dskit '),
+    'Healthy members declared dead while 16 of 128 stall repeatedly, in 48 runs (simulated)': [
+      falsePositives('FP', 'improved'),
+      `memberlist stand-in ${falsePositives('FP', 'faithful')}`,
+    ],
+    'A stream of one-way messages, 120-byte objects': messages('objects, one way', 'NATS'),
+    'Memory per process': registrations('RSS per process', 'dskit '),
+    'CPU time of a write and its remote merge': cost('register: CPU of a write and its remote merge', YJS),
+    'CPU time of a single publish to 3 subscribers': messages(PUBLISH, 'NATS'),
+  },
+  'docs/performance.md': {
+    'Registration, median': registrations('median to the last member'),
+    'Registration, p99': registrations('p99 to the last member'),
+    'Registration, p99 in the worst run (of ten; dskit, of three)': registrations('p99 in the worst run'),
+    'Heartbeat of an instance with 512 tokens, p99': heartbeats('p99 to the last member'),
+    'Total CPU time for 96 registrations': registrations('CPU during the workload'),
+    'Total CPU time, including startup': registrations('CPU including start-up'),
+    'Bytes sent': registrations('bytes sent'),
+    'Memory (RSS) per process': registrations('RSS per process'),
+    'p99 with 60 members in one process and a write every 30 ms': [propagation('60 members', 'p99 to the last member')],
+    'p99 with 100 members, which saturate the process': [propagation('100 members', 'p99 to the last member')],
+    'Store writes that reach 3 members within 100 ms': [
+      propagation(DEFAULT_PROFILE, 'changes of the store, at all 3 members within 100 ms'),
+    ],
+
+    'CPU time of a register write and its remote merge': cost('register: CPU of a write and its remote merge', YJS),
+    'Memory per register': cost('register: memory per key', YJS, 'Map'),
+    'Memory per map with one entry': cost('map with one entry: memory per key', YJS),
+    'CPU time of a join with 100,000 registers': cost('register: CPU of a join with 100,000 keys', YJS),
+    'Writes that reach 50 members in three processes within 500 ms': cost(
+      'writes that all 50 members have within 500 ms',
+    ),
+    'Longest event-loop turn when joining a ring of 3,000 instances': cost(
+      'longest event-loop turn when joining 3,000 instances',
+      'sorting their tokens',
+    ),
+    '10,000 replica lookups in that ring': cost('10,000 lookups, 3,000 instances × 512 tokens', 'dskit'),
+    'Memory of that ring': cost('memory of 3,000 instances × 512 tokens', 'dskit'),
+
+    'Time for gossip to reach half of the members': secondsByPolicy((policy) =>
+      source('experiments/gossip-spread')(`${policy} p50`, '1000', '0 %'),
+    ),
+    'Convergence after all members join at once': secondsByPolicy((policy) =>
+      source('experiments/mass-join')('complete', '1000', '0.5 s', policy),
+    ),
+    'Recovery of 100 members from a ten-minute partition': [
+      `${recovery('faithful')}; with Serf's reconnect ${recovery('faithful, Serf reconnect')}`,
+      recovery('improved'),
+    ],
+    'Time until a crashed member is first probed, p99': secondsByPolicy((policy) =>
+      source('experiments/crash-detection')(`${policy} p99`, '1000'),
+    ),
+    'Healthy members declared dead while 16 of 128 stall repeatedly, in 48 runs': [
+      falsePositives('FP', 'faithful'),
+      falsePositives('FP', 'improved'),
+    ],
+    'Time to accept a crashed member at a new address, 100 members': secondsByPolicy((policy) =>
+      source('experiments/address-change')('all know: median (s)', '100', policy, policy, 'crashes', '1.00'),
+    ),
+
+    'One-way messages between two processes, 120-byte objects': messages('objects, one way', 'NATS'),
+    'Requests with the same objects, 64 in flight': messages(
+      'requests with objects, 64 in flight',
+      'Moleculer, TCP',
+      'NATS',
+    ),
+    'Topic deliveries, 1 subscribing process': messages(
+      'deliveries of objects by topic, 1 subscribing process',
+      'NATS',
+    ),
+    'Topic deliveries, 4 subscribing processes': messages(
+      'deliveries of objects by topic, 4 subscribing processes',
+      'NATS',
+    ),
+    'Round trip, median': messages('round trip of an object, median', 'Moleculer, TCP', 'NATS'),
+    'Round trip, p99': messages('round trip of an object, 99 of 100', 'Moleculer, TCP', 'NATS'),
+    'Round trip with `encryptionKeys`, median': messages(
+      'round trip of an object with encryptionKeys, median',
+      'the same without',
+    ),
+    'CPU of all processes for one publish to 3 subscribers': messages(PUBLISH, 'NATS'),
+    'The same with `encryptionKeys`': messages(`${PUBLISH}, with encryptionKeys`, 'NATS, TLS'),
+    'Socket.IO broadcasts to clients of two servers': messages(
+      'broadcast of Socket.IO to clients of 2 servers',
+      'Redis adapter',
+    ),
+    'Probe latency during a message flood, p99': messages(
+      'answer to a ping under a flood of objects, 99 of 100',
+      'the same at rest',
+    ),
+
+    'CPU per member in a cluster of 100': [
+      source('many-members')('measured', 'CPU per member').replace(' of one core', ''),
+    ],
+    'Memory per known member': besideGo('memory', 'memory of a member, 10,000 to 50,000'),
+    'Handling a 1.4 kB packet, at 3,000 per second': besideGo(
+      'whole-nodes',
+      'packet of 1.4 kB by a whole node, at 3,000 a second',
+    ),
+    'Replica lookup for 1,000 keys, 99 instances': besideGo('key-lookups', '1000 keys, 99 instances in 3 zones'),
+    'First `import` of `@hearsay/node`': [speed('import', '@hearsay/node')],
+  },
+}

@@ -1,0 +1,30 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { parts } from '../figures/parts.mjs'
+import { readCell } from '../figures/tables.mjs'
+import { root } from '../lock.mjs'
+
+const table = (figure) => `| what | Go | ours |\n| - | - | - |\n| p99 | 9 ms | ${figure} |\n`
+const page = `# Page\n\n## Writes\n\n${table('1 ms')}\n## Reads\n\n${table('3 ms (0.33×)')}`
+
+it('a figure is read by section, row and column, without its ratio', () => {
+  expect(readCell(page, { section: 'Reads', row: ['p99'], column: 'ours' })).toBe('3 ms')
+})
+
+it('a missing or ambiguous figure is an error', () => {
+  expect(() => readCell(page, { row: ['p99'], column: 'theirs' })).toThrow('0 cells match')
+  expect(() => readCell(page, { row: ['p99'], column: 'ours' })).toThrow('2 cells match')
+})
+
+it('every part names an existing page', () => {
+  expect(
+    parts.filter(({ folder, name }) => !existsSync(join(root, 'docs/measurements', folder, `${name}.md`))),
+  ).toEqual([])
+})
+
+it('the default parts are the pages that the tables of figures cite', () => {
+  const text = ['README.md', 'docs/performance.md'].map((file) => readFileSync(join(root, file), 'utf8')).join('')
+  const cited = Array.from(text.matchAll(/measurements\/(?:\w+\/)?([\w-]+)\.md\) +\|$/gm), ([, name]) => name)
+  expect(new Set(parts.filter(({ isQuoted }) => isQuoted).map(({ name }) => name))).toEqual(new Set(cited))
+})
