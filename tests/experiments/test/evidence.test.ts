@@ -10,6 +10,7 @@ import { readOptions } from '../src/evidence/options.ts'
 import { type Evidence, holds, writeEvidence } from '../src/evidence/page.ts'
 import { job, runAll } from '../src/evidence/pool.ts'
 import { digest } from '../src/evidence/run-log.ts'
+import { subjects } from '../src/evidence/subjects.ts'
 import { standing } from '../src/evidence/verdict.ts'
 
 const folders: string[] = []
@@ -76,7 +77,7 @@ describe('tolerance checks', () => {
 
 describe('the source list that identifies a run', () => {
   const source = join(import.meta.dirname, '..', 'src')
-  const experiments = readdirSync(source).filter((name) => /^e\d/.test(name))
+  const experiments = [...subjects.values()]
 
   it.each(experiments)('includes all packages that experiment %s imports', (id) => {
     const text = readdirSync(join(source, id)).map((file) => readFileSync(join(source, id, file), 'utf8'))

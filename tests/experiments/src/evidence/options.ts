@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { UsageError } from '../command-line/usage-error.ts'
-import { subjectOf } from './subjects.ts'
 
 /** How an experiment is run. */
 export interface ExperimentOptions {
@@ -60,7 +59,7 @@ export const seedCount = (planned: number, { share }: ExperimentOptions): number
 
 /** Returns the command that reproduces the experiment. */
 export const commandOf = (id: string, { smoke, share }: ExperimentOptions): string =>
-  `npm run simulate -- ${subjectOf(id)}${smoke ? ' --smoke' : ''}${share === 1 ? '' : ` --share ${share}`}`
+  `npm run simulate -- ${id}${smoke ? ' --smoke' : ''}${share === 1 ? '' : ` --share ${share}`}`
 
 /** Returns the root of the checkout, whether called from source or from a bundle. */
 export function checkout(): string {
