@@ -2,18 +2,12 @@
  * Entry point of `hearsay`: connects the commands of `@hearsay/cli` to this package's signal handling, version and
  * member.
  */
-import { runCli } from '@hearsay/cli'
-import type { MainIo } from './main.ts'
-import { onSignals, versionLine } from './process.ts'
-import { run } from './run.ts'
 
-/** The I/O of the `hearsay` command. */
-export interface CommandIo extends MainIo {
-  /** Returns all of standard input. Default: reads the process's standard input. */
-  readonly stdin?: () => string
-  /** Whether to use colours on stdout. Default false. */
-  readonly stdoutColour?: boolean
-}
+import { runCli } from '@hearsay/cli'
+import type { CommandIo } from './io.ts'
+import { versionLine } from './process.ts'
+import { run } from './run.ts'
+import { onSignals } from './signals.ts'
 
 /** Runs one `hearsay` command and resolves with its exit status. Failures are reported as one line on stderr. */
 export async function command(argv: readonly string[], io: CommandIo): Promise<number> {

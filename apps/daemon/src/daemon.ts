@@ -18,7 +18,6 @@ import {
   type HearsayNode,
   type Logger,
   type NodeError,
-  type NodeOptions,
   Readiness,
   type Ring,
   spreadMinimizingTokens,
@@ -26,8 +25,8 @@ import {
 import { droppable, nodeClock } from '@hearsay/runtime'
 import { isAccessDenied } from '@hearsay/runtime/internal'
 import { listenError, StartError } from './errors.ts'
+import type { DaemonIo } from './io.ts'
 import { createLogger } from './log.ts'
-import type { Notify } from './process.ts'
 import { type RingStores, ringStoresOf } from './ring-stores.ts'
 
 /** The JSON line that the daemon prints on stdout when it is ready. */
@@ -39,20 +38,6 @@ export interface ReadyLine {
   readonly memberlist: string
   /** The bound HTTP address, as `http://ip:port`. */
   readonly http: string
-}
-
-/** The I/O that the daemon needs from its process. */
-export interface DaemonIo {
-  /** Receives only the ready line, including its newline. */
-  readonly stdout: (text: string) => void
-  /** Receives log lines. */
-  readonly stderr: (text: string) => void
-  /** Whether the `pretty` log format uses colours. Default false. */
-  readonly colour?: boolean | undefined
-  /** Reports the daemon's state to a service manager. Default none. */
-  readonly notify?: Notify | undefined
-  /** Creates the node. Default: `createNode` from `@hearsay/node`. */
-  readonly createNode?: ((options: NodeOptions) => Promise<HearsayNode>) | undefined
 }
 
 /** A running daemon. */

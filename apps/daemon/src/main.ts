@@ -1,20 +1,12 @@
 /** Entry point of `hearsayd`: parses the arguments, runs the daemon and returns the exit status. */
-import { type Config, type Environment, parseConfig, problemLines } from '@hearsay/config'
-import { configNotes, configYaml } from '@hearsay/config/internal'
-import { type Daemon, type DaemonIo, runDaemon } from './daemon.ts'
-import { StartError } from './errors.ts'
-import { onSignals, type SignalSource, versionLine } from './process.ts'
 
-/** The I/O, signals and environment that {@link main} needs from its process. */
-export interface MainIo extends DaemonIo {
-  readonly signals: SignalSource
-  /** Environment variables to read settings from. Default: none. */
-  readonly environment?: Environment | undefined
-  /** Exits the process immediately. */
-  readonly exit: (status: number) => void
-  /** Monotonic clock in milliseconds, used to detect duplicate signals. Default: the system clock. */
-  readonly nowMs?: (() => number) | undefined
-}
+import { type Config, parseConfig, problemLines } from '@hearsay/config'
+import { configNotes, configYaml } from '@hearsay/config/internal'
+import { type Daemon, runDaemon } from './daemon.ts'
+import { StartError } from './errors.ts'
+import type { MainIo } from './io.ts'
+import { versionLine } from './process.ts'
+import { onSignals } from './signals.ts'
 
 /** Runs the daemon until a signal stops it. Resolves with the exit status. */
 export async function main(argv: readonly string[], io: MainIo): Promise<number> {

@@ -1,9 +1,8 @@
-/** Access to the current process: standard streams, signals, version and the service manager. */
-import { spawn } from 'node:child_process'
+/** Access to the current process: standard streams, exit status, time and version. */
 import { nodeClock } from '@hearsay/runtime'
-import { isAccessDenied, messageOf, permissionRemedy } from '@hearsay/runtime/internal'
 import manifest from '../package.json' with { type: 'json' }
-import type { CommandIo } from './command.ts'
+import type { CommandIo } from './io.ts'
+import { serviceManager } from './service-manager.ts'
 
 /** Version of this package. */
 export const version: string = manifest.version
@@ -73,76 +72,4 @@ export async function exitWith(program: string, work: Promise<number>): Promise<
     [process.stdout, process.stderr].map((stream) => new Promise<void>((done) => void stream.write('', () => done()))),
   )
   process.exit(status || process.exitCode)
-}
-
-/** Signals within this time of the first are duplicates. A terminal and a launcher may both deliver the same signal. */
-const SAME_SIGNAL_MS = 1000
-
-type Signal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
-
-/** Anything that emits signals, such as `process`. */
-export interface SignalSource {
-  on(signal: Signal, listener: () => void): unknown
-  off(signal: Signal, listener: () => void): unknown
-}
-
-/** The callbacks that {@link onSignals} invokes. */
-export interface SignalActions {
-  /** Called once, on the first SIGTERM or SIGINT. */
-  leave(): void
-  /** Called on each further SIGTERM or SIGINT that arrives at least one second after the first. */
-  insist(): void
-  /** Called on each SIGHUP. Default: SIGHUP terminates the process. */
-  readonly reload?: (() => void) | undefined
-  /** Monotonic clock in milliseconds. Default: the system clock. */
-  readonly nowMs?: (() => number) | undefined
-}
-
-/** Installs the signal handlers. Returns a function that removes them. */
-export function onSignals(source: SignalSource, actions: SignalActions): () => void {
-  const nowMs = actions.nowMs ?? nodeClock.now
-  let firstAtMs: number | undefined
-  const onEnd = () => {
-    if (firstAtMs === undefined) {
-      firstAtMs = nowMs()
-      actions.leave()
-    } else if (nowMs() - firstAtMs >= SAME_SIGNAL_MS) actions.insist()
-  }
-  const { reload } = actions
-  const listeners = { SIGINT: onEnd, SIGTERM: onEnd, ...(reload ? { SIGHUP: reload } : {}) }
-  const all = Object.entries(listeners) as [Signal, () => void][]
-  for (const [signal, listener] of all) source.on(signal, listener)
-  return () => {
-    for (const [signal, listener] of all) source.off(signal, listener)
-  }
-}
-
-/** Sends `READY=1`, `STOPPING=1` or `STATUS=…` to the service manager, as sd_notify(3) does. */
-export type Notify = (...states: readonly string[]) => void
-
-/**
- * Returns a notifier for the service manager at `NOTIFY_SOCKET`, or `undefined` if the variable is unset. It spawns
- * systemd-notify, because Node.js has no Unix datagram sockets. `complain` is called for the first failure only.
- */
-export function serviceManager(socket: string | undefined, complain: (sentence: string) => void): Notify | undefined {
-  if (!socket) return undefined
-  let hasReported = false
-  const failed = (why: string) => {
-    if (!hasReported)
-      complain(`cannot report the service state to systemd, which may stop the service: systemd-notify ${why}`)
-    hasReported = true
-  }
-  return (...states) => {
-    try {
-      const child = spawn('systemd-notify', [...states], { stdio: 'ignore' })
-      child.on('error', ({ message }) => failed(`cannot be run (${message}); install it, or use Type=exec`))
-      child.on(
-        'exit',
-        (status) => status === 0 || failed(`exited with status ${status}; check that the unit sets NotifyAccess=all`),
-      )
-    } catch (error) {
-      const reason = isAccessDenied(error) ? permissionRemedy('--allow-child-process') : messageOf(error)
-      failed(`cannot be run: ${reason}, or use Type=exec`)
-    }
-  }
 }

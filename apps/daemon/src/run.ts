@@ -5,7 +5,8 @@ import { nodeOptions, parseConfig, problemLines } from '@hearsay/config'
 import { watchKeys, withOwnIdentity } from '@hearsay/config/internal'
 import { createNode, type HearsayNode, type MemberEvent, type UserEvent } from '@hearsay/node'
 import { joinFailure, loggerOf, startError } from './daemon.ts'
-import { check, type MainIo, untilSignalled } from './main.ts'
+import type { MainIo } from './io.ts'
+import { check, untilSignalled } from './main.ts'
 import { timestamp } from './process.ts'
 
 /** Runs a member until a signal ends it. `flags` are those of hearsayd. Resolves with the exit status. */

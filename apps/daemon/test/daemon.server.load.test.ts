@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
-import { onSignals } from '../src/process.ts'
+import { onSignals } from '../src/signals.ts'
 import { FakeIo } from './fake-io.ts'
 
 const loopback = [

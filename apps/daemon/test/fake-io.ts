@@ -1,6 +1,6 @@
 // Fake process I/O that records a program's output.
 import { EventEmitter } from 'node:events'
-import type { CommandIo } from '../src/command.ts'
+import type { CommandIo } from '../src/io.ts'
 
 export class FakeIo implements CommandIo {
   out = ''

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { main } from '../src/main.ts'
-import { serviceManager } from '../src/process.ts'
+import { serviceManager } from '../src/service-manager.ts'
 import { eventually } from './daemon-process.ts'
 import { FakeIo } from './fake-io.ts'
 
