@@ -2,6 +2,9 @@ export type {
   Logger,
   OptionProblem,
 } from '@hearsay/runtime'
+export type { Broadcast, BroadcastClass, BroadcastEnd } from './contract/broadcast.ts'
+export type { MessageSource } from './contract/hooks.ts'
+export type { IncarnationStore } from './contract/incarnation-store.ts'
 export {
   type Evidence,
   type FailedProbe,
@@ -14,6 +17,7 @@ export {
   type PeerTable,
 } from './contract/members.ts'
 export { faithful, improved, type Policy } from './contract/policy.ts'
+export type { MemberProblem } from './contract/problems.ts'
 export {
   lan,
   local,
@@ -27,31 +31,29 @@ export {
 } from './contract/tuning.ts'
 export type { TuningOverrides } from './contract/tuning-overrides.ts'
 export * from './deprecated.ts'
-export type { Broadcast, BroadcastClass, BroadcastEnd, QueueDepth } from './dissemination/broadcast-queue.ts'
+export type { QueueDepth } from './dissemination/broadcast-queue.ts'
+export type { RoundChoice, Routing } from './dissemination/peer-selection.ts'
 export {
   decodeZoneMeta,
   encodeZoneMeta,
   isZone,
   MAX_ZONE_BYTES,
-  type RoundChoice,
-  type Routing,
   type ZonePlace,
   ZoneRole,
   ZoneRouting,
   type ZoneRoutingMetrics,
-} from './dissemination/gossip.ts'
+} from './dissemination/zone-routing.ts'
 export { MemberlistError, type MemberlistErrorCode } from './errors.ts'
 export type { SpreadResult } from './io/calls.ts'
 export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
 export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
-export type { Delegate, DelegateHost, MergeRequest, MessageSource } from './io/delegates.ts'
+export type { Delegate, DelegateHost, MergeRequest } from './io/delegates.ts'
 export type { System } from './io/driver.ts'
 export type { Message } from './io/events.ts'
-export type { IncarnationStore } from './io/incarnation.ts'
 export type { LinkMonitor } from './io/link-hints.ts'
 export type { MemberlistMetrics } from './io/metrics.ts'
 export { MemberlistConfigError, type MemberlistInit, type MemberlistOptions } from './io/options.ts'
-export type { MemberProblem } from './io/self-diagnostics.ts'
-export { type NodeSystem, nodeSystem } from './io/system.ts'
+export { type NodeSystem, nodeSystem, type Resolver } from './io/system.ts'
 export { Memberlist, type WaitOptions } from './node/memberlist.ts'
-export { type JoinedSeed, type JoinResult, type Resolver, resolveSeed, seedProblem } from './seeds/seeds.ts'
+export type { JoinedSeed, JoinResult } from './seeds/join-seeds.ts'
+export { resolveSeed, seedProblem } from './seeds/seeds.ts'

@@ -4,7 +4,9 @@
  */
 
 export { startedAtMs } from './contract/clock-incarnation.ts'
+export type { MachineHooks } from './contract/hooks.ts'
 export * from './contract/inputs-effects.ts'
+export { mixed } from './contract/integer-hash.ts'
 export {
   Circle,
   hostOf,
@@ -17,6 +19,7 @@ export {
   statuses,
 } from './contract/members.ts'
 export { completePolicy, noResearch, type Research } from './contract/policy.ts'
+export { nameInUse } from './contract/problems.ts'
 export {
   ACCUSATION_CEILING,
   checkTuning,
@@ -33,6 +36,7 @@ export {
   MAX_UNFINISHED_REQUEST_BYTES,
   MAX_WAITING_NOTICE_BYTES,
   MAX_WAITING_NOTICES,
+  MAX_WHOLE_ROUND,
 } from './contract/tuning.ts'
 export {
   completeTuning,
@@ -41,19 +45,12 @@ export {
   type WithTuningOverrides,
   withMoves,
 } from './contract/tuning-overrides.ts'
-export { MAX_WHOLE_ROUND } from './detection/probe-schedule.ts'
-export { MAX_BURST_BYTES } from './dissemination/gossip.ts'
-export {
-  Delegates,
-  delegateHost,
-  type MachineHooks,
-  MergeDecisions,
-  type MergeDecisionsOptions,
-} from './io/delegates.ts'
+export { MAX_BURST_BYTES } from './dissemination/outbox.ts'
+export { Delegates, delegateHost } from './io/delegates.ts'
 export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { demandListener } from './io/events.ts'
+export { MergeDecisions, type MergeDecisionsOptions } from './io/merge-decisions.ts'
 export { checkMemberName, memberlistChecks } from './io/options.ts'
-export { nameInUse } from './io/self-diagnostics.ts'
 export * from './machine/machine.ts'
 export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
 export { checkEncryptionKeys, encryptionOf } from './node/encryption-options.ts'
@@ -67,9 +64,11 @@ export {
   tagsInMeta,
 } from './node/member-tags.ts'
 export { checkZone, zonePlace } from './node/zone-options.ts'
-export { noAnswer } from './seeds/seeds.ts'
+export { noAnswer } from './seeds/join-seeds.ts'
 export type { MachineOptions } from './status/context.ts'
 export { judge, type Verdict } from './status/status-changes.ts'
+export { grown } from './table/column-growth.ts'
 export type { Deadline, DeadlineReason } from './table/deadlines.ts'
-export { grown, hashEndpoint, mixed } from './table/member-index.ts'
-export { PeerColumns, sameVersions, snapshot } from './table/member-table.ts'
+export { hashEndpoint } from './table/endpoint-index.ts'
+export { PeerColumns, snapshot } from './table/member-table.ts'
+export { sameVersions } from './table/version-pool.ts'

@@ -2,7 +2,7 @@
 // limiting. See also `status-changes.test.ts` for the messages and `tombstones.test.ts` for reaped records.
 import { describe, expect, it } from 'vitest'
 import type { Context } from '../src/status/context.ts'
-import { Reminders } from '../src/status/suspicion.ts'
+import { Reminders } from '../src/status/reminders.ts'
 import { aliveOf, Bench, Cluster, endpoint, ip, packets, quiet, reasons, stateOf } from './harness.ts'
 
 const peer = endpoint(99)

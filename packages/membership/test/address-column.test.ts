@@ -4,7 +4,7 @@ import { formatAddress } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { AddressColumn, hashEndpoint } from '../src/table/member-index.ts'
+import { AddressColumn, hashEndpoint } from '../src/table/endpoint-index.ts'
 
 const PORT = 7946
 const v4 = fc.tuple(fc.constant(10), fc.nat(1), fc.nat(1), fc.nat(3)).map((bytes) => Uint8Array.from(bytes))

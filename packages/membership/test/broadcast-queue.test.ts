@@ -4,11 +4,9 @@ import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import type { Broadcast, BroadcastClass, BroadcastEnd } from '../src/contract/broadcast.ts'
 import { MAX_QUEUED_ITEMS } from '../src/contract/tuning.ts'
 import {
-  type Broadcast,
-  type BroadcastClass,
-  type BroadcastEnd,
   BroadcastQueue,
   MAX_QUEUED_CONTROL_BYTES,
   MAX_QUEUED_CONTROL_ITEMS,

@@ -1,6 +1,6 @@
 // Columns grow with amortized copying and little unused capacity.
 import { describe, expect, it } from 'vitest'
-import { capacityFor, grown } from '../src/table/member-index.ts'
+import { capacityFor, grown } from '../src/table/column-growth.ts'
 
 describe('a growing member table column', () => {
   it('is copied only a few times in total, and leaves about an eighth of its capacity unused', () => {

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { EndpointIndex, MAX_CHAIN_STEPS } from '../src/table/member-index.ts'
+import { EndpointIndex, MAX_CHAIN_STEPS } from '../src/table/endpoint-index.ts'
 
 /** Returns all records with exactly this hash, and asserts that its chain contains no removed record. */
 function all(index: EndpointIndex, hashes: ReadonlyMap<number, number>, hash: number): number[] {

@@ -2,7 +2,8 @@
 // virtual time.
 import { describe, expect, it } from 'vitest'
 import { lan } from '../src/contract/tuning.ts'
-import { MAX_BURST_BYTES, PROMPT_GOSSIP_MS } from '../src/dissemination/gossip.ts'
+import { MAX_BURST_BYTES } from '../src/dissemination/outbox.ts'
+import { PROMPT_GOSSIP_MS } from '../src/sync/gossip.ts'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, probing, quiet } from './harness.ts'
 
 const peer = endpoint(99)

@@ -3,7 +3,7 @@
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
-import { MAX_HELD_MERGES } from '../src/sync/merge-checks.ts'
+import { MAX_HELD_MERGES } from '../src/sync/held-merges.ts'
 import {
   aliveOf,
   Bench,

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../src/contract/tuning.ts'
 import { MemberlistError } from '../src/errors.ts'
-import { joinSeeds } from '../src/seeds/seeds.ts'
+import { joinSeeds } from '../src/seeds/join-seeds.ts'
 
 const pods = (count: number, from = 0) => Array.from({ length: count }, (_, index) => `10.0.0.${from + index}`)
 

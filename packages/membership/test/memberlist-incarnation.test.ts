@@ -2,8 +2,9 @@
 // members on virtual time with an in-memory store that can be slow, failing or corrupt.
 import { describe, expect, it } from 'vitest'
 import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
+import type { IncarnationStore } from '../src/contract/incarnation-store.ts'
 import { MAX_INCARNATION } from '../src/contract/tuning.ts'
-import { INCARNATIONS_AHEAD, type IncarnationStore, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
+import { INCARNATIONS_AHEAD, SAVE_INTERVAL_MS } from '../src/io/incarnation.ts'
 import type { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 

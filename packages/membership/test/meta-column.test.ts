@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { MetaColumn } from '../src/table/member-table.ts'
+import { MetaColumn } from '../src/table/meta-column.ts'
 
 const bytes = (length: number, fill: number): Uint8Array => new Uint8Array(length).fill(fill)
 const CAPACITY = 20

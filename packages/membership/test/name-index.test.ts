@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { NAME_KEYS, NameIndex } from '../src/table/member-index.ts'
+import { NAME_KEYS, NameIndex } from '../src/table/name-index.ts'
 import { seeded } from './harness.ts'
 
 const keysOf = (seed: number): Int32Array => {

@@ -4,7 +4,7 @@
 import { encodeStreamMessage } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../src/contract/tuning.ts'
-import { Notifications } from '../src/io/events.ts'
+import { Notifications } from '../src/io/notifications.ts'
 import type { Memberlist } from '../src/node/memberlist.ts'
 import { World } from './virtual-world.ts'
 

@@ -1,7 +1,7 @@
 // A `PagedMap` behaves like a `Map` under random operations.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { PagedMap } from '../src/table/member-index.ts'
+import { PagedMap } from '../src/table/paged-map.ts'
 
 const step = fc.record({
   does: fc.constantFrom('set', 'set', 'take', 'take', 'get', 'clear'),

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { PeerTable } from '../src/contract/members.ts'
 import { RandomOrder } from '../src/detection/probe-schedule.ts'
-import { pickPeers } from '../src/dissemination/gossip.ts'
+import { pickPeers } from '../src/dissemination/peer-selection.ts'
 import { seeded } from './harness.ts'
 
 const near = (count: number, draws: number, probability: number): boolean =>

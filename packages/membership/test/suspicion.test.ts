@@ -5,13 +5,8 @@ import { describe, expect, it } from 'vitest'
 import type { MemberStatus } from '../src/contract/members.ts'
 import { faithful, improved, noResearch, type Policy } from '../src/contract/policy.ts'
 import { lan, local, type Tuning, wan } from '../src/contract/tuning.ts'
-import {
-  LocalHealth,
-  Suspicions,
-  suspicionTimeoutMs,
-  suspicionTimes,
-  suspicionTimetable,
-} from '../src/status/suspicion.ts'
+import { LocalHealth } from '../src/status/local-health.ts'
+import { Suspicions, suspicionTimeoutMs, suspicionTimes, suspicionTimetable } from '../src/status/suspicion.ts'
 import { aliveOf, Bench, endpoint, events, probing } from './harness.ts'
 
 const tuned = (multiplier: number, maxTimeoutMultiplier: number, intervalMs: number): Tuning => ({

@@ -1,7 +1,8 @@
 // The production random source is uniform in [0, 1) and does not repeat. The tests draw more numbers than one pool
 // holds, with bounds of six standard deviations.
 import { describe, expect, it } from 'vitest'
-import { nodeSystem, secretKeys } from '../src/io/system.ts'
+import { nodeSystem } from '../src/io/system.ts'
+import { secretKeys } from '../src/table/system.ts'
 
 describe('the production random source', () => {
   const { random } = nodeSystem()

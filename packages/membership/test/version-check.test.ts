@@ -3,7 +3,7 @@ import type { NodeState, Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type MemberStatus, StateNumber } from '../src/contract/members.ts'
-import { disagreement as disagreementOf, strictDisagreement } from '../src/sync/merge-checks.ts'
+import { disagreement as disagreementOf, strictDisagreement } from '../src/sync/version-check.ts'
 
 const fields = [
   'protocolMin',

@@ -4,7 +4,7 @@ import type { Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { MAX_VERSION_KINDS, VersionPool } from '../src/table/member-table.ts'
+import { MAX_VERSION_KINDS, VersionPool } from '../src/table/version-pool.ts'
 import { versionsOf } from './harness.ts'
 
 const RECORDS = 6

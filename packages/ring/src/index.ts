@@ -88,6 +88,7 @@ export type { InstanceCounts } from './lookup/topology.ts'
 /** Failure detection for rings. */
 export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
 export * from './node/ring.ts'
+export type { AskInstance, RequestTime } from './options/ask-instance.ts'
 export type {
   JoinOptions,
   LeaveOptions,
@@ -126,7 +127,7 @@ export * from './partitions/partition-ring-view.ts'
 /** Requests to replicas. */
 export * from './requests/batch.ts'
 export * from './requests/client-pool.ts'
-export type { AskInstance, OwnerRequestOptions, RequestTime } from './requests/owner-request.ts'
+export type { OwnerRequestOptions } from './requests/owner-request.ts'
 export * from './requests/quorum.ts'
 export type { Disarm, RingSystem } from './system.ts'
 export {

@@ -2,10 +2,8 @@
  * The inputs of the state machine, and the effects that it returns to the driver. Inbound messages are already decoded.
  */
 import type { PacketMessage, Part, PushPull, StreamMessage } from '@hearsay/wire'
-import type { Broadcast } from '../dissemination/broadcast-queue.ts'
-import type { MessageSource } from '../io/delegates.ts'
-import type { OtherCluster } from '../status/cluster-merges.ts'
-import type { Reach } from '../status/reachability.ts'
+import type { Broadcast } from './broadcast.ts'
+import type { MessageSource } from './hooks.ts'
 import type { Member, MemberEvent } from './members.ts'
 
 /**
@@ -217,3 +215,19 @@ export type Effect =
  * - `last`: this member is about to leave, and looks for one that stays.
  */
 export type JoinPurpose = 'change' | 'retry' | 'last'
+
+/** Another cluster that has merged with the local member's. */
+export interface OtherCluster {
+  readonly memberCount: number
+  /** A sample of its member names. */
+  readonly members: readonly string[]
+  /** Whether either cluster has just started, in which case the merge is most likely intended. */
+  readonly isStarting: boolean
+}
+
+/**
+ * The local member's reachability. `no-packets`: connections from peers arrive, but their packets do not.
+ * `unreachable`: peers reply, but nothing that they initiate arrives. `unknown`: peers reply, but do not list this
+ * member.
+ */
+export type Reach = 'reached' | 'no-packets' | 'unreachable' | 'unknown'

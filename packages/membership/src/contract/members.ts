@@ -1,6 +1,6 @@
 /** Types that describe members, and the interface of the table that holds one record per name. */
-import { formatAddress, type NodeState, type NodeStates, PackedStates, type Versions } from '@hearsay/wire'
-import { mixed } from '../table/member-index.ts'
+import { type Alive, formatAddress, type NodeState, type NodeStates, PackedStates, type Versions } from '@hearsay/wire'
+import { mixed } from './integer-hash.ts'
 
 /** A member's status. `left` means that it announced a graceful leave, and `dead` that it was detected as failed. */
 export type MemberStatus = 'alive' | 'suspect' | 'dead' | 'left'
@@ -210,6 +210,27 @@ export function* indices(table: PeerTable): Generator<PeerIndex, void> {
   for (let index = 0; index < table.capacity; index++) if (table.has(index)) yield index
 }
 
+/** Encodes all records immediately, to avoid retaining thousands of objects until the state is written. */
+export function packed(table: PeerTable): PackedStates {
+  const states = new PackedStates(table.size)
+  for (let peer = 0; peer < table.capacity; peer++) if (table.has(peer)) states.add(record(table, peer))
+  return states
+}
+
+function record(table: PeerTable, peer: PeerIndex): NodeState {
+  const meta = table.meta(peer)
+  return {
+    name: table.name(peer),
+    address: table.address(peer),
+    port: table.port(peer),
+    // memberlist sends nil for a member without metadata.
+    meta: meta.length === 0 ? null : meta,
+    incarnation: table.incarnation(peer),
+    state: StateNumber[table.status(peer)],
+    versions: table.versions(peer),
+  }
+}
+
 /**
  * Multiplier that packs a 32-bit circle position and a record index into one sortable number:
  * `position * INDICES + index`.
@@ -256,23 +277,5 @@ export class Circle {
   }
 }
 
-/** Encodes all records immediately, to avoid retaining thousands of objects until the state is written. */
-export function packed(table: PeerTable): PackedStates {
-  const states = new PackedStates(table.size)
-  for (let peer = 0; peer < table.capacity; peer++) if (table.has(peer)) states.add(record(table, peer))
-  return states
-}
-
-function record(table: PeerTable, peer: PeerIndex): NodeState {
-  const meta = table.meta(peer)
-  return {
-    name: table.name(peer),
-    address: table.address(peer),
-    port: table.port(peer),
-    // memberlist sends nil for a member without metadata.
-    meta: meta.length === 0 ? null : meta,
-    incarnation: table.incarnation(peer),
-    state: StateNumber[table.status(peer)],
-    versions: table.versions(peer),
-  }
-}
+/** An alive message that has the address and versions required for a record. */
+export type CompleteAlive = Alive & { readonly address: Uint8Array; readonly versions: Versions }

@@ -2,6 +2,7 @@
  * Intervals, timeouts and limits of the protocol: the configurable ones with their presets and validation, and the
  * fixed ones.
  */
+
 import type { OptionProblems, ProblemFields } from '@hearsay/runtime'
 import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
 import type { Policy } from './policy.ts'
@@ -247,3 +248,6 @@ export const MAX_QUEUED_BYTES = 32 * 1024 * 1024
 export const ACCUSATION_CEILING = 2 ** 32 - 2 ** 16
 /** Highest incarnation that is accepted or announced. */
 export const MAX_INCARNATION = 2 ** 32 - 2
+
+/** Peer count up to which a probe round has one interval per peer. */
+export const MAX_WHOLE_ROUND = 64

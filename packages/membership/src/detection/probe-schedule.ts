@@ -1,8 +1,9 @@
 /** Which member the failure detector probes next, and when. */
 
+import { mixed } from '../contract/integer-hash.ts'
 import { isLive, isLivePeer, NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
+import { MAX_WHOLE_ROUND } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
-import { mixed } from '../table/member-index.ts'
 
 /**
  * Members queued for an early probe, and the number that may be added between two regular probes. Further ones are
@@ -107,8 +108,6 @@ export class ProbeTargets {
   }
 }
 
-/** Peer count up to which a probe round has one interval per peer. */
-export const MAX_WHOLE_ROUND = 64
 /**
  * Intervals per round above {@link MAX_WHOLE_ROUND} peers. Short rounds limit the effect of member tables that differ.
  */

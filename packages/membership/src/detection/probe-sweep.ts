@@ -7,7 +7,7 @@
  */
 
 import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex } from '../contract/members.ts'
-import { pickPeers } from '../dissemination/gossip.ts'
+import { pickPeers } from '../dissemination/peer-selection.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import type { StatusChanges } from '../status/status-changes.ts'

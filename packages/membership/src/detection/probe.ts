@@ -1,17 +1,16 @@
 /**
  * The failure detector. It probes one member at a time: with a direct ping, then through other members and over a
- * stream. A member that does not respond in time becomes suspect. This file also acknowledges pings and relays indirect
- * pings.
+ * stream. A member that does not respond in time becomes suspect.
  */
-import { type Ack, type Bytes, formatAddress, type IndirectPing, isAddressText, type Ping } from '@hearsay/wire'
-import { type FailedProbe, hostOf, isAlivePeer, isLive, NO_PEER, type PeerIndex } from '../contract/members.ts'
-import { MAX_RELAYS } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/gossip.ts'
+
+import type { Bytes } from '@hearsay/wire'
+import { type FailedProbe, isAlivePeer, isLive, type PeerIndex } from '../contract/members.ts'
+import { pickPeers } from '../dissemination/peer-selection.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
-import { portOf, type StatusChanges } from '../status/status-changes.ts'
-import { lacksConfirmers } from '../status/suspicion.ts'
-import { DeadlineHeap, deadlineOrder, NEVER, type Timed } from '../table/deadlines.ts'
+import type { StatusChanges } from '../status/status-changes.ts'
+import { lacksConfirmers } from '../status/suspect-checks.ts'
+import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import { snapshot } from '../table/member-table.ts'
 import { ProbeTargets } from './probe-schedule.ts'
 import { ENOUGH_WITNESSES, type ProbeSweeps } from './probe-sweep.ts'
@@ -345,150 +344,5 @@ export class FailureDetector {
   #targetOf({ index, name }: Probe): PeerIndex {
     const { table } = this.#context
     return table.has(index) && table.name(index) === name ? index : table.find(name)
-  }
-}
-
-/**
- * Acknowledges a ping. `isAccused` is true if the packet also accused the local member. `payload` supplies the ack's
- * application data.
- */
-export function answerPing(
-  context: Context,
-  localMember: LocalMember,
-  payload: (() => Uint8Array) | undefined,
-  ping: Ping,
-  from: string,
-  isAccused: boolean,
-): void {
-  const { out, policy, self } = context
-  if (ping.node !== '' && ping.node !== self.name) return out.ignored('ping-for-another', from)
-  const to = replyAddress(context, ping, from)
-  if (to === undefined) return out.ignored('source-address', from)
-  const ack: Ack = { type: 'ack', seqNo: ping.seqNo, payload: payload?.() ?? null }
-  // Piggyback this member's leave message or refutation on the ack, because the sender's view is outdated.
-  const isOutdated = policy.hearings && (isAccused || localMember.hasLeft)
-  out.sendWithBroadcasts(to, ack, 'probe', isOutdated ? localMember.unqueuedStatement() : undefined)
-}
-
-/**
- * Returns the reply address for a request: its stated source address if that is trusted, otherwise its sender. Returns
- * `undefined` if the stated address is malformed.
- */
-export function replyAddress(
-  { policy, table }: Context,
-  request: Pick<Ping, 'sourceAddress' | 'sourcePort'>,
-  from: string,
-): string | undefined {
-  const { sourceAddress, sourcePort } = request
-  if (sourceAddress === null || sourceAddress.length === 0 || sourcePort === 0) return from
-  if (sourceAddress.length !== 4 && sourceAddress.length !== 16) return undefined
-  // Fast path for the usual case, in which the stated address is the sender's.
-  if (isAddressText(from, sourceAddress, sourcePort)) return from
-  const named = formatAddress(sourceAddress, sourcePort)
-  if (!policy.verifyReplyAddress || hostOf(named) === hostOf(from)) return named
-  return table.findEndpoint(named) === NO_PEER ? from : named
-}
-
-/** When a relay sends its nack, as a fraction of the time available. */
-const NACK_SHARE = 0.8
-
-interface Relay extends Timed {
-  readonly seqNo: number
-  readonly originSeqNo: number
-  readonly origin: string
-  readonly expiresAtMs: number
-  /** Whether a nack still has to be sent. */
-  owesNack: boolean
-}
-
-/** Pings members on behalf of others. This changes neither records nor the health score. */
-export class Relays {
-  readonly #context: Context
-  readonly #bySeqNo = new Map<number, Relay>()
-  readonly #deadlines: DeadlineHeap<Relay>
-
-  constructor(context: Context) {
-    this.#context = context
-    this.#deadlines = new DeadlineHeap(context.deadlines, deadlineOrder.relay)
-  }
-
-  get size(): number {
-    return this.#bySeqNo.size
-  }
-
-  /** Pings the target of an indirect ping. The ack or nack is sent to `origin`. */
-  start(request: IndirectPing, origin: string, now: number): void {
-    const { out, tuning, table, policy } = this.#context
-    if (request.target === null || (request.target.length !== 4 && request.target.length !== 16))
-      return out.ignored('address-length', origin)
-    // Without this check, an unauthenticated sender could make this member send packets to any address.
-    if (this.#context.isAllowed?.(request.target) === false && !this.#context.isAuthenticated())
-      return out.ignored('address-not-allowed', origin)
-    if (this.#bySeqNo.size >= MAX_RELAYS) return out.ignored('too-many-relays', origin)
-    const seqNo = this.#context.nextSeqNo()
-    const expiresAtMs = now + tuning.probe.timeoutMs
-    const relay: Relay = {
-      at: request.nack ? now + this.#nackAfterMs : expiresAtMs,
-      order: 0,
-      position: -1,
-      seqNo,
-      originSeqNo: request.seqNo,
-      origin,
-      expiresAtMs,
-      owesNack: request.nack,
-    }
-    this.#bySeqNo.set(seqNo, relay)
-    this.#deadlines.add(relay)
-    const to = formatAddress(request.target, portOf(this.#context, request.port))
-    const ping = this.#context.ping(request.node, seqNo)
-    // The address of a member that is dead, left or unknown locally may belong to another cluster.
-    const target = table.findEndpoint(to)
-    if (policy.guardedGossip && (target === NO_PEER || !isLive(table, target))) out.send(to, [ping], 'probe')
-    else out.sendWithBroadcasts(to, ping, 'probe')
-  }
-
-  /**
-   * Forwards the target's ack to the origin, without its payload. Returns true if the ack belongs to a relayed ping.
-   */
-  acked(seqNo: number): boolean {
-    const relay = this.#bySeqNo.get(seqNo)
-    if (!relay) return false
-    this.#end(relay)
-    const ack = { type: 'ack', seqNo: relay.originSeqNo, payload: null } as const
-    this.#context.out.sendWithBroadcasts(relay.origin, ack, 'probe') // mutant: relay-ack
-    return true
-  }
-
-  /** Sends the nack that is due, or ends the relayed ping. An ack that arrives between the two is still forwarded. */
-  expire(now: number): void {
-    const relay = this.#deadlines.first
-    if (!relay || relay.at > now) return
-    if (relay.owesNack) {
-      relay.owesNack = false
-      this.#context.out.sendWithBroadcasts(relay.origin, { type: 'nack', seqNo: relay.originSeqNo }, 'probe')
-      if (relay.at < relay.expiresAtMs) return this.#deadlines.move(relay, relay.expiresAtMs)
-    }
-    this.#end(relay)
-  }
-
-  stop(): void {
-    this.#bySeqNo.clear()
-    this.#deadlines.clear()
-  }
-
-  #end(relay: Relay): void {
-    this.#deadlines.remove(relay)
-    this.#bySeqNo.delete(relay.seqNo)
-  }
-
-  /**
-   * Delay before a nack, short enough for it to arrive before the origin's probe ends. memberlist waits for the whole
-   * timeout.
-   */
-  get #nackAfterMs(): number {
-    const { policy, tuning } = this.#context
-    const { timeoutMs, intervalMs } = tuning.probe
-    if (!policy.earlyNacks) return timeoutMs
-    return NACK_SHARE * (intervalMs > timeoutMs ? Math.min(timeoutMs, intervalMs - timeoutMs) : timeoutMs)
   }
 }

@@ -1,5 +1,5 @@
 /** Orders queued broadcasts that have the same transmit count: longest first, then newest. */
-import { PagedMap } from '../table/member-index.ts'
+import { PagedMap } from '../table/paged-map.ts'
 
 /** An item of a {@link TransmitTier}. Its size must not change while it is in a tier. */
 export interface Sized<Item> extends Aged<Item> {

@@ -3,44 +3,13 @@
  * ordered by fewest transmissions, then longest, then newest. Each item leaves the queue for exactly one reason, which
  * is reported to its owner.
  */
+
 import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
+import type { Broadcast, BroadcastClass, BroadcastEnd } from '../contract/broadcast.ts'
 import { NO_PEER, type PeerIndex } from '../contract/members.ts'
 import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '../contract/tuning.ts'
-import { PagedMap } from '../table/member-index.ts'
+import { PagedMap } from '../table/paged-map.ts'
 import { TransmitTier } from './broadcast-order.ts'
-
-/**
- * Broadcast classes in priority order. The class determines an item's retransmit count and its share of each packet.
- * `control` is for membership messages.
- */
-export type BroadcastClass = 'control' | 'local' | 'relayed' | 'user'
-
-/** Why an item left the queue. */
-export type BroadcastEnd =
-  | 'transmitted' // reached its transmit limit
-  | 'superseded' // replaced by a newer item
-  | 'pruned' // the queue was full
-  | 'stopped' // the member stopped
-
-/** A payload to be gossiped. */
-export interface Broadcast {
-  /**
-   * The subject of the broadcast, such as a KV store key. Only items with the same class and key replace each other.
-   */
-  readonly key: string
-  /**
-   * Names of the entries in the payload. A newer item replaces this one only if it contains at least the same entries.
-   */
-  readonly names: readonly string[]
-  /** An item with a lower version does not replace this one. */
-  readonly version: number
-  readonly class: BroadcastClass
-  /** The payload, without the message type byte. It is not copied. */
-  readonly payload: Uint8Array
-  readonly onFinished?: (end: BroadcastEnd) => void
-  /** @internal Checked before each transmission. An obsolete item ends as `superseded`. */
-  readonly isObsolete?: (() => boolean) | undefined
-}
 
 /**
  * A queued item. Only the queue modifies it, and only while it is not in a lane. Membership messages have an empty key

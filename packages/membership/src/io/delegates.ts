@@ -2,34 +2,16 @@
  * Delegates are the hooks through which an application, mainly the KV store, sends and receives data over membership.
  * The store implements them structurally, so neither package imports the other.
  */
+
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
+import type { Broadcast } from '../contract/broadcast.ts'
+import type { MachineHooks, MessageSource, StateRecipient } from '../contract/hooks.ts'
 import type { Input } from '../contract/inputs-effects.ts'
 import type { Member } from '../contract/members.ts'
 import { MAX_META_BYTES } from '../contract/tuning.ts'
-import type { Broadcast } from '../dissemination/broadcast-queue.ts'
 import { MemberlistError } from '../errors.ts'
 import type { Machine } from '../machine/machine.ts'
-import type { System } from './driver.ts'
-import type { Counters } from './metrics.ts'
-
-/** The origin of a user message. The wire format does not include the sender's name. */
-export interface MessageSource {
-  /** Source address of the datagram or stream. */
-  readonly from: string
-  readonly channel: 'packet' | 'stream'
-  /**
-   * Name of the member at that address. Set for packets and for replies to a push/pull that this member initiated.
-   * Inbound streams come from ephemeral ports, so their member is unknown.
-   */
-  readonly member?: string | undefined
-}
-
-/**
- * What is known about the recipient of a push/pull state: `unknown` for a request, and `dskit` for a reply to a member
- * that has dskit members in its cluster.
- */
-export type StateRecipient = 'unknown' | 'dskit'
 
 /** The membership operations available to a delegate. */
 export interface DelegateHost {
@@ -306,79 +288,3 @@ export const delegateHost = (
   requestPushPull: (count) => input({ kind: 'push-pull', count }),
   sendPacket: (to, payload) => input({ kind: 'send', request: NO_REQUEST, to, payload, reliable: false }),
 })
-
-/**
- * Hooks that the machine calls while handling an input. They must be synchronous and must not throw. Pure notifications
- * are effects instead.
- */
-export interface MachineHooks {
-  /**
-   * Returns whether to accept an `alive` message. Called for every such message, including stale ones, but never for
-   * the local member.
-   */
-  readonly alive?: (candidate: Member) => boolean
-  /** Payload of an ack. */
-  readonly ackPayload?: () => Uint8Array
-  /** Whether to emit `ping-complete` effects. Default false. */
-  readonly tellsPings?: boolean
-  /**
-   * Returns whether application state can be omitted from periodic push/pulls with a member. Default: it is always
-   * sent.
-   */
-  readonly keepsUp?: (member: string) => boolean
-  /** Returns whether a join exchanges application state with every seed. Default: with one seed per cluster. */
-  readonly needsState?: () => boolean
-  /** @internal See `Delegate.onServerJoin`. */
-  readonly onServerJoin?: () => void
-  /** @internal See `Delegate.tombstoneLifetimeMs`. Default: dskit's five minutes. */
-  readonly tombstoneLifetimeMs?: number | undefined
-  /** Whether to emit `merge-ask` before merging a peer's members during a join. Default false. */
-  readonly asksBeforeMerge?: boolean
-}
-
-/** Options of {@link MergeDecisions}. */
-export interface MergeDecisionsOptions {
-  readonly delegates: Pick<Delegates, 'takes'>
-  readonly counters: Pick<Counters, 'mergeTimeouts' | 'mergeVetoes'>
-  readonly system: Pick<System, 'arm'>
-  /** Timeout for a decision. */
-  readonly timeoutMs: number
-  readonly answer: (ask: number, accept: boolean) => void
-}
-
-/** Asks the delegates whether to merge a peer's members during a join. Every request is answered exactly once. */
-export class MergeDecisions {
-  readonly #options: MergeDecisionsOptions
-  /** Cancels the timeout of each pending request, by ID. Its size is bounded by the limit on concurrent push/pulls. */
-  readonly #waiting = new Map<number, () => void>()
-
-  constructor(options: MergeDecisionsOptions) {
-    this.#options = options
-  }
-
-  /** Requests the delegates' approval of a merge. A timeout counts as a veto. */
-  ask(ask: number, members: readonly Member[], from: string): void {
-    const { delegates, counters, system, timeoutMs } = this.#options
-    const disarm = system.arm(timeoutMs, () => {
-      counters.mergeTimeouts++
-      this.#settle(ask, false)
-    })
-    this.#waiting.set(ask, disarm)
-    void delegates.takes(members, { join: true, from }).then((accept) => this.#settle(ask, accept))
-  }
-
-  /** Discards all pending requests. */
-  stop(): void {
-    for (const disarm of this.#waiting.values()) disarm()
-    this.#waiting.clear()
-  }
-
-  #settle(ask: number, accept: boolean): void {
-    const disarm = this.#waiting.get(ask)
-    if (!disarm) return
-    this.#waiting.delete(ask)
-    disarm()
-    if (!accept) this.#options.counters.mergeVetoes++
-    this.#options.answer(ask, accept)
-  }
-}

@@ -1,20 +1,11 @@
 /** Chooses a member's initial incarnation and persists it across restarts. */
+
 import { messageOf, stringOf, TimeLimit } from '@hearsay/runtime/internal'
+import type { IncarnationStore } from '../contract/incarnation-store.ts'
 import { MAX_INCARNATION } from '../contract/tuning.ts'
 import { MemberlistError } from '../errors.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
-
-/**
- * Persists the incarnation across restarts. If either method rejects, its error becomes the `cause` of the resulting
- * `MemberlistError`.
- */
-export interface IncarnationStore {
-  /** Returns the last saved incarnation, or `undefined` if there is no usable one. */
-  load(): Promise<number | undefined>
-  /** Saves an incarnation durably: once the promise resolves, `load` must return it even after a crash. */
-  save(incarnation: number): Promise<void>
-}
 
 /** How often a changed incarnation is saved. */
 export const SAVE_INTERVAL_MS = 5000

@@ -20,7 +20,7 @@ import {
 } from '@hearsay/wire'
 import type { Input } from '../contract/inputs-effects.ts'
 import { hostOf } from '../contract/members.ts'
-import { hashBytes } from '../table/member-index.ts'
+import { hashBytes } from '../table/endpoint-index.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'

@@ -28,6 +28,7 @@ import {
 } from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
 import { CidrList, cidrProblem, type Encryption, Keyring, MAX_LABEL_BYTES } from '@hearsay/wire'
+import type { IncarnationStore } from '../contract/incarnation-store.ts'
 import { improved, type Policy } from '../contract/policy.ts'
 import {
   checkTuning,
@@ -41,9 +42,8 @@ import {
   tuningWarnings,
 } from '../contract/tuning.ts'
 import { completeTuning, type WithTuningOverrides } from '../contract/tuning-overrides.ts'
-import type { Routing } from '../dissemination/gossip.ts'
+import type { Routing } from '../dissemination/peer-selection.ts'
 import { WAITING_PACKETS_LIMIT } from './driver.ts'
-import type { IncarnationStore } from './incarnation.ts'
 import { type NodeSystem, nodeSystem } from './system.ts'
 
 /** Options of a `Memberlist` in full. The constructor also accepts the short forms of {@link MemberlistInit}. */

@@ -1,11 +1,11 @@
-/** The clocks, timers, random numbers and name lookups of this package, all in one place. */
+/** The clocks, timers, random numbers and name lookups of a member. */
+
 import { randomFillSync } from 'node:crypto'
 import { lookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
 import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
-import type { Resolver } from '../seeds/seeds.ts'
 import type { System } from './driver.ts'
 import { addressesInHosts, fullNames, hostsFile } from './names.ts'
 
@@ -42,9 +42,6 @@ function randomNumbers(): () => number {
     return (high * 2 ** 26 + low) / 2 ** 53
   }
 }
-
-/** Returns random keys for hashing names, so that a peer cannot choose names that collide. */
-export const secretKeys = (count: number): Int32Array => randomFillSync(new Int32Array(count))
 
 /** The sources used to resolve names. */
 export interface NameSources {
@@ -164,4 +161,14 @@ export function nodeSystem(): NodeSystem {
         .flatMap((addresses) => addresses ?? [])
         .flatMap(({ address, internal }) => (internal && !/^(127\.|::1$|fe80:)/.test(address) ? [address] : [])),
   }
+}
+
+/** Resolves DNS names. Both lookup methods reject if the name does not exist. */
+export interface Resolver {
+  /** IPv4 and IPv6 addresses of a host. */
+  addresses(host: string): Promise<readonly string[]>
+  /** Targets of an SRV record. */
+  services(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>
+  /** Cancels all lookups in flight, which then reject. Called when the member closes. */
+  cancel?(): void
 }

@@ -7,7 +7,7 @@ import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/me
 import type { Context } from '../status/context.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
-import type { AttemptEnd, Rejoins } from './join.ts'
+import type { AttemptEnd, Rejoins } from './rejoins.ts'
 
 /** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
 export const SOON_MS = 2000

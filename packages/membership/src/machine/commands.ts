@@ -2,10 +2,10 @@
  * Handles application commands: leave, rejoin, metadata updates, messages and pings. Each request settles exactly once.
  */
 
+import type { BroadcastEnd } from '../contract/broadcast.ts'
 import type { Outcome, RequestId } from '../contract/inputs-effects.ts'
 import { isLive, NO_PEER } from '../contract/members.ts'
 import { MAX_INCARNATION, MAX_META_BYTES } from '../contract/tuning.ts'
-import type { BroadcastEnd } from '../dissemination/broadcast-queue.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import { type AddressChanges, leaveRecipients } from '../status/name-conflict.ts'

@@ -4,7 +4,7 @@ import { messageOf } from '@hearsay/runtime/internal'
 import { decodeMemberTags, encodeMemberTags, type MemberTags } from '@hearsay/wire'
 import type { Member, MemberEvent } from '../contract/members.ts'
 import { MAX_META_BYTES } from '../contract/tuning.ts'
-import { afterZoneMeta, encodeZoneMeta, ZoneRole } from '../dissemination/gossip.ts'
+import { afterZoneMeta, encodeZoneMeta, ZoneRole } from '../dissemination/zone-routing.ts'
 import type { Memberlist } from './memberlist.ts'
 
 /** A snapshot of one member, with its tags. */

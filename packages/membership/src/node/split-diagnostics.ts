@@ -1,7 +1,7 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { detached, pause } from '@hearsay/runtime/internal'
-import type { MemberProblem } from '../io/self-diagnostics.ts'
+import type { MemberProblem } from '../contract/problems.ts'
 import type { NodeSystem } from '../io/system.ts'
 import type { DeclinedRejoin } from '../sync/dskit-groups.ts'
 

@@ -1,6 +1,6 @@
 /** Validates and encodes a node's `zoneAwareRouting` option. */
 import { type Check, type Checks, checkOptions, must } from '@hearsay/runtime/internal'
-import { isZone, MAX_ZONE_BYTES, ZoneRole } from '../dissemination/gossip.ts'
+import { isZone, MAX_ZONE_BYTES, ZoneRole } from '../dissemination/zone-routing.ts'
 
 interface ZoneOptions {
   readonly zone: string

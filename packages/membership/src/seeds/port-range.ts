@@ -8,7 +8,7 @@ import type { PortRange } from '@hearsay/transport'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { MemberlistError } from '../errors.ts'
 import type { NodeSystem } from '../io/system.ts'
-import { type JoiningHost, type JoinResult, joinSeeds } from './seeds.ts'
+import { type JoiningHost, type JoinResult, joinSeeds } from './join-seeds.ts'
 
 /**
  * How long to wait for a port before also contacting the next one. Firewalls may silently drop connections to unused

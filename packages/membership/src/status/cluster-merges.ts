@@ -2,6 +2,7 @@
  * Detects the merge of two clusters, which may be accidental: without labels, one member that knows both is enough to
  * cause it.
  */
+
 import { startedAtMs } from '../contract/clock-incarnation.ts'
 import { indices, isLive } from '../contract/members.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
@@ -26,15 +27,6 @@ const HEALING_MS = 60_000
 const LEAST_SHARE = 0.25
 /** Member names listed in a cluster merge warning. */
 const MAX_NAMED = 5
-
-/** Another cluster that has merged with the local member's. */
-export interface OtherCluster {
-  readonly memberCount: number
-  /** A sample of its member names. */
-  readonly members: readonly string[]
-  /** Whether either cluster has just started, in which case the merge is most likely intended. */
-  readonly isStarting: boolean
-}
 
 /**
  * Detects cluster merges. Within one cluster, every member knows all established members, and members lost in a

@@ -1,16 +1,18 @@
 /** The options of the state machine, and the context that its components share. */
 import { given, type Some } from '@hearsay/runtime'
 import { formatAddress, type Ping, type Versions } from '@hearsay/wire'
+import type { MachineHooks, StateRecipient } from '../contract/hooks.ts'
 import { nameAt, type PeerRecord, type PeerTable } from '../contract/members.ts'
 import { completePolicy, noResearch, type Policy, type Research } from '../contract/policy.ts'
 import type { Tuning } from '../contract/tuning.ts'
 import { BroadcastQueue } from '../dissemination/broadcast-queue.ts'
-import { Outbox, type PacketSpace, type Routing } from '../dissemination/gossip.ts'
-import type { MachineHooks, StateRecipient } from '../io/delegates.ts'
+import { Outbox, type PacketSpace } from '../dissemination/outbox.ts'
+import type { Routing } from '../dissemination/peer-selection.ts'
 import { Deadlines } from '../table/deadlines.ts'
 import { PeerColumns } from '../table/member-table.ts'
+import { LocalHealth } from './local-health.ts'
 import { Reachability } from './reachability.ts'
-import { LocalHealth, Suspicions } from './suspicion.ts'
+import { Suspicions } from './suspicion.ts'
 
 /** Options of the state machine. */
 export interface MachineOptions {

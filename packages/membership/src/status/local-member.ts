@@ -1,9 +1,8 @@
 /** The local member: its incarnation, its alive messages, its refutations, and its leave message. */
 import type { Listening } from '@hearsay/transport'
 import { type Alive, type Dead, formatAddress, Part, parseAddress, parseIp } from '@hearsay/wire'
-import { MAX_INCARNATION } from '../contract/tuning.ts'
-import { MAX_WHOLE_ROUND } from '../detection/probe-schedule.ts'
-import type { BroadcastEnd } from '../dissemination/broadcast-queue.ts'
+import type { BroadcastEnd } from '../contract/broadcast.ts'
+import { MAX_INCARNATION, MAX_WHOLE_ROUND } from '../contract/tuning.ts'
 import type { Context } from './context.ts'
 
 /** Announces the local member. */

@@ -1,17 +1,13 @@
 /**
  * Handles one name appearing at two addresses. If a member is recorded as left and its name is announced from another
- * address, the old address is pinged before the name moves. If the local member has restarted at a new address, it
- * checks whether its previous address is still in use. If not, it sends a leave message on behalf of its previous
- * process, so that peers accept the new address.
+ * address, the old address is pinged before the name moves.
  */
+
 import { type Dead, formatAddress, type PacketMessage, type Ping } from '@hearsay/wire'
-import { type Evidence, isAlivePeer, type PeerIndex } from '../contract/members.ts'
-import { ACCUSATION_CEILING } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/gossip.ts'
-import { DeadlineHeap, deadlineOrder, NEVER, type Timed } from '../table/deadlines.ts'
+import { type CompleteAlive, type Evidence, isAlivePeer, type PeerIndex } from '../contract/members.ts'
+import { pickPeers } from '../dissemination/peer-selection.ts'
+import { DeadlineHeap, deadlineOrder, type Timed } from '../table/deadlines.ts'
 import type { Context } from './context.ts'
-import type { LocalMember } from './local-member.ts'
-import type { CompleteAlive } from './status-changes.ts'
 
 /** Address changes awaiting verification. Further ones must be announced again. */
 export const MAX_ADDRESS_CHANGES = 1024
@@ -115,7 +111,7 @@ export class AddressChanges {
 }
 
 /** Builds a ping plus the disputed leave message. A member that is still running refutes the leave in its ack. */
-const livenessCheck = (context: Context, node: string, incarnation: number, seqNo: number): [Ping, Dead] => [
+export const livenessCheck = (context: Context, node: string, incarnation: number, seqNo: number): [Ping, Dead] => [
   context.ping(node, seqNo),
   { type: 'dead', incarnation, node, from: node },
 ]
@@ -129,7 +125,7 @@ export function leaveRecipients({ table, random }: Context, changes: AddressChan
   return [...members, ...changes.newEndpoints()]
 }
 
-function sendLeaveMessages(context: Context, changes: AddressChanges, ...messages: PacketMessage[]): void {
+export function sendLeaveMessages(context: Context, changes: AddressChanges, ...messages: PacketMessage[]): void {
   // Use the probe lane: if each packet needs its own connection, the gossip lane sends only a few at a time.
   for (const endpoint of leaveRecipients(context, changes)) context.out.send(endpoint, messages, 'probe')
 }
@@ -165,258 +161,5 @@ export class NameClaims {
     if (claimedBy === undefined) return
     this.#byName.delete(table.name(peer))
     if (isAlive && claimedBy !== table.endpoint(peer)) reportNameConflict(this.#context, peer, claimedBy)
-  }
-}
-
-/** Number of pings sent to the previous address, since packets may be lost. */
-const PING_ATTEMPTS = 3
-/**
- * Number of times the leave message is sent. A member that misses it keeps the old address until it reaps the dead
- * record.
- */
-const LEAVE_MESSAGES = 3
-/** Members with an outdated record of the local member that are notified directly. */
-const MAX_OUTDATED_MEMBERS = 1024
-
-/** Receives the address of another live member with the local member's name, or `undefined` if there is none. */
-type HolderListener = (holder: string | undefined) => void
-
-/**
- * Checks whether another address with the local member's name is still in use, and if not, sends a leave message on its
- * behalf. A join waits for the result.
- */
-export class PreviousAddress {
-  readonly #context: Context
-  readonly #localMember: LocalMember
-  readonly #changes: AddressChanges
-  #state: 'unknown' | 'asked' | 'gone' | 'in-use' = 'unknown'
-  #address: Uint8Array = new Uint8Array(0)
-  #port = 0
-  #isAccused = false
-  #incarnation = 0
-  #seqNo = -1
-  #pingsLeft = PING_ATTEMPTS
-  #messagesLeft = LEAVE_MESSAGES
-  /** When the last leave message was sent. */
-  #announcedAtMs = Number.NEGATIVE_INFINITY
-  /** Joins that wait for the result. */
-  #listeners: HolderListener[] = []
-  /**
-   * Whether a member has responded at another address before. If so, it is pinged without a leave message, which it
-   * would have to refute each time.
-   */
-  #wasInUse = false
-  /** A further address seen with the local member's name, and the ping that checks it. */
-  #other = { endpoint: '', seqNo: -1, askAgainAt: Number.NEGATIVE_INFINITY }
-  /** Endpoints of members that may list the previous address, although they are not known to be alive. */
-  readonly #outdated = new Set<string>()
-
-  constructor(context: Context, localMember: LocalMember, changes: AddressChanges) {
-    this.#context = context
-    this.#localMember = localMember
-    this.#changes = changes
-  }
-
-  /**
-   * Handles a report that the local member is at another address. `isAccused` is true if it is listed there as suspect
-   * or dead. Returns true if the report is known to be stale and peers have already been notified.
-   */
-  onReported(
-    { address, port, incarnation }: Pick<CompleteAlive, 'address' | 'port' | 'incarnation'>,
-    isAccused: boolean,
-    now: number,
-  ): boolean {
-    if (this.#state === 'gone' && incarnation <= this.#incarnation) return true
-    if (!this.#context.policy.provenTakeover) return false // mutant: take-over-name
-    if (this.#state === 'gone' || this.#state === 'in-use') {
-      this.#pingOther(formatAddress(address, port), now)
-      return false
-    }
-    // Ignore incarnations near the maximum, or a forged message could exhaust this member's incarnations.
-    if (incarnation >= ACCUSATION_CEILING) return false
-    // There may have been several previous addresses.
-    this.#incarnation = Math.max(this.#incarnation, incarnation)
-    this.#isAccused ||= isAccused
-    if (this.#state === 'asked') return false
-    this.#state = 'asked'
-    this.#address = address.slice()
-    this.#port = port
-    this.#seqNo = this.#context.nextSeqNo()
-    this.#ping(now)
-    return false
-  }
-
-  /** Handles an accusation of an earlier incarnation, which may be that of the previous process. */
-  onAccused(): void {
-    this.#isAccused = true
-  }
-
-  /**
-   * Records another member that was announced from a new address. If it crashed together with the local member, it was
-   * unknown when the leave messages were sent, and still lists the local member at its previous address.
-   */
-  addRestarted(endpoint: string): void {
-    if (!this.#outdated.has(endpoint)) this.notify(endpoint, this.#incarnation)
-  }
-
-  /**
-   * Announces the address change to a member that lists the previous address, once that address is known to be unused.
-   */
-  notify(endpoint: string, listedIncarnation: number): void {
-    if ((this.#state !== 'asked' && this.#state !== 'gone') || this.#localMember.hasLeft) return
-    if (listedIncarnation > this.#incarnation) return
-    if (this.#outdated.size < MAX_OUTDATED_MEMBERS) this.#outdated.add(endpoint)
-    if (this.#state === 'gone') this.#sendTakeover(endpoint)
-  }
-
-  /**
-   * Handles an ack. Returns true if it came from another address with this member's name, which is therefore in use.
-   */
-  acked(seqNo: number): boolean {
-    if (seqNo === this.#other.seqNo) {
-      reportNameConflict(this.#context, this.#context.table.selfIndex, this.#other.endpoint)
-      return true
-    }
-    if (seqNo !== this.#seqNo) return false
-    const endpoint = formatAddress(this.#address, this.#port)
-    if (this.#state !== 'in-use') {
-      reportNameConflict(this.#context, this.#context.table.selfIndex, endpoint)
-      // Peers do not forward alive messages that they reject, so the other member may not know of this one.
-      if (!this.#localMember.hasLeft) this.#context.out.send(endpoint, [this.#localMember.statement()], 'probe')
-    }
-    this.#state = 'in-use'
-    this.#wasInUse = true
-    this.stop()
-    this.#settle(endpoint)
-    return true
-  }
-
-  /** Whether another address with the local member's name has responded, or is still being checked. */
-  get mayBeInUse(): boolean {
-    return this.#state === 'asked' || this.#state === 'in-use'
-  }
-
-  /** Whether peers may still list the previous address. They check it too before they accept the new one. */
-  isMoving(now: number): boolean {
-    return this.#state === 'asked' || now < this.#announcedAtMs + 2 * this.#context.tuning.probe.timeoutMs
-  }
-
-  /** Called when a join starts. Forgets a known conflict, since the other member may be gone by now. */
-  joins(): void {
-    if (this.#state === 'in-use') this.#reset()
-  }
-
-  /**
-   * Calls `listener` once it is known whether another live member has the local member's name, or immediately if no
-   * check is in flight.
-   */
-  whenKnown(listener: HolderListener): void {
-    if (this.#state === 'asked') this.#listeners.push(listener)
-    else listener(this.#state === 'in-use' ? formatAddress(this.#address, this.#port) : undefined)
-  }
-
-  /** Handles the deadline: repeats the unanswered ping, or sends the next leave message. */
-  expire(now: number): void {
-    if (this.#localMember.hasLeft || this.#localMember.isExhausted) return this.#reset()
-    if (this.#pingsLeft > 0) return this.#ping(now)
-    if (this.#state === 'gone') return this.#sendLeaveMessages(now)
-    if (this.#localMember.incarnation <= this.#incarnation + LEAVE_MESSAGES) {
-      // First raise the incarnation above those of the leave messages, so that members that know the new address ignore
-      // them.
-      this.#localMember.announceAbove(this.#incarnation + LEAVE_MESSAGES)
-      return this.#wait(now)
-    }
-    this.#state = 'gone'
-    this.#incarnation = this.#localMember.incarnation - 1 - LEAVE_MESSAGES
-    this.#sendLeaveMessages(now)
-  }
-
-  stop(): void {
-    this.#context.deadlines.set(deadlineOrder['previous-address'], NEVER)
-  }
-
-  #settle(holder: string | undefined): void {
-    for (const listener of this.#listeners.splice(0)) listener(holder)
-  }
-
-  /**
-   * Pings a further address that uses the local member's name. The result does not affect what this member announces.
-   */
-  #pingOther(endpoint: string, now: number): void {
-    if (now < this.#other.askAgainAt) return
-    const { out, self, tuning } = this.#context
-    const seqNo = this.#context.nextSeqNo()
-    this.#other = { endpoint, seqNo, askAgainAt: now + tuning.probe.timeoutMs }
-    out.send(endpoint, [this.#context.ping(self.name, seqNo)], 'probe')
-  }
-
-  #sendLeaveMessages(now: number): void {
-    // Raise the incarnation each time, because members that list the address as dead ignore a repeated one.
-    this.#incarnation++
-    this.#announcedAtMs = now
-    sendLeaveMessages(this.#context, this.#changes, ...this.#leaveMessages())
-    this.#localMember.announceAbove(this.#incarnation)
-    for (const endpoint of this.#outdated) this.#sendTakeover(endpoint)
-    // Peers now accept the local member, so pending joins can continue.
-    this.#settle(undefined)
-    if (--this.#messagesLeft > 0) this.#wait(now)
-    else this.stop()
-  }
-
-  #sendTakeover(endpoint: string): void {
-    this.#context.out.send(endpoint, [...this.#leaveMessages(), this.#localMember.statement()], 'probe')
-  }
-
-  /**
-   * Builds the leave messages. memberlist ignores a leave from a dead member and keeps its name reserved, so a member
-   * listed as suspect or dead is announced as alive first.
-   */
-  #leaveMessages(): PacketMessage[] {
-    const { name: node, versions } = this.#context.self
-    const incarnation = this.#incarnation
-    const leave: Dead = { type: 'dead', incarnation, node, from: node }
-    if (!this.#isAccused) return [leave]
-    return [{ type: 'alive', incarnation, node, address: this.#address, port: this.#port, meta: null, versions }, leave]
-  }
-
-  /** Abandons the check, for example because the local member has left. A later report starts a new one. */
-  #reset(): void {
-    this.#state = 'unknown'
-    this.#incarnation = 0
-    this.#isAccused = false
-    this.#pingsLeft = PING_ATTEMPTS
-    this.#messagesLeft = LEAVE_MESSAGES
-    this.#outdated.clear()
-    this.stop()
-    this.#settle(undefined)
-  }
-
-  #ping(now: number): void {
-    const { out, self } = this.#context
-    if (this.#pingsLeft-- < PING_ATTEMPTS) this.#pingIndirectly()
-    const endpoint = formatAddress(this.#address, this.#port)
-    const question = this.#wasInUse
-      ? [this.#context.ping(self.name, this.#seqNo)]
-      : livenessCheck(this.#context, self.name, this.#incarnation, this.#seqNo)
-    out.send(endpoint, question, 'probe')
-    this.#wait(now)
-  }
-
-  #wait(now: number): void {
-    const { deadlines, tuning } = this.#context
-    deadlines.set(deadlineOrder['previous-address'], now + tuning.probe.timeoutMs / PING_ATTEMPTS)
-  }
-
-  /** Pings the previous address indirectly, since other members may reach it when the local member cannot. */
-  #pingIndirectly(): void {
-    const { out, table, tuning, random, self } = this.#context
-    const ping = this.#context.ping(self.name, this.#seqNo)
-    const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)
-    for (const peer of pickPeers(table, tuning.probe.indirectChecks, isAlive, random))
-      out.send(
-        table.endpoint(peer),
-        [{ ...ping, type: 'indirect-ping', target: this.#address, port: this.#port, nack: false }],
-        'probe',
-      )
   }
 }

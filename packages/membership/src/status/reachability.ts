@@ -1,12 +1,7 @@
 /** Detects whether peers know the local member and can reach it at its advertised address. */
-import type { Outbox } from '../dissemination/gossip.ts'
 
-/**
- * The local member's reachability. `no-packets`: connections from peers arrive, but their packets do not.
- * `unreachable`: peers reply, but nothing that they initiate arrives. `unknown`: peers reply, but do not list this
- * member.
- */
-export type Reach = 'reached' | 'no-packets' | 'unreachable' | 'unknown'
+import type { Reach } from '../contract/inputs-effects.ts'
+import type { Outbox } from '../dissemination/outbox.ts'
 
 /**
  * Consecutive indications that this member is unreachable required before reporting a problem, since a few packets may

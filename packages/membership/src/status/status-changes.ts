@@ -2,18 +2,11 @@
  * Applies alive, suspect and dead messages: updates the member's record, rebroadcasts the message and notifies the
  * application. The messages come from gossip, push/pulls and the local failure detector.
  */
-import {
-  type Alive,
-  type Dead,
-  formatAddress,
-  type NodeState,
-  nameSize,
-  Part,
-  type Suspect,
-  type Versions,
-} from '@hearsay/wire'
+
+import { type Alive, type Dead, formatAddress, type NodeState, nameSize, Part, type Suspect } from '@hearsay/wire'
 import { startedAtMs } from '../contract/clock-incarnation.ts'
 import {
+  type CompleteAlive,
   type Evidence,
   type FailedProbe,
   indices,
@@ -27,14 +20,17 @@ import {
   type PeerTable,
 } from '../contract/members.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/gossip.ts'
-import { sameVersions } from '../table/member-table.ts'
+import { pickPeers } from '../dissemination/peer-selection.ts'
+import { sameVersions } from '../table/version-pool.ts'
 import type { ClusterMerges } from './cluster-merges.ts'
 import type { Context } from './context.ts'
 import type { LocalMember } from './local-member.ts'
-import { type AddressChanges, NameClaims, type PreviousAddress, reportNameConflict } from './name-conflict.ts'
+import { type AddressChanges, NameClaims, reportNameConflict } from './name-conflict.ts'
+import type { PreviousAddress } from './previous-address.ts'
 import { deadMessageOf, type Reaper } from './reaping.ts'
-import { hasIgnoredProbe, lacksConfirmers, Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
+import { Reminders } from './reminders.ts'
+import { lacksConfirmers } from './suspect-checks.ts'
+import { hasIgnoredProbe, type Suspicion, suspicionTimetable } from './suspicion.ts'
 
 type Source = Evidence['source']
 
@@ -626,9 +622,6 @@ function onAccusation(status: MemberStatus, claim: 'suspect' | 'dead'): Verdict 
   if (claim === 'dead') return 'bury'
   return status === 'alive' ? 'suspect' : 'confirm'
 }
-
-/** An alive message that has the address and versions required for a record. */
-export type CompleteAlive = Alive & { readonly address: Uint8Array; readonly versions: Versions }
 
 /** Returns the reason why an alive message is invalid, or `undefined` if it is valid. */
 function invalidReason({ address, versions, meta, node }: Alive): string | undefined {

@@ -1,19 +1,13 @@
 /**
  * Lifeguard's suspicion mechanism. A suspect is declared dead when its timeout expires, and the timeout shrinks from
- * its maximum to its minimum as other members confirm the suspicion. The suspect is probed again before that, since
- * gossip may not have reached it. This file also contains the local health score, and resends suspect and dead messages
- * to live members that must refute them.
+ * its maximum to its minimum as other members confirm the suspicion.
  */
-import { OrderedMap } from '@hearsay/runtime'
-import type { Alive, Dead, Suspect } from '@hearsay/wire'
-import { isAlivePeer, NO_PEER, type PeerIndex } from '../contract/members.ts'
+
+import { NO_PEER, type PeerIndex } from '../contract/members.ts'
 import { noResearch, type Research } from '../contract/policy.ts'
 import type { Tuning } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/gossip.ts'
 import { DeadlineHeap, type Deadlines, deadlineOrder, type Timed } from '../table/deadlines.ts'
-import { PagedMap } from '../table/member-index.ts'
-import type { Context } from './context.ts'
-import { remember } from './reaping.ts'
+import { PagedMap } from '../table/paged-map.ts'
 
 /** The timeouts of one suspicion, fixed when it begins. */
 export interface SuspicionTimes {
@@ -23,22 +17,8 @@ export interface SuspicionTimes {
   readonly maxMs: number
 }
 
-const wantedConfirmations = (tuning: Tuning, research: Pick<Research, 'expectedConfirmations'>): number =>
+export const wantedConfirmations = (tuning: Tuning, research: Pick<Research, 'expectedConfirmations'>): number =>
   research.expectedConfirmations ?? tuning.suspicion.multiplier - 2
-
-/**
- * Returns whether too few members remain to confirm a suspicion, excluding those that left. Dead members are included:
- * they may be alive across a partition, and an isolated member must not shorten its suspicion timeouts as it declares
- * its peers dead.
- */
-export function lacksConfirmers({ table, tuning, research }: Context, suspect: PeerIndex): boolean {
-  let missing = wantedConfirmations(tuning, research)
-  // Avoids the scan in all but the smallest clusters.
-  if (table.liveCount - 2 >= missing) return false
-  for (let peer = 0; peer < table.capacity && missing > 0; peer++)
-    if (peer !== suspect && peer !== table.selfIndex && table.has(peer) && table.status(peer) !== 'left') missing--
-  return missing > 0
-}
 
 /**
  * Returns the suspicion timeouts for a cluster of `n` records. If `isDecisive` is true, the timeout starts at the
@@ -292,111 +272,5 @@ export class Suspicions {
     if (suspicion.probe) this.#probes.remove(suspicion.probe)
     suspicion.probe = at < suspicion.at ? { at, order: 0, position: -1, suspicion } : undefined
     if (suspicion.probe) this.#probes.add(suspicion.probe)
-  }
-}
-
-/**
- * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest
- * known incarnation, because peers would ignore a refutation below that. Returns the suspect.
- */
-export function probeSuspect(context: Context, seqNo: number, now: number): PeerIndex | undefined {
-  const { suspicions, table, self, out } = context
-  const peer = suspicions.nextToProbe(now)
-  if (peer === undefined || !table.has(peer)) return undefined
-  const node = table.name(peer)
-  const accusation: Suspect = { type: 'suspect', incarnation: table.evidence(peer), node, from: self.name }
-  out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
-  return peer
-}
-
-/**
- * Broken links cause a stream of false suspicions, and gossip occasionally fails to deliver a refutation. This repeats
- * a suspicion to a few members, which reply if they know that it was refuted. It names the first accuser, so that it is
- * no confirmation.
- */
-export function askForRefutation({ suspicions, table, tuning, random, out }: Context, peer: PeerIndex): void {
-  const { accuser } = suspicions.get(peer)!
-  const message: Suspect = {
-    type: 'suspect',
-    incarnation: table.incarnation(peer),
-    node: table.name(peer),
-    from: accuser,
-  }
-  for (const other of pickPeers(table, tuning.probe.indirectChecks, (each) => isAlivePeer(table, each), random))
-    out.send(table.endpoint(other), [message], 'gossip')
-}
-
-/**
- * Minimum interval for resending a suspect or dead message, as a fraction of `gossip.toTheDeadMs`. Refuting raises the
- * health score.
- */
-const REMINDER_SHARE = 1 / 3
-
-/**
- * Sends members the messages about them: suspect and dead messages to refute, and alive messages with their name at
- * another address.
- */
-export class Reminders {
-  readonly #context: Context
-  /** For each name, the time until which further messages are suppressed. */
-  readonly #reminded = new OrderedMap<string, { readonly untilMs: number }>()
-
-  constructor(context: Context) {
-    this.#context = context
-  }
-
-  /**
-   * Sends a message only to the member that it is about. If it were gossiped, peers would accept an outdated suspect or
-   * dead message.
-   */
-  send(claim: Suspect | Dead | Alive, endpoint: string, now: number): void {
-    const { policy, tuning, out } = this.#context
-    const { node } = claim
-    if (!policy.echoAccusations || (this.#reminded.get(node)?.untilMs ?? now) > now) return
-    remember(this.#reminded, node, { untilMs: now + tuning.gossip.toTheDeadMs * REMINDER_SHARE }, now)
-    out.send(endpoint, [claim], 'gossip')
-  }
-}
-
-/** Lifeguard's local health score, which estimates how degraded the local member is. 0 is healthy. */
-export class LocalHealth {
-  readonly #maxScore: number
-  readonly #kind: Research['localHealth']
-  #score = 0
-
-  /** The score stays below `maxMultiplier`, which is at least 1. */
-  constructor(maxMultiplier: number, kind: Research['localHealth'] = 'memberlist') {
-    this.#kind = kind
-    this.#maxScore = { memberlist: maxMultiplier - 1, paper: maxMultiplier, off: 0 }[kind]
-  }
-
-  get score(): number {
-    return this.#score
-  }
-
-  /** Adds `delta` to the score, clamped to its range. Returns true if the score changed. */
-  apply(delta: number): boolean {
-    const before = this.#score
-    this.#score = Math.min(Math.max(before + delta, 0), this.#maxScore)
-    return this.#score !== before
-  }
-
-  /** Multiplies a duration by the health score plus one. */
-  scale(durationMs: number): number {
-    return durationMs * (this.#score + 1)
-  }
-
-  /** Returns the timeout for a direct ack. The score scales it only in the Lifeguard paper's variant. */
-  probeTimeoutMs(timeoutMs: number): number {
-    return this.#kind === 'paper' ? this.scale(timeoutMs) : timeoutMs
-  }
-
-  /**
-   * Returns the score increase for a failed probe. Missing nacks indicate that messages do not reach the local member.
-   */
-  costOfFailure(expectedNacks: number, nackCount: number): number {
-    const missing = Math.max(0, expectedNacks - nackCount) // mutant: missing-nacks
-    if (this.#kind === 'paper') return 1 + Math.min(1, missing)
-    return expectedNacks === 0 ? 1 : missing
   }
 }

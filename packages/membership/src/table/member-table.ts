@@ -1,5 +1,7 @@
 /** The member table, stored as one array per field instead of one object per member. */
+
 import { type NodeState, type NodeStates, parseAddress, type Versions } from '@hearsay/wire'
+import { mixed } from '../contract/integer-hash.ts'
 import {
   Circle,
   type Member,
@@ -12,17 +14,12 @@ import {
   StateNumber,
   statuses,
 } from '../contract/members.ts'
-import { secretKeys } from '../io/system.ts'
-import {
-  AddressColumn,
-  capacityFor,
-  EndpointIndex,
-  grown,
-  hashEndpoint,
-  mixed,
-  NAME_KEYS,
-  NameIndex,
-} from './member-index.ts'
+import { capacityFor, grown } from './column-growth.ts'
+import { AddressColumn, EndpointIndex, hashEndpoint } from './endpoint-index.ts'
+import { MetaColumn } from './meta-column.ts'
+import { NAME_KEYS, NameIndex } from './name-index.ts'
+import { secretKeys } from './system.ts'
+import { VersionPool } from './version-pool.ts'
 
 const MAX_PARSED_ENDPOINTS = 1024
 const HOLE = 255
@@ -275,136 +272,3 @@ export class PeerColumns implements PeerTable {
     this.#rtts = grown(this.#rtts, new Float32Array(capacity))
   }
 }
-
-const INITIAL_BYTES = 1024
-
-/**
- * Stores the metadata of all records in one buffer, since an object per record would outweigh its content. At most
- * 65,535 bytes each.
- */
-export class MetaColumn {
-  #offsets: Uint32Array<ArrayBuffer> = new Uint32Array(0)
-  #lengths: Uint16Array<ArrayBuffer> = new Uint16Array(0)
-  #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(INITIAL_BYTES)
-  #end = 0
-  #garbage = 0
-
-  /** Grows the storage to hold indices below `capacity`. */
-  resize(capacity: number): void {
-    this.#offsets = grown(this.#offsets, new Uint32Array(capacity))
-    this.#lengths = grown(this.#lengths, new Uint16Array(capacity))
-  }
-
-  /** Returns a view of the metadata, valid until the next `set`. */
-  get(index: number): Uint8Array {
-    const length = this.#lengths[index]!
-    if (length === 0) return noBytes
-    const offset = this.#offsets[index]!
-    return this.#bytes.subarray(offset, offset + length)
-  }
-
-  has(index: number, value: Uint8Array): boolean {
-    const length = this.#lengths[index]!
-    if (length !== value.length) return false
-    const offset = this.#offsets[index]!
-    for (let at = 0; at < length; at++) if (this.#bytes[offset + at] !== value[at]) return false
-    return true
-  }
-
-  set(index: number, value: Uint8Array): void {
-    const length = this.#lengths[index]!
-    if (value.length > length) {
-      this.#garbage += length
-      this.#lengths[index] = 0
-      this.#reserve(value.length)
-      this.#offsets[index] = this.#end
-      this.#end += value.length
-    } else this.#garbage += length - value.length
-    this.#lengths[index] = value.length
-    this.#bytes.set(value, this.#offsets[index]!)
-  }
-
-  #reserve(sizeBytes: number): void {
-    if (this.#end + sizeBytes <= this.#bytes.length) return
-    const target = new Uint8Array(capacityFor(this.#end - this.#garbage + sizeBytes))
-    if (this.#garbage > 0) this.#compact(target)
-    else target.set(this.#bytes.subarray(0, this.#end))
-    this.#bytes = target
-  }
-
-  /** Copies the live metadata into `target`, dropping the garbage. */
-  #compact(target: Uint8Array): void {
-    let end = 0
-    for (let index = 0; index < this.#lengths.length; index++) {
-      const value = this.get(index)
-      target.set(value, end)
-      this.#offsets[index] = end
-      end += value.length
-    }
-    this.#end = end
-    this.#garbage = 0
-  }
-}
-
-/** Distinct protocol version combinations stored. They are indexed by a 16-bit number. */
-export const MAX_VERSION_KINDS = 65_535
-
-/**
- * Interns protocol version combinations. A cluster has only a few, so each is stored once under a number and
- * reference-counted. Number 0 means that no versions were received.
- */
-export class VersionPool {
-  readonly #kinds: (Versions | null)[] = [null]
-  /** Reference counts, by number. */
-  readonly #counts: number[] = [0]
-  readonly #free: number[] = []
-  readonly #numbers = new Map<number, number>()
-  #latest = 0
-
-  /**
-   * Adds a reference to these versions and returns their number. Returns 0 beyond {@link MAX_VERSION_KINDS} distinct
-   * combinations.
-   */
-  put(versions: Versions | null): number {
-    if (versions === null) return 0
-    const latest = this.#kinds[this.#latest]
-    if (!latest || !sameVersions(latest, versions)) {
-      const key = keyOf(versions)
-      const number = this.#numbers.get(key) ?? this.#make(key, versions)
-      if (number === 0) return 0
-      this.#latest = number
-    }
-    this.#counts[this.#latest]!++
-    return this.#latest
-  }
-
-  /** Releases one reference, and frees the number after the last one. */
-  drop(number: number): void {
-    if (number === 0 || --this.#counts[number]! > 0) return
-    this.#numbers.delete(keyOf(this.#kinds[number]!))
-    this.#kinds[number] = null
-    this.#free.push(number)
-  }
-
-  get(number: number): Versions | null {
-    return this.#kinds[number]!
-  }
-
-  #make(key: number, versions: Versions): number {
-    const number = this.#free.pop() ?? this.#kinds.length
-    if (number > MAX_VERSION_KINDS) return 0
-    this.#kinds[number] = { ...versions }
-    this.#counts[number] = 0
-    this.#numbers.set(key, number)
-    return number
-  }
-}
-
-/** Packs the six version bytes into one integer. */
-const keyOf = (versions: Versions): number =>
-  ((versions.protocolMin * 256 + versions.protocolMax) * 256 + versions.protocolCurrent) * 2 ** 24 +
-  (versions.delegateMin * 256 + versions.delegateMax) * 256 +
-  versions.delegateCurrent
-
-export const sameVersions = (a: Versions | null, b: Versions | null): boolean =>
-  a === b || (a !== null && b !== null && keyOf(a) === keyOf(b))

@@ -22,9 +22,9 @@ import {
 import { invalidOptions } from '../errors.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/ring-view.ts'
-import type { AskInstance } from '../requests/owner-request.ts'
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
+import type { AskInstance } from './ask-instance.ts'
 import { nodeRingOptionNames } from './node-ring-options.ts'
 
 /** The store interface that a ring requires. `KvStore` from `@hearsay/kv` implements it. */

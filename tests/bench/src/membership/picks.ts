@@ -1,7 +1,7 @@
 /** Benchmarks picking a few random members from a large cluster. */
 import { defaultVersions } from '@hearsay/wire'
 import { isLivePeer } from '../../../../packages/membership/src/contract/members.ts'
-import { pickPeers } from '../../../../packages/membership/src/dissemination/gossip.ts'
+import { pickPeers } from '../../../../packages/membership/src/dissemination/peer-selection.ts'
 import { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'

@@ -3,5 +3,5 @@ export {
   BroadcastQueue,
   type TransmitLimits,
 } from '../../../../packages/membership/src/dissemination/broadcast-queue.ts'
-export { pickPeers } from '../../../../packages/membership/src/dissemination/gossip.ts'
+export { pickPeers } from '../../../../packages/membership/src/dissemination/peer-selection.ts'
 export { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'

@@ -2,23 +2,14 @@
  * Diagnoses problems that keep peers from seeing this member, such as an unreachable address or a name conflict, and
  * suggests remedies.
  */
-import { type ProblemFields, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+
+import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { parseAddress, parseIp } from '@hearsay/wire'
+import type { Reach } from '../contract/inputs-effects.ts'
 import type { Member } from '../contract/members.ts'
+import { type MemberProblem, nameInUse } from '../contract/problems.ts'
+import type { NodeSystem } from '../io/system.ts'
 import { isLoopback, isOfHost } from '../status/local-member.ts'
-import type { Reach } from '../status/reachability.ts'
-import type { NodeSystem } from './system.ts'
-
-/** A problem with this member that needs an operator's attention. It is also logged. */
-export interface MemberProblem {
-  /** The warning code, as logged. See `docs/reference/errors.md`. */
-  readonly code: ProblemFields['code']
-  /** Describes the problem and its remedy. */
-  readonly message: string
-}
-
-/** The warning code for two live members with the same name. */
-export const nameInUse: Pick<MemberProblem, 'code'> = { code: 'HEARSAY_NAME_IN_USE' }
 
 /** How long a name conflict is reported after it was last confirmed. Push/pulls renew the confirmation. */
 const NAME_PROBLEM_MS = 5 * 60_000

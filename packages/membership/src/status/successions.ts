@@ -7,12 +7,12 @@ import { OrderedMap } from '@hearsay/runtime'
 import type { Dead, NodeState, Ping } from '@hearsay/wire'
 import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
 import { ACCUSATION_CEILING } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/gossip.ts'
-import type { Context } from '../status/context.ts'
-import type { LocalMember } from '../status/local-member.ts'
-import { remember } from '../status/reaping.ts'
-import { portOf, type StatusChanges } from '../status/status-changes.ts'
-import { replyAddress } from './probe.ts'
+import { pickPeers } from '../dissemination/peer-selection.ts'
+import type { Context } from './context.ts'
+import type { LocalMember } from './local-member.ts'
+import { remember } from './reaping.ts'
+import { replyAddress } from './reply-address.ts'
+import { portOf, type StatusChanges } from './status-changes.ts'
 
 /** Maximum number of earlier names at its own address that a joining member declares dead. */
 const MAX_PREDECESSORS = 16

@@ -1,11 +1,6 @@
-/**
- * Checks that run before a received state is merged: protocol version compatibility, and the application's approval of
- * a join.
- */
-import type { NodeState, PushPull, Versions } from '@hearsay/wire'
-import { memberOf, StateNumber, statuses } from '../contract/members.ts'
-import type { Outbox } from '../dissemination/gossip.ts'
-import type { ExchangeEnd } from './push-pull.ts'
+/** Checks that protocol versions are compatible before a received state is merged. */
+import type { NodeState, Versions } from '@hearsay/wire'
+import { StateNumber } from '../contract/members.ts'
 
 const noVersions: Versions = {
   protocolMin: 0,
@@ -112,59 +107,4 @@ export function strictDisagreement(remote: Iterable<NodeState>, local: readonly 
       return `member ${name} uses delegate protocol ${delegateCurrent}, outside the supported range ${delegate.min} to ${delegate.max}`
   }
   return undefined
-}
-
-/** Remote states awaiting the application's merge decision. Each may be large. */
-export const MAX_HELD_MERGES = 8
-
-/** A state that is about to be merged. */
-export interface HeldMerge {
-  readonly remote: PushPull
-  readonly join: boolean
-  readonly from: string
-  /** Whether the state is the reply to a locally initiated push/pull. If so, `from` is a member's endpoint. */
-  readonly isAnswer: boolean
-  readonly onEnd: ((end: ExchangeEnd) => void) | undefined
-}
-
-/** Holds received states until the application has approved or vetoed their members. */
-export class HeldMerges {
-  readonly #out: Outbox
-  readonly #held = new Map<number, HeldMerge>()
-  #nextAsk = 1
-
-  constructor(out: Outbox) {
-    this.#out = out
-  }
-
-  /** Requests the application's decision. Returns false if too many states are already pending. */
-  ask(merge: HeldMerge): boolean {
-    if (this.#held.size >= MAX_HELD_MERGES) {
-      this.#out.ignored('too-many-merges', merge.from)
-      return false
-    }
-    const ask = this.#nextAsk++
-    // Received bytes are valid only during the call.
-    const nodes = Array.from(merge.remote.nodes, (node) => ({
-      ...node,
-      address: node.address?.slice() ?? null,
-      meta: node.meta?.slice() ?? null,
-    }))
-    const remote = { ...merge.remote, nodes, userState: new Uint8Array(merge.remote.userState) }
-    this.#held.set(ask, { ...merge, remote })
-    // Entries with an unknown state are shown as dead. They are not merged.
-    const members = nodes.map((node) => memberOf(node, statuses[node.state] ?? 'dead'))
-    this.#out.push({ kind: 'merge-ask', ask, members, from: merge.from })
-    return true
-  }
-
-  take(ask: number): HeldMerge | undefined {
-    const held = this.#held.get(ask)
-    this.#held.delete(ask)
-    return held
-  }
-
-  stop(): void {
-    this.#held.clear()
-  }
 }

@@ -1,0 +1,136 @@
+/** Gossip rounds: when queued broadcasts are sent, and to which members. */
+
+import { isLive, type PeerIndex } from '../contract/members.ts'
+import { SMALL_CLUSTER } from '../dissemination/outbox.ts'
+import { pickForRound, pickPeers } from '../dissemination/peer-selection.ts'
+import type { Context } from '../status/context.ts'
+import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+
+/** Delay before the first gossip round after an idle period, so that changes that arrive together are batched. */
+export const PROMPT_GOSSIP_MS = 5
+
+/**
+ * Sends broadcasts in rounds at multiples of the interval, skipping rounds with nothing to send. With `promptGossip`,
+ * the first round after an idle period runs almost immediately, and the next is skipped if it would follow within half
+ * an interval. The number of rounds does not increase, but a change takes only milliseconds per hop.
+ */
+export class Gossip {
+  readonly #context: Context
+  /** The time of one regular round. All others are offset from it by multiples of the interval. */
+  #phaseMs = NEVER
+  #tickAt = NEVER
+  /** Earliest time for the next round: half an interval after the latest one. */
+  #notBeforeMs = 0
+  #rounds = 0
+  /** The latest round in which each member was a target, in a small cluster. */
+  readonly #latestRounds = new Map<PeerIndex, number>()
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  /** With `trueStagger` the phase is random. In memberlist the first round comes one interval after the start. */
+  start(now: number): void {
+    const { tuning, policy, random } = this.#context
+    const { intervalMs, nodes } = tuning.gossip
+    if (intervalMs > 0 && nodes > 0) this.#phaseMs = now + (policy.trueStagger ? intervalMs * random() : intervalMs)
+  }
+
+  stop(): void {
+    this.#phaseMs = NEVER
+    this.#tickNext(NEVER)
+  }
+
+  /** Schedules a round unless one is already scheduled. Call it whenever the queue is not empty. */
+  wake(now: number): void {
+    if (this.#tickAt !== NEVER || this.#phaseMs === NEVER) return
+    const { promptGossip, pacedGossip } = this.#context.policy
+    const isPrompt = promptGossip && !pacedGossip && now >= this.#notBeforeMs
+    this.#tickNext(isPrompt ? now + PROMPT_GOSSIP_MS : this.#roundAfter(now))
+  }
+
+  /** Runs one gossip round. Packets are filled from the queue separately for each target. */
+  tick(now: number): void {
+    const { tuning, policy, queue, table, out } = this.#context
+    for (const target of this.#targets(now)) {
+      const to = table.endpoint(target)
+      const isWithheld = policy.guardedGossip === true && !isLive(table, target)
+      // mutant: guard-gossip
+      if (isWithheld) out.accuse(to, target)
+      else out.gossip(to, target)
+      this.#sendOversize(to, isWithheld)
+    }
+    if (policy.promptGossip) this.#notBeforeMs = now + tuning.gossip.intervalMs / 2
+    this.#tickNext(queue.isEmpty ? NEVER : this.#roundAfter(now))
+  }
+
+  #targets(now: number): readonly PeerIndex[] {
+    const { tuning, policy, table, random, routing } = this.#context
+    const { nodes } = tuning.gossip
+    const isTarget = (peer: PeerIndex): boolean => this.#isTarget(peer, now)
+    if (!policy.promptGossip || routing || table.size > SMALL_CLUSTER)
+      return pickForRound(table, nodes, isTarget, random, routing)
+    const latest = (peer: PeerIndex): number => this.#latestRounds.get(peer) ?? 0
+    const targets = pickPeers(table, table.size, isTarget, random)
+      .sort((a, b) => latest(a) - latest(b))
+      .slice(0, nodes)
+    this.#rounds++
+    for (const target of targets) this.#latestRounds.set(target, this.#rounds)
+    return targets
+  }
+
+  /**
+   * Returns whether a member is a gossip target. Recently dead members are included, so that they can refute a false
+   * declaration.
+   */
+  #isTarget(peer: PeerIndex, now: number): boolean {
+    const { table, tuning } = this.#context
+    if (peer === table.selfIndex) return false
+    return (
+      isLive(table, peer) ||
+      // mutant: gossip-to-the-dead
+      (table.status(peer) === 'dead' && now - table.statusSinceMs(peer) <= tuning.gossip.toTheDeadMs)
+    )
+  }
+
+  /**
+   * Sends each broadcast that exceeds the packet size on its own stream. Streams cannot carry membership messages, so
+   * an oversized one is sent alone in a packet.
+   */
+  #sendOversize(to: string, isWithheld: boolean): void {
+    const { queue, out, tuning } = this.#context
+    if (!queue.mayHoldOversize(out.maxGossipedPartBytes)) return
+    const sent = new Set<number>()
+    for (;;) {
+      const item = queue.takeOversize(out.maxGossipedPartBytes, out.limits, sent)
+      if (!item) return
+      sent.add(item.id)
+      if (isWithheld) continue
+      if (item.part.message.type !== 'user') {
+        if (item.sizeBytes <= out.maxPartBytes) out.send(to, [item.part.message], 'gossip')
+        continue
+      }
+      out.push({
+        kind: 'open-stream',
+        exchange: this.#context.nextExchange(),
+        to,
+        message: item.part.message,
+        expectReply: false,
+        timeoutMs: tuning.streamTimeoutMs,
+      })
+    }
+  }
+
+  #tickNext(at: number): void {
+    this.#tickAt = at
+    this.#context.deadlines.set(deadlineOrder.gossip, at)
+  }
+
+  /** Returns the time of the next regular round. Missed rounds are skipped. */
+  #roundAfter(now: number): number {
+    const { intervalMs } = this.#context.tuning.gossip
+    const phaseMs = this.#phaseMs
+    const after = Math.max(now, this.#notBeforeMs)
+    return after < phaseMs ? phaseMs : phaseMs + (Math.floor((after - phaseMs) / intervalMs) + 1) * intervalMs
+  }
+}
