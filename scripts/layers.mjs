@@ -69,6 +69,30 @@ const layers = {
  * from the files directly in `src`. Of those, only the entry points may import from a folder.
  */
 const folders = {
+  'packages/membership': [
+    'contract',
+    'table',
+    'dissemination',
+    'status',
+    'sync',
+    'detection',
+    'joining',
+    'machine',
+    'io',
+    'seeds',
+    'node',
+  ],
+  'packages/ring': [
+    'instances',
+    'lookup',
+    'tokens',
+    'options',
+    'requests',
+    'members',
+    'lifecycler',
+    'partitions',
+    'node',
+  ],
   'packages/kv': [
     'contract',
     'values',
@@ -107,7 +131,7 @@ const composingApps = ['apps/node', 'apps/daemon']
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
 const problems = []
-/** For each source file, the files of its package that it loads at run time. */
+/** For each source file, the files of its package that it loads at run time. In the daemon, types count too. */
 const loads = new Map()
 for (const place of composingApps) {
   for (const path of sources(join(root, place, 'src'))) {
@@ -118,7 +142,7 @@ for (const place of composingApps) {
 }
 for (const [place, allowed] of Object.entries(layers))
   for (const file of sources(join(root, place, 'src'))) check(place, allowed, file)
-for (const cycle of cycles(loads)) problems.push(`import cycle at run time: ${cycle.join(' → ')}`)
+for (const cycle of cycles(loads)) problems.push(`import cycle: ${cycle.join(' → ')}`)
 
 if (problems.length > 0) {
   for (const problem of problems) console.error(problem)
@@ -134,7 +158,7 @@ function check(place, allowed, path) {
   for (const { module, typeOnly, names } of imports(text)) {
     if (/^\.\.?\//.test(module)) {
       const target = join(file, '..', module)
-      if (!typeOnly) loads.get(file).push(target)
+      if (!typeOnly || place === 'apps/daemon') loads.get(file).push(target)
       checkFolders(place, file, target)
     }
     const ours = /^@hearsay\/([a-z-]+)/.exec(module)?.[1]
