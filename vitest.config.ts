@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { join, relative, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
-import { isFull, nightlyFilesToSkip } from './vitest.runs.ts'
+import { isFull } from './vitest.runs.ts'
 import { nativeSources, shared, usual } from './vitest.shared.ts'
 
 const withSuffix = (suffix: string): string => `**/test/**/*.${suffix}{,.nightly}.test.ts`
@@ -67,7 +67,8 @@ function project(
       maxConcurrency: 10,
       ...test,
       include: fromFolder(test.include),
-      exclude: ['**/node_modules', '**/.*/**', ...nightlyFilesToSkip, ...fromFolder(test.exclude)],
+      // Hidden folders hold copies of released commits, with their tests.
+      exclude: [...usual.exclude, '**/.*/**', ...fromFolder(test.exclude)],
     },
   }
 }

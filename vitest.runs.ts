@@ -1,7 +1,5 @@
 /** Long tests are short by default. HEARSAY_TEST_RUNS=full runs them in full, as `npm run nightly` does. */
 export const isFull = process.env.HEARSAY_TEST_RUNS === 'full'
-/** Patterns for Vitest's `exclude`: only a full run includes the files with the suffix `.nightly`. */
-export const nightlyFilesToSkip = isFull ? [] : ['**/*.nightly.*']
 /** Minimum number of runs. Nearly every property failure seen so far occurred within this number. */
 const FEWEST_RUNS = 20
 

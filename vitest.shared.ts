@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'vitest/config'
+import { isFull } from './vitest.runs.ts'
 
 // Tests run from source: the source condition of each package's exports map wins over its build.
 export const conditions = ['@hearsay/source']
@@ -44,6 +45,7 @@ export const nativeSources = {
 
 /** Default options for most suites. */
 export const usual = {
+  exclude: ['**/node_modules/**', ...(isFull ? [] : ['**/*.nightly.*'])],
   // Tests are slow on a busy machine, so the timeout is only meant to end hangs.
   testTimeout: 300_000,
   // Below the push/pull interval of 30 s, so that repair cannot hide a lost change.

@@ -10,7 +10,8 @@ export default defineConfig({
   test: {
     ...nativeSources,
     name: 'interop',
-    include: ['test/**/*.interop.test.ts'],
+    include: ['test/**/*.interop{,.nightly}.test.ts'],
+    exclude: usual.exclude,
     maxWorkers: 3,
     isolate: usual.isolate,
     // The first build of dskit takes minutes, so it runs before the tests.

@@ -1,6 +1,5 @@
 import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
-import { nightlyFilesToSkip } from '../../vitest.runs.ts'
 import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
@@ -12,7 +11,7 @@ export default defineConfig({
     ...nativeSources,
     name: 'leases',
     include: ['test/**/*.test.ts'],
-    exclude: nightlyFilesToSkip,
+    exclude: usual.exclude,
     globalSetup: ['src/build-peers.ts', '../kit/processes/run-folder.ts'],
     maxWorkers: 3,
     isolate: usual.isolate,
