@@ -16,7 +16,7 @@ const simulations = [withSuffix('sim'), 'tests/experiments/test/**/*.test.ts']
 const load = [withSuffix('load')]
 /**
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
- * timers, including those that other files start.
+ * timers, including those that other files start, or count steps.
  */
 const heap = [withSuffix('heap')]
 /** Folders whose tests have a project or a configuration of their own. */

@@ -7,11 +7,20 @@ import { AgeList } from '../src/dissemination/broadcast-order.ts'
 class Item {
   static looks = 0
   readonly id: number
-  newer: Item | undefined
+  #newer: Item | undefined
   #older: Item | undefined
 
   constructor(id: number) {
     this.id = id
+  }
+
+  get newer(): Item | undefined {
+    Item.looks++
+    return this.#newer
+  }
+
+  set newer(newer: Item | undefined) {
+    this.#newer = newer
   }
 
   get older(): Item | undefined {

@@ -1,7 +1,5 @@
-// A very long queue behaves like a short one, and each operation stays cheap. Long runs of all operations are compared
-// with a reference queue that has one sorted list per class. Cost is measured by counting size comparisons, map
-// lookups, and array elements searched or moved: four times as many items may cost only slightly more than four times
-// as much.
+// A very long queue behaves like a short one. Long runs of all operations are compared with a reference queue that has
+// one sorted list per class.
 import { Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -102,65 +100,6 @@ const step = fc.oneof(
   fc.record({ drop: fc.integer({ min: 0, max: 400 }).map(String) }),
 )
 
-/** Returns the number of basic operations that `run` performs. */
-function work(run: () => void): number {
-  let count = 1
-  const undo: (() => void)[] = []
-  const replace = (
-    target: object,
-    name: string,
-    around: (original: PropertyDescriptor) => PropertyDescriptor,
-  ): void => {
-    const original = Object.getOwnPropertyDescriptor(target, name)!
-    Object.defineProperty(target, name, { ...original, ...around(original) })
-    undo.push(() => Object.defineProperty(target, name, original))
-  }
-  replace(Part.prototype, 'sizeBytes', ({ get }) => ({
-    get(this: Part) {
-      count++
-      return get!.call(this)
-    },
-  }))
-  for (const name of ['get', 'set', 'delete'])
-    replace(Map.prototype, name, ({ value }) => ({
-      value(this: Map<unknown, unknown>, ...args: unknown[]) {
-        count++
-        return value.apply(this, args)
-      },
-    }))
-  for (const name of ['filter', 'find', 'findIndex', 'some', 'every', 'indexOf', 'includes', 'map'])
-    replace(Array.prototype, name, ({ value }) => ({
-      value(this: unknown[], ...args: unknown[]) {
-        count += this.length
-        return value.apply(this, args)
-      },
-    }))
-  replace(Array.prototype, 'splice', ({ value }) => ({
-    value(this: unknown[], start: number, ...rest: unknown[]) {
-      count += this.length - start
-      return value.call(this, start, ...rest)
-    },
-  }))
-  try {
-    run()
-  } finally {
-    for (const each of undo) each()
-  }
-  return count
-}
-
-const [FEW, MANY] = [3000, 12_000]
-
-function filled(count: number, key: (index: number) => string = (index) => `k${index}`): BroadcastQueue {
-  const queue = new BroadcastQueue()
-  for (let index = 0; index < count; index++) {
-    queue.control(index, new Part({ type: 'dead', incarnation: 1, node: `member-${index}`, from: 'x' }))
-    const payload = new Uint8Array(40 + (index % 50))
-    queue.payload({ key: key(index), names: [`i${index}`], version: 1, class: 'relayed', payload })
-  }
-  return queue
-}
-
 describe('a broadcast queue with many items', () => {
   it.each([1, 2, ...nightlyOnly(3, 4, 5, 6)])(
     'matches a reference queue that is sorted at every step (seed %i)',
@@ -209,46 +148,4 @@ describe('a broadcast queue with many items', () => {
       expect(longest).toBeGreaterThan(150)
     },
   )
-
-  const grows = (measured: (count: number) => number): number => measured(MANY) / measured(FEW)
-
-  it('inserts, replaces and stops items at a constant cost per item', () => {
-    expect(grows((count) => work(() => filled(count)))).toBeLessThan(6)
-    expect(grows((count) => work(() => filled(count, () => 'one key')))).toBeLessThan(6)
-    const renewed = (count: number): number => {
-      const queue = filled(count)
-      return work(() => {
-        for (let index = 0; index < count; index++)
-          queue.control(index, new Part({ type: 'suspect', incarnation: 1, node: `member-${index}`, from: 'x' }))
-      })
-    }
-    expect(grows(renewed)).toBeLessThan(6)
-    const forgotten = (count: number): number => {
-      const queue = filled(count)
-      return work(() => {
-        for (let index = 0; index < count; index++) queue.dropControl(index)
-      })
-    }
-    expect(grows(forgotten)).toBeLessThan(6)
-    const stopped = (count: number): number => {
-      const queue = filled(count)
-      return work(() => queue.stop())
-    }
-    expect(grows(stopped)).toBeLessThan(6)
-  })
-
-  it('fills a packet at a cost nearly independent of the item count, even when nothing fits', () => {
-    for (const budget of [1400, 60, 20]) {
-      const packet = (count: number): number => {
-        const queue = filled(count)
-        return work(() => queue.fill(budget, 2, 255, 0.2, { control: 9, local: 9, relayed: 9, user: 9 }))
-      }
-      expect(grows(packet)).toBeLessThan(1.5)
-    }
-    const oversize = (count: number): number => {
-      const queue = filled(count)
-      return work(() => expect(queue.takeOversize(1400, limits, new Set())).toBeUndefined())
-    }
-    expect(grows(oversize)).toBeLessThan(1.5)
-  })
 })

@@ -93,17 +93,4 @@ describe('EndpointIndex', () => {
     expect(steps(950)).toBe(50)
     expect(steps(950)).toBe(1)
   })
-
-  it('removes one of many records at one endpoint without examining the others', () => {
-    let hashed = 0
-    const index = new EndpointIndex(() => {
-      hashed++
-      return 7
-    })
-    for (let record = 0; record < 10_000; record++) index.add(record)
-    hashed = 0
-    for (let record = 0; record < 10_000; record++) index.remove(record)
-    expect(hashed).toBeLessThanOrEqual(10_000)
-    expect(index.find(7, () => true)).toBe(-1)
-  })
 })
