@@ -28,9 +28,10 @@ export interface SerfAgentOptions {
 
 /**
  * Matches warnings and errors, except for a CLI client that disconnects before the last query response, which affects
- * no member.
+ * no member. The agent notices that in its next write, or as a reset if the client has left a response unread.
  */
-const complaint = /\[(WARN|ERR|ERROR)\](?! agent\.ipc: Failed to stream [\w ]+ to ipc\.client)|panic/
+const complaint =
+  /\[(WARN|ERR|ERROR)\](?! agent\.ipc: (Failed to stream [\w ]+ to ipc\.client|.*connection reset by peer))|panic/
 
 export class SerfAgent extends Agent {
   readonly name: string
