@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import type { SeedOptions } from '@hearsay/discovery'
 import { seedChecks, seedDefaults } from '@hearsay/discovery/internal'
 import type { AnyValueType, KvStoreOptions } from '@hearsay/kv'
-import { valueTypeProblems } from '@hearsay/kv/internal'
+import { leaveChecks, leaveDefaults, valueTypeProblems } from '@hearsay/kv/internal'
 import {
   encodeZoneMeta,
   lan,
@@ -285,8 +285,7 @@ const defaults = {
   gossipVerifyIncoming: true,
   gossipVerifyOutgoing: true,
   snapshotIntervalMs: 5000,
-  flushTimeoutMs: 10_000,
-  goodbyeTimeoutMs: 20_000,
+  ...leaveDefaults,
 } satisfies NodeOptions
 
 /** The options of a node with the defaults filled in. `kvTraffic` is false where the profile does not allow it. */
@@ -296,11 +295,6 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
     >
   > &
   Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'> & {
-    /**
-     * Timeout for store transfers during `leave`. It is `flushTimeoutMs` if that differs from its default, otherwise 0
-     * (no limit).
-     */
-    readonly transferTimeoutMs: number
     /** Whether `name` is the default, which differs on every start. */
     readonly hasRandomName: boolean
   }
@@ -404,8 +398,6 @@ export function resolveOptions(options: NodeOptions): Settings {
     ...given,
     hasRandomName: given.name === undefined,
     profile,
-    // An explicit default counts as unset, because flags and saved configuration files always pass a value.
-    transferTimeoutMs: given.flushTimeoutMs === defaults.flushTimeoutMs ? 0 : (given.flushTimeoutMs ?? 0),
     logger: loggerOf(given.logger),
     tuning: tune(usual.tuning, given.tuning),
     tcp: {
@@ -421,6 +413,13 @@ export function resolveOptions(options: NodeOptions): Settings {
     ...memberlistProblems(withoutInvalid(settings, problems)),
   ])
   return settings
+}
+
+/** Validates the options of `node.leave`. Throws `CONFIG_INVALID` if any is invalid. */
+export function checkLeaveOptions(options: object): void {
+  const problems = new OptionProblems()
+  checkOptions(problems, options, leaveChecks)
+  throwIfInvalid(problems.all)
 }
 
 /** Removes the options already known to be invalid, so that the remaining ones can be validated too. */

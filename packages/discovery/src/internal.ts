@@ -3,5 +3,3 @@
 export { CountingResolver, type NameLookupMetrics } from './counting-resolver.ts'
 export { type FetchOptions, type Framing, fetchState, fetchStateAt, seedAddresses } from './fetch-state.ts'
 export { seedChecks, seedDefaults, seedOptionNames } from './options.ts'
-export { isAlone } from './seed-joiner.ts'
-export { whileOthersListen } from './while-others-listen.ts'

@@ -23,6 +23,8 @@ export type {
   ValueType,
 } from './contract/value-type.ts'
 export * from './deprecated.ts'
+export { type ReplicateOptions, replicate } from './node/replicate.ts'
+export type { Replication } from './node/store-replication.ts'
 export type { PropagationOptions } from './peers/propagation.ts'
 export type { KeyTombstones } from './replication/entries.ts'
 export type { KvEntry, KvEntryInfo } from './replication/entry.ts'

@@ -4,8 +4,7 @@ export { PublishedState } from './clients/published-state.ts'
 export type { KvBroadcast } from './contract/delegate.ts'
 export { valueTypeProblems } from './contract/options.ts'
 export { isStorePair } from './node/shared-channel.ts'
-export { storeDelegate } from './node/store-delegate.ts'
-export { StoreHandover } from './node/store-handover.ts'
+export { leaveChecks, leaveDefaults } from './node/store-replication.ts'
 export { PROOF_ROUND_MS } from './peers/propagation.ts'
 export {
   type DecodedFullState,

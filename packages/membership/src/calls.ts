@@ -124,7 +124,10 @@ export function assertDelegate<T>(value: T): T {
   // Detect a KV store passed instead of its delegate. Every hook is optional, so it would otherwise be accepted and do
   // nothing.
   if ('delegate' in value && typeof value.delegate === 'function' && 'snapshot' in value && !('onMessage' in value))
-    throw new MemberlistError('INVALID_ARGUMENT', 'a store is not a delegate. Pass store.delegate() instead.')
+    throw new MemberlistError(
+      'INVALID_ARGUMENT',
+      'a store is not a delegate. Pass store.delegate() instead, or call replicate(store, { memberlist }).',
+    )
   return value
 }
 

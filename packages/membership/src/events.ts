@@ -160,6 +160,7 @@ export class EventListeners {
    * Delivers a user message. `payload` is borrowed: delegates must copy it to keep it, and listeners receive a copy.
    */
   message(payload: Uint8Array, source: MessageSource): void {
+    if (this.delegates.deliverToOwner(payload, source)) return
     this.delegates.message(payload, source)
     if (this.#listeners.message.all.length > 0)
       this.#emit(this.#listeners.message, { ...source, payload: payload.slice() }, payload.length)

@@ -60,4 +60,5 @@ export {
 export { noAnswer } from './seeds.ts'
 export { nameInUse } from './self-diagnostics.ts'
 export { completeTuning, type TuningOverrides, tune, type WithTuningOverrides, withMoves } from './tuning-overrides.ts'
+export { isAlone, whileOthersListen } from './while-others-listen.ts'
 export { checkZone, zonePlace } from './zone-options.ts'

@@ -1,9 +1,9 @@
 export { defineRequest, type HandlerOf, type RequestSchemas } from './calls/define-request.ts'
 export type { HandlerFailure, RequestContext, RequestHandler, UnfinishedCalls } from './calls/handlers.ts'
-export { Messaging } from './calls/messaging.ts'
 export type { Broadcast, MessagingOptions, StalledConsumer } from './calls/options.ts'
 export type { RequestOptions } from './calls/requests.ts'
 export { MessagingError, type MessagingErrorCode } from './errors.ts'
+export { Messaging } from './node/member-messaging.ts'
 export type {
   Presence,
   PresenceDiff,

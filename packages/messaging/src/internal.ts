@@ -12,7 +12,6 @@ export type {
   RequestHandler,
   RequestOptions,
 } from './calls/call-types.ts'
-export { HANDOVER_TIMEOUT_MS } from './node/goodbye.ts'
 export { MAX_WAITING_MESSAGES } from './node/message-readers.ts'
 export { MessagingFacade, nameOf } from './node/messaging-facade.ts'
 export type { MessagingMethods } from './node/messaging-methods.ts'

@@ -72,6 +72,7 @@ export {
 } from './lookup/ring-view.ts'
 export { GoRandom, shardSeed } from './lookup/shuffle-shards.ts'
 export type { InstanceCounts } from './lookup/topology.ts'
+export { MemberRings, type MemberRingsOptions } from './member-rings.ts'
 /** Failure detection for rings. */
 export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
 /** Other dskit value types. */

@@ -366,7 +366,10 @@ export class Ring {
     const { ask } = this.#options
     if (!ask)
       return Promise.reject(
-        new RingError('OPTION_INVALID', 'ask: this option is required for requests. Rings created by a node have it.'),
+        new RingError(
+          'OPTION_INVALID',
+          'ask: this option is required for requests. Rings created by a node have it, as do those of MemberRings with messaging.',
+        ),
       )
     const owner = (): InstanceView | undefined => {
       this.#assertOpen()

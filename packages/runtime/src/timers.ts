@@ -112,6 +112,17 @@ export class TimeLimit {
     const outcomes = [step.then(() => true), expired.then(() => false)]
     return Promise.race(outcomes).finally(() => stopTimer.abort())
   }
+
+  /** Returns a limit that expires after `timeoutMs`, or with this one. */
+  part(timeoutMs: number): TimeLimit {
+    return new TimeLimit(this.timers, this.atMost(timeoutMs), this.signal)
+  }
+
+  /** Runs a step, and aborts its signal when the step finishes or the deadline expires. */
+  async run(step: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+    const stop = new AbortController()
+    await this.allows(step(stop.signal)).finally(() => stop.abort())
+  }
 }
 
 /** Interval between comparisons of the wall clock with the monotonic clock. No event reports a jump. */

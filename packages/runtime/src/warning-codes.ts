@@ -520,7 +520,7 @@ export type WarningCode =
   | 'HEARSAY_SHARDING_UNAVAILABLE'
   /**
    * The store given to `watchDeaths` is not attached to the memberlist, so each member sees only itself in a ring. Fix:
-   * call `memberlist.use(store.delegate())` before `start()`.
+   * call `replicate(store, { memberlist })` before `start()`.
    */
   | 'HEARSAY_STORE_NOT_REPLICATED'
   /**

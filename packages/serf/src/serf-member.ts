@@ -1,13 +1,16 @@
 /** Integrates a node into a cluster of Serf agents, with user events, queries and tags. */
 import type { Member, Memberlist, SpreadResult } from '@hearsay/membership'
-import { demandListener } from '@hearsay/membership/internal'
+import { demandListener, whileOthersListen } from '@hearsay/membership/internal'
 import { ListenerList, type ProblemLogger } from '@hearsay/runtime'
-import { cancellable, guarded, messageOf } from '@hearsay/runtime/internal'
+import { cancellable, guarded, messageOf, type TimeLimit } from '@hearsay/runtime/internal'
 import { type Keyring, KeyringError, keyFingerprint } from '@hearsay/wire'
 import type { UserEvent } from './messages.ts'
 import type { KeyAnswer, KeyRequest } from './queries.ts'
 import { type HeardQuery, Serf } from './serf.ts'
 import { decodeTags, encodeTags, type Tags } from './tags.ts'
+
+/** How long to broadcast the leave intent before leaving the memberlist. */
+const LEAVE_TIMEOUT_MS = 5000
 
 interface Settings {
   readonly tags?: Tags | undefined
@@ -112,6 +115,11 @@ export class SerfMember implements SerfNode {
   /** Broadcasts a leave intent, and resolves when it has been gossiped. */
   announceLeave(): Promise<void> {
     return this.#serf.leave()
+  }
+
+  /** @internal Announces the leave during a shutdown. Agents treat a member that leaves without an intent as failed. */
+  leaveWithin(limit: TimeLimit): Promise<void> {
+    return whileOthersListen(this.#memberlist, limit, LEAVE_TIMEOUT_MS, () => this.announceLeave())
   }
 
   /** Picks random live members that support relaying. */

@@ -49,7 +49,7 @@ export type KvErrorCode =
    */
   | 'NOT_PROPAGATED'
   /**
-   * The store is not attached to a membership layer that lists the members. Fix: pass `store.delegate()` to a
+   * The store is not attached to a membership layer that lists the members. Fix: call `replicate` and start the
    * `Memberlist`, or enable `kvTraffic` of `createNode`.
    */
   | 'NO_HOST'

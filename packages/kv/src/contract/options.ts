@@ -33,7 +33,7 @@ export interface KvMachineOptions {
   readonly maxKeys?: number | undefined
   /**
    * Maximum encoded size of the full state sent to a new member. An edit that would exceed it is rejected. Members
-   * accept 64 MiB, or 20 MiB if streams are encrypted. Default 64 MiB.
+   * accept 64 MiB, or 20 MiB if streams are encrypted. Default 64 MiB, which `replicate` lowers for encryption.
    */
   readonly maxStateBytes?: number | undefined
   /**
@@ -69,7 +69,8 @@ export interface KvStoreOptions extends KvMachineOptions {
   readonly messageHistoryBytes?: number | undefined
   /**
    * Maximum bytes of changes in the gossip queue, typically a few packets' worth. The rest wait in a backlog that is
-   * sent newest first, so that thousands of old changes do not delay a new one. Default: no limit.
+   * sent newest first, so that thousands of old changes do not delay a new one. Default: one gossip round with
+   * `replicate`, otherwise no limit.
    */
   readonly maxGossipedBytes?: number | undefined
   /**

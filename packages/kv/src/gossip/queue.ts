@@ -26,7 +26,7 @@ export class SentChanges {
   /** Number of queued changes by broadcast class. */
   readonly #queued = { local: 0, relayed: 0 }
   readonly #backlog = new Backlog()
-  readonly #maxGossipedBytes: number
+  maxGossipedBytes: number
   /** Total size of the changes in the gossip queue, excluding the backlog. */
   #gossipedBytes = 0
   #whenFlushed: (() => void)[] = []
@@ -48,7 +48,7 @@ export class SentChanges {
    */
   constructor(counters: Counters, maxGossipedBytes: number) {
     this.#counters = counters
-    this.#maxGossipedBytes = maxGossipedBytes
+    this.maxGossipedBytes = maxGossipedBytes
   }
 
   send(item: KvBroadcast, isObsolete?: () => boolean): void {
@@ -83,7 +83,7 @@ export class SentChanges {
 
   /** Whether the gossip queue is full, so that further changes go to the backlog. */
   get isSaturated(): boolean {
-    return this.#gossipedBytes >= this.#maxGossipedBytes
+    return this.#gossipedBytes >= this.maxGossipedBytes
   }
 
   /** Records a change that gossip dropped because it exceeds the message size limit or the queue overflowed. */
@@ -97,7 +97,7 @@ export class SentChanges {
 
   #gossip(item: QueuedBroadcast): void {
     // Cap the counted size, because a change larger than a packet is sent on a stream and does not block the others.
-    const sizeBytes = Math.min(item.payload.length, this.#maxGossipedBytes / 4)
+    const sizeBytes = Math.min(item.payload.length, this.maxGossipedBytes / 4)
     this.#gossipedBytes += sizeBytes
     let isGossiped = true
     const onFinished = (end: KvBroadcastEnd): void => {
@@ -106,7 +106,7 @@ export class SentChanges {
       this.#gossipedBytes -= sizeBytes
       item.onFinished(end)
       if (end === 'stopped') return this.#backlog.clear(end)
-      while (this.#gossipedBytes < this.#maxGossipedBytes) {
+      while (this.#gossipedBytes < this.maxGossipedBytes) {
         const next = this.#backlog.next()
         if (!next) return
         if (next.isObsolete?.()) next.onFinished('superseded')
@@ -121,7 +121,7 @@ export class SentChanges {
    */
   get lateBytes(): number {
     const newBytes = this.#backlog.newBytes + this.#droppedBytes
-    return newBytes > this.#maxGossipedBytes ? newBytes : 0
+    return newBytes > this.maxGossipedBytes ? newBytes : 0
   }
 
   /** Records that a full state is being sent, which includes all changes now in the backlog. */

@@ -29,13 +29,14 @@ interface Refusal {
 export class Capacity {
   readonly #maxKeys: number
   readonly #entries: EntryTable
-  readonly #maxBytes: number
+  /** The size limit of the full state. */
+  maxBytes: number
   readonly #onEvicted: (key: string) => void
 
   constructor(maxKeys: number, maxBytes: number, entries: EntryTable, onEvicted: (key: string) => void) {
     this.#maxKeys = maxKeys
     this.#entries = entries
-    this.#maxBytes = maxBytes
+    this.maxBytes = maxBytes
     this.#onEvicted = onEvicted
   }
 
@@ -50,7 +51,7 @@ export class Capacity {
       if (entry.deleted || this.#hasCapacity(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
       if (this.makeRoom(entry, addedBytes)) return undefined
       const cause = new Error(
-        `its encoded size is limited to ${this.#maxBytes} bytes, the most that other members accept. That counts the values, their keys, type names, timestamps and writer names, and tombstones. ${FEWER_BYTES}`,
+        `its encoded size is limited to ${this.maxBytes} bytes, the most that other members accept. That counts the values, their keys, type names, timestamps and writer names, and tombstones. ${FEWER_BYTES}`,
       )
       return { outcome: 'store-full', cause }
     } catch (cause) {
@@ -89,17 +90,17 @@ export class Capacity {
   /** Whether an entry fits after a change of `addedBytes`. Propagates errors from the value type. */
   #hasCapacity(entry: Entry, addedBytes: number): boolean {
     const entries = this.#entries
-    if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
+    if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.maxBytes) return true
     for (const key of entries.unencoded.keys()) entries.measure(key)
     const growth = entry.encoded.length + LENGTH_BYTES - (entries.byKey.get(entry.key)?.sentBytes ?? 0)
     // Always allow an edit that does not grow the store, even if keys in reserved capacity have pushed the total above
     // the limit.
-    if (growth <= 0 || entries.totalBytes + growth <= this.#maxBytes) return true
+    if (growth <= 0 || entries.totalBytes + growth <= this.maxBytes) return true
     const reserve = reserveOf(entry.key, entry.type.codecId)
     if (reserve === undefined) return false
     let reservedBytes = growth
     for (const key of entries.reserved[reserve]) reservedBytes += entries.byKey.get(key)!.sentBytes
-    return reservedBytes <= RESERVED_SHARE * this.#maxBytes
+    return reservedBytes <= RESERVED_SHARE * this.maxBytes
   }
 
   /** Evicts one expired key other than `needed`. Returns false if there is none. */

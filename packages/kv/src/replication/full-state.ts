@@ -17,12 +17,12 @@ type OnSkipped = (key: string, cause: unknown) => void
 
 export class FullStates {
   readonly #entries: EntryTable
-  readonly #maxBytes: number
+  readonly #maxBytes: () => number
   readonly #maySend: (codecId: string) => boolean
   /** Index of the first entry of the next full state, if the previous one was truncated at the size limit. */
   #cutAt = 0
 
-  constructor(entries: EntryTable, maxBytes: number, maySend: (codecId: string) => boolean) {
+  constructor(entries: EntryTable, maxBytes: () => number, maySend: (codecId: string) => boolean) {
     this.#entries = entries
     this.#maxBytes = maxBytes
     this.#maySend = maySend
@@ -39,7 +39,7 @@ export class FullStates {
       const extensions = extensionsOf(entry.key)
       return extensions ? encodePair({ ...pairOf(entry, entry.value), ...extensions }) : entry.encoded
     })
-    const maxBytes = this.#maxBytes
+    const maxBytes = this.#maxBytes()
     if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)
     const fitting: EncodedPair[] = []
     const pairs: EncodedPair[] = []

@@ -50,7 +50,7 @@ export class KvMachine {
     this.#replica = replica
     this.#writer = new LocalWriter(replica, String(options.writer ?? ''))
     this.#restorer = new Restorer(replica, options.hintGraceMs)
-    this.#fullStates = new FullStates(replica.entries, replica.maxBytes, replica.maySend)
+    this.#fullStates = new FullStates(replica.entries, () => this.maxStateBytes, replica.maySend)
     this.staleData = replica.staleData
     this.foreignEntries = replica.foreign
   }
@@ -126,6 +126,16 @@ export class KvMachine {
     if (this.staleData.pending.size > 0) this.#applyLogAt ??= now + PENDING_LOG_INTERVAL_MS
     this.#reportUnknown(this.staleData.checkOverflow(wallNow))
     return effects
+  }
+
+  /** @internal The size limit of the full state. */
+  get maxStateBytes(): number {
+    return this.#replica.capacity.maxBytes
+  }
+
+  /** @internal */
+  limitState(maxBytes: number): void {
+    this.#replica.capacity.maxBytes = maxBytes
   }
 
   /** Returns the time and the purpose of the next `deadline` input. */

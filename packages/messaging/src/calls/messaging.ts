@@ -34,7 +34,7 @@ import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls }
 import { LocalTurns } from './local-turns.ts'
 import { type GroupKind, MessageBatcher } from './message-batcher.ts'
 import { MessageCall } from './message-call.ts'
-import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
+import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
 import { isReleased, RetainedCalls } from './retained-calls.ts'
@@ -91,6 +91,7 @@ export class Messaging {
   #isPerforming = false
   #topics: TopicsPort | undefined
   #clocks: ClocksPort | undefined
+  #store: StorePort | undefined
   #isFlushScheduled = false
   #behindSinceMs: number | undefined
   #hasAnswered = false
@@ -143,6 +144,7 @@ export class Messaging {
     this.#receiver = new Receiver({
       ...{ name, options, handlers, counters, system },
       guard: (call) => this.#guard(call),
+      deliver: (messages) => (options.onMessages ? options.onMessages(messages) : this.#store?.deliver?.(messages)),
       setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
@@ -170,7 +172,7 @@ export class Messaging {
     })
     this.#streams = new Streams({
       ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
-      lacksStore: options.onStore === undefined || options.isGossipOnly === true,
+      lacksStore: options.onStore === undefined,
       input: (input) => {
         this.#input(input as ConnectionsInput<Call>)
         if (input.kind === 'opened') this.#clocks?.opened(input.member, input.hasClocks ?? false)
@@ -280,6 +282,13 @@ export class Messaging {
   attachTopics(topics: TopicsPort): Counters {
     this.#topics = topics
     return this.#counters
+  }
+
+  /** @internal Routes store frames to `store`. Idle connections then stay open, which shows when a process ends. */
+  attachStore(store: StorePort): void {
+    this.#store = store
+    this.#machine.watchesProcesses = true
+    if (!store.isGossipOnly) this.#streams.offerStore()
   }
 
   /** Offers clock frames on later connections, and routes them to `clocks`. */
@@ -641,7 +650,7 @@ export class Messaging {
   }
 
   readonly #flush = (): void => {
-    if (this.#options.isBehind && this.#guard(() => this.#options.isBehind?.()) === true) {
+    if (this.#options.isBehind ? this.#guard(() => this.#options.isBehind?.()) === true : this.#store?.isBehind?.()) {
       this.#behindSinceMs ??= this.#system.now()
       if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
     }
@@ -769,6 +778,7 @@ export class Messaging {
       case 'connected':
         if (effect.isConnected) this.#retained.reset(effect.member)
         this.#requests.sendWaiting(effect.member)
+        if (effect.isConnected) this.#store?.connected?.(effect.member)
         return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
       case 'flow-changed':
         return this.#receiver.resume()
@@ -816,7 +826,7 @@ export class Messaging {
       if (frame.kind !== 'request' && frame.kind !== 'answer') this.#clock.invalidate()
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
       else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
-      else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, session.member))
+      else if (frame.kind === 'store') this.#guard(() => this.#receiveStoreFrame(frame.body, session.member))
       else {
         if (frame.kind === 'messages') this.#counters.messagesReceived += frame.count
         else if (frame.kind === 'request' && frame.name !== SYSTEM_REQUEST) this.#counters.requestsReceived++
@@ -826,6 +836,10 @@ export class Messaging {
     this.#clock.setInBatch(false)
     // Flushes early, so that the peer can process these answers while the next batch is read.
     if (this.#hasAnswered) this.#input({ kind: 'flush' })
+  }
+
+  #receiveStoreFrame(bytes: Uint8Array, member: string): void {
+    return this.#store ? this.#store.receive(bytes, member) : this.#options.onStore?.(bytes, member)
   }
 
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {

@@ -16,7 +16,10 @@ export interface StalledConsumer {
 }
 
 export interface MessagingOptions {
-  /** Called with each batch of received messages. The batch may be kept and read later. */
+  /**
+   * Called with each batch of received messages. The batch may be kept and read later. Default: with `replicate`, the
+   * memberlist's `message` listeners receive them.
+   */
   readonly onMessages?: ((messages: ReceivedMessages) => void) | undefined
   /**
    * Backpressure: while this returns false, messages wait and their senders are paused. Call {@link Messaging.resume}
@@ -50,8 +53,6 @@ export interface MessagingOptions {
    * gossip to this member.
    */
   readonly onStore?: ((bytes: Uint8Array, member: string) => void) | undefined
-  /** @internal Asks other stores to gossip to this member. `onStore` still serves releases that ignore the request. */
-  readonly isGossipOnly?: boolean | undefined
   /** Called when a connection to a member opens, or when the last one closes. */
   readonly onConnected?: ((member: string, isConnected: boolean) => void) | undefined
   /** Called for handler failures that are not fully reported to the caller, such as a failed notification. */
@@ -84,6 +85,19 @@ export interface TopicsPort {
   /** Receives the content of a topic frame. The bytes are valid only during the call. */
   receive(member: string, content: Uint8Array): void
   close(error: MessagingError): void
+}
+
+/** The interface through which messaging serves a member whose store is attached by `replicate`. */
+export interface StorePort {
+  /** Asks other stores to gossip to this member. `receive` still serves releases that ignore the request. */
+  readonly isGossipOnly: boolean
+  /** Receives data from another member's store. The bytes are valid only during the call. */
+  receive(bytes: Uint8Array, member: string): void
+  connected?(member: string): void
+  /** The default of the `onMessages` option. */
+  deliver?(messages: ReceivedMessages): void
+  /** The default of the `isBehind` option. */
+  isBehind?(): boolean
 }
 
 /** The interface through which messaging uses the clock monitor. */

@@ -11,8 +11,6 @@ interface NodeEvents extends DeliveryEvents {
 }
 
 export interface ListenersOptions {
-  /** Whether a message belongs to the store. Such messages are hidden from the application. */
-  isOfStore(message: Message): boolean
   withTags(event: MemberEvent): TaggedMemberEvent
   unknownEvent(message: string): Error
 }
@@ -54,7 +52,6 @@ export class NodeListeners {
           : type === 'member'
             ? this.#options.withTags(event as MemberEvent)
             : event
-      if (given === undefined) return
       if (once) this.remove(type, listener)
       return listener(given as NodeEvents[T])
     }
@@ -74,11 +71,9 @@ export class NodeListeners {
     return (type === 'gap' || type === 'rejoin' ? this.#messages.reports : this.#memberlist) as never
   }
 
-  /** Converts a message for the application. Returns `undefined` for a store message. */
-  #message(message: Message | NodeMessage): NodeMessage | undefined {
-    // A message with `data` arrived over a connection, where the store uses a separate frame type.
-    if ('data' in message) return message
-    return this.#options.isOfStore(message) ? undefined : { ...message, data: message.payload }
+  #message(message: Message | NodeMessage): NodeMessage {
+    // Only a message that arrived over a connection has `data` already.
+    return 'data' in message ? message : { ...message, data: message.payload }
   }
 
   /** Returns an iterator over future messages, which ends when the signal aborts or the node closes. */

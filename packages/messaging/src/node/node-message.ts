@@ -1,8 +1,13 @@
-/** A message received over a connection, in the form that is passed to listeners. */
+/** Passes the messages that arrive over connections to a memberlist's listeners. */
 
+import type { Memberlist } from '@hearsay/membership'
 import type { NodeMessage } from '../calls/call-types.ts'
+import type { Messaging } from '../calls/messaging.ts'
 import { decodeBodyAt } from '../wire/bodies.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
+
+/** Bytes queued for listeners, above which acknowledgements are delayed. */
+const MAX_UNDELIVERED_BYTES = 256 * 1024
 
 /** Defines an enumerable getter in three quarters of the time that `Object.defineProperty` takes. */
 const defineGetter: (name: string, get: () => unknown) => void = Reflect.get(Object.prototype, '__defineGetter__')
@@ -44,3 +49,19 @@ export class ReceivedMessage implements NodeMessage {
     return this.#payload
   }
 }
+
+const readMessage = (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number): NodeMessage =>
+  new ReceivedMessage(messages, bytes, start, end)
+
+export function deliverToListeners(memberlist: Memberlist, messaging: Messaging, messages: ReceivedMessages): void {
+  memberlist.deliver(messages.count, messages.sizeBytes, () => {
+    try {
+      return messages.read(readMessage)
+    } catch {
+      messaging.refuse('message-unreadable')
+      return undefined
+    }
+  })
+}
+
+export const isBehind = (memberlist: Memberlist): boolean => memberlist.pendingMessageBytes > MAX_UNDELIVERED_BYTES

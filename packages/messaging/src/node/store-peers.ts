@@ -2,7 +2,10 @@
 import type { Memberlist } from '@hearsay/membership'
 import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { Messaging } from '../calls/messaging.ts'
+import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import type { MessagingSystem } from '../system.ts'
+import type { Replacements } from './replacements.ts'
+import type { Shutdown } from './shutdown.ts'
 
 /** Matches `KvPeers` of `@hearsay/kv`, on which this package does not depend. */
 interface StorePeers {
@@ -13,7 +16,7 @@ interface StorePeers {
 }
 
 interface StorePeersOptions {
-  readonly logger: ProblemLogger
+  readonly logger: ProblemLogger | undefined
   readonly system?: MessagingSystem | undefined
 }
 
@@ -40,4 +43,24 @@ export function storePeers(
         advice: `allow TCP traffic to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
       }),
   }
+}
+
+/** Matches the type of this name in `@hearsay/kv`. */
+export interface StoreConnections {
+  readonly peers: StorePeers
+  readonly clocks: ClockMonitor
+  readonly shutdown: Shutdown
+  isReplaced(member: string): boolean
+}
+
+interface StoreConnectionParts extends StorePeersOptions, Pick<StoreConnections, 'clocks' | 'shutdown'> {
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging
+  readonly replacements: Replacements
+}
+
+export function storeConnections(parts: StoreConnectionParts): StoreConnections {
+  const { memberlist, messaging, clocks, shutdown, replacements } = parts
+  const peers = storePeers(memberlist, messaging, parts)
+  return { peers, clocks, shutdown, isReplaced: (member) => replacements.isReplaced(member) }
 }

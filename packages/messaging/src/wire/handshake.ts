@@ -48,6 +48,11 @@ export class Handshake {
     )
   }
 
+  /** Offers store frames on later connections. */
+  offerStore(): void {
+    this.#features[0]! &= ~LACKS_STORE
+  }
+
   /** Offers clock frames on later connections. */
   offerClocks(): void {
     this.#features[0]! |= HAS_CLOCKS

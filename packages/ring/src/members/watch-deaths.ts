@@ -134,7 +134,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore && store.isAttached === false)
       logger.warn(
-        'the store is not replicated, so this member owns every key of its rings. Call memberlist.use(store.delegate()) before start()',
+        'the store is not replicated, so this member owns every key of its rings. Call replicate(store, { memberlist }) before start()',
         { code: 'HEARSAY_STORE_NOT_REPLICATED' },
       )
     shouldCheckStore = false

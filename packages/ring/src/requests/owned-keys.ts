@@ -27,7 +27,7 @@ function excludedZonesOf(ring: Ring, { excludedZones }: RingViewOptions): number
 }
 
 /** The data that a request carries for the ownership check. */
-interface RequestKey {
+export interface RequestKey {
   readonly ring: number
   readonly token: number
   /** The caller's rules, unless its release does not send them. */

@@ -1,7 +1,10 @@
 /** Waits for a shutdown step, with a timeout, but only as long as the cluster has other members. */
-import type { Memberlist } from '@hearsay/membership'
-import { TimeLimit } from '@hearsay/runtime/internal'
-import { isAlone } from './seed-joiner.ts'
+import type { TimeLimit } from '@hearsay/runtime/internal'
+import type { Memberlist } from './memberlist.ts'
+
+/** Whether no other member is alive. */
+export const isAlone = (memberlist: Memberlist): boolean =>
+  memberlist.members().every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')
 
 /** Waits until `work` completes, no other member remains, the memberlist closes, or the timeout expires. */
 export async function whileOthersListen(
@@ -19,8 +22,7 @@ export async function whileOthersListen(
   memberlist.on('member', checkMembers)
   try {
     checkMembers()
-    const stepLimit = new TimeLimit(limit.timers, limit.atMost(timeoutMs), limit.signal)
-    await stepLimit.allows(Promise.race([work(stop.signal), stopped]))
+    await limit.part(timeoutMs).allows(Promise.race([work(stop.signal), stopped]))
   } finally {
     memberlist.off('member', checkMembers)
     stop.abort()

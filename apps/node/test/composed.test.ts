@@ -1,0 +1,162 @@
+// Goal: a member composed with `replicate` and `MemberRings` behaves like a node. Method: members on a memory network.
+import { asUnixMs, KvStore, register, replicate } from '@hearsay/kv'
+import { encodePair } from '@hearsay/kv/internal'
+import { Memberlist } from '@hearsay/membership'
+import { decodeBody, encodeBody, Messaging } from '@hearsay/messaging'
+import { MemberRings } from '@hearsay/ring'
+import { memoryNetwork } from '@hearsay/transport'
+import { Keyring } from '@hearsay/wire'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createNode } from '../src/index.ts'
+
+const text = register<string>()
+const tuning = { gossip: { intervalMs: 10 } }
+
+function cluster(hasMessaging = true) {
+  const transport = memoryNetwork()
+  const warnings: unknown[] = []
+  const warn = (_: string, fields?: { code?: unknown }) => void warnings.push(fields?.code)
+  const logger = { debug() {}, info() {}, warn, error: warn }
+  const parts = (name = 'a', options = {}, storeOptions = {}) => {
+    const memberlist = new Memberlist({ name, transport, logger, tuning, ...options })
+    const messaging = hasMessaging ? new Messaging(memberlist) : undefined
+    const store = new KvStore({ logger, ...storeOptions })
+    onTestFinished(async () => {
+      for (const part of [store, messaging, memberlist]) await part?.close()
+    })
+    return { memberlist, messaging, store }
+  }
+  const start = async (name: string, seeds: string[] = [], options = {}, storeOptions = {}) => {
+    const { memberlist, messaging, store } = parts(name, options, storeOptions)
+    const replication = replicate(store, { memberlist, messaging })
+    const rings = new MemberRings({ memberlist, store, messaging, logger })
+    onTestFinished(() => rings.close())
+    await memberlist.start()
+    await memberlist.join(seeds)
+    await replication.ready()
+    return { memberlist, messaging, store, replication, rings, seeds: [memberlist.address] }
+  }
+  return { parts, start, warnings, node: (join: string[]) => createNode({ transport, logger, join }) }
+}
+
+const write = (store: KvStore, count: number, bytes = 500) =>
+  Promise.all(
+    Array.from({ length: count }, (_, key) => store.update(`k${key}`, text, (old) => old.set('x'.repeat(bytes)))),
+  )
+
+describe.each([
+  ['with messaging', true],
+  ['without messaging', false],
+])('a composed member %s', (_, hasMessaging) => {
+  it("has the seed's store when it is ready", async () => {
+    const { start } = cluster(hasMessaging)
+    const a = await start('a')
+    await write(a.store, 2000)
+    expect((await start('b', a.seeds)).store.keys()).toHaveLength(2000)
+  })
+
+  it.each(['alone', 'after memberlist.leave()'])('hands over its last writes with leave() %s', async (order) => {
+    const { start, warnings } = cluster(hasMessaging)
+    const a = await start('a')
+    const b = await start('b', a.seeds)
+    await write(b.store, 1000)
+    if (order !== 'alone') await b.memberlist.leave()
+    await b.replication.leave()
+    await b.memberlist.close()
+    await a.store.idle()
+    expect([a.store.keys().length, a.memberlist.member('b')?.status, warnings]).toEqual([1000, 'left', []])
+  })
+
+  it('warns if there is no time to hand over', async () => {
+    const { start, warnings } = cluster(hasMessaging)
+    const b = await start('b', (await start('a')).seeds)
+    await write(b.store, 1)
+    await b.replication.leave({ timeoutMs: 0 })
+    expect(warnings).toEqual(['HEARSAY_STORE_NOT_TRANSFERRED'])
+  })
+
+  it('passes only application messages to its listeners, from members and nodes', async () => {
+    const { start, node, warnings } = cluster(hasMessaging)
+    const a = await start('a')
+    const b = await start('b', a.seeds)
+    await using c = await node(a.seeds)
+    const heard: number[] = []
+    a.memberlist.on('message', ({ payload }) => heard.push(...payload))
+    await write(b.store, 5)
+    await b.memberlist.send('a', Uint8Array.of(1))
+    await c.send('a', Uint8Array.of(2))
+    await expect.poll(() => [a.store.keys().length, heard.toSorted()], { timeout: 10_000 }).toEqual([5, [1, 2]])
+    expect(warnings).toEqual([])
+  })
+})
+
+describe('replicate', () => {
+  it('refuses to send a message that receivers would merge into their stores', async () => {
+    const { memberlist } = await cluster().start('a')
+    const pair = encodePair({
+      key: 'k',
+      codecId: 'c',
+      value: Uint8Array.of(1),
+      deleted: false,
+      updateTimeMs: asUnixMs(0),
+    })
+    expect(() => memberlist.broadcast('key', pair)).toThrow(/Prefix it/)
+    await expect(memberlist.send('a', pair)).rejects.toThrow(/Prefix it/)
+  })
+
+  it('limits an encrypted store to what a stream can carry, unless the store has its own limit', async () => {
+    const { start } = cluster()
+    const encrypted = { encryption: { keyring: new Keyring([new Uint8Array(16)]) } }
+    const fill = async (...options: object[]) => write((await start('a', [], ...options)).store, 21, 2 ** 20)
+    await expect(fill(encrypted)).rejects.toMatchObject({ code: 'STORE_FULL' })
+    await expect(fill()).resolves.toHaveLength(21)
+    await expect(fill(encrypted, { maxStateBytes: 1000 })).rejects.toThrow(/limited to 1000 bytes/)
+  })
+
+  it('says what to do after each wrong order of calls', async () => {
+    const { parts } = cluster()
+    const { store, ...options } = parts()
+    const { memberlist } = options
+    expect(() => replicate(store, { memberlist, messaging: parts().messaging })).toThrow(/new Messaging\(memberlist\)/)
+    const withDelegate = parts().memberlist.use(store.delegate())
+    expect(() => replicate(store, { memberlist: withDelegate })).toThrow(/remove memberlist.use/)
+    const replication = replicate(store, options)
+    expect(() => replicate(store, options)).toThrow(/Call replicate\(\) once/)
+    expect(() => memberlist.use(store.delegate())).toThrow(/remove memberlist.use/)
+    await expect(replication.ready()).rejects.toThrow(/Await memberlist.start\(\)/)
+    await memberlist.start()
+    expect(() => replicate(parts().store, options)).toThrow(/before memberlist.start\(\)/)
+    store.close()
+    await expect(replication.leave()).rejects.toThrow(/before you close/)
+  })
+
+  it('lets a handler await leave()', async () => {
+    const { start } = cluster()
+    const a = await start('a')
+    const b = await start('b', a.seeds)
+    let hasLeft = false
+    b.messaging!.handle('stop', async () => {
+      await b.replication.leave()
+      hasLeft = true
+      return encodeBody(null)
+    })
+    await a.messaging!.notify('b', 'stop', encodeBody(null))
+    await expect.poll(() => hasLeft, { timeout: 4000 }).toBe(true)
+  })
+})
+
+describe('MemberRings', () => {
+  it('routes requests to the owner of a key, from and to a node', async () => {
+    const { start, node } = cluster()
+    const a = await start('a')
+    await a.rings.get('jobs').join()
+    await using b = await node(a.seeds)
+    await b.ring('jobs').join()
+    await b.kv.whenPropagated('jobs')
+    a.messaging!.handle('who', (body) => encodeBody(['a', decodeBody(body)]))
+    b.handle('who', (body) => [b.name, body])
+    for (const ring of [a.rings.get('jobs'), b.ring('jobs')])
+      for (let token = 2 ** 27; token < 2 ** 32; token += 2 ** 27)
+        expect(await ring.request(token, 'who', token)).toEqual([ring.owner(token)?.instance.id, token])
+  })
+})

@@ -1,0 +1,61 @@
+/** The parts of membership and messaging that `replicate` uses. This package depends on neither. */
+import type { TimeLimit } from '@hearsay/runtime/internal'
+import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
+import type { ClusterClock } from '../replication/store-clock.ts'
+import type { HandoverMembers } from './store-handover.ts'
+
+interface Member {
+  readonly name: string
+  readonly isSelf: boolean
+  readonly status: string
+  readonly incarnation: number
+}
+
+export interface MemberEvent {
+  readonly type: string
+  readonly member: Member
+}
+
+/** A `Memberlist`, including its internal members. */
+export interface MembershipPort extends HandoverMembers {
+  readonly phase: 'new' | 'starting' | 'running' | 'closed'
+  readonly hasMetFarClock: boolean
+  readonly hasPendingMoves: boolean
+  readonly isFetchingState: boolean
+  readonly isNameInUse: boolean
+  storeSupport(): {
+    readonly system: TimeLimit['timers']
+    readonly maxGossipedBytes: number
+    readonly maxStateBytes: number | undefined
+    startedAtMs(incarnation: number): number | undefined
+  }
+  use(delegate: KvDelegate & { ownsMessage(payload: Uint8Array): boolean }): unknown
+  on(type: 'member', listener: (event: MemberEvent) => void): unknown
+  members(): readonly Member[]
+  joinLast(signal: AbortSignal): Promise<void>
+  finishMoves(signal: AbortSignal): Promise<void>
+  leave(options: { readonly timeoutMs: number }): Promise<unknown>
+}
+
+/** A `Messaging`, including its internal members. */
+export interface MessagingPort {
+  /** Returns the reason why it cannot carry the store of this memberlist, if there is one. */
+  storeProblem?(memberlist: unknown): string | undefined
+  connectStore(receive: (bytes: Uint8Array, member: string) => void, isGossipOnly: boolean): StoreConnections
+}
+
+/** What messaging provides to an attached store. */
+export interface StoreConnections {
+  readonly peers: KvPeers
+  readonly clocks: ClusterClock & { measured(): Promise<void> }
+  /** Matches `Shutdown` of `@hearsay/messaging`, which documents the steps. */
+  readonly shutdown: {
+    follow(leaving: Promise<void>): Promise<void>
+    begin(): void
+    drain(stored: Promise<void>, flushLimit: TimeLimit): Promise<void>
+    beforeLeaveMessage(limit: TimeLimit): Promise<void>
+    afterLeaveMessage(limit: TimeLimit, flushLimit: TimeLimit): Promise<void>
+    reportUnfinished(): void
+  }
+  isReplaced(member: string): boolean
+}

@@ -1,0 +1,75 @@
+/** `replicate`, the public call that attaches a store to a memberlist: its types, and the validation of its input. */
+import {
+  assertOptions,
+  type Checks,
+  checkedLater,
+  hasMethods,
+  internal,
+  mustWithoutValue,
+  number,
+  required,
+} from '@hearsay/runtime/internal'
+import type { KvDelegate } from '../contract/delegate.ts'
+import { KvError } from '../contract/errors.ts'
+import { invalidOptions } from '../contract/options.ts'
+import type { KvStore } from '../store/kv-store.ts'
+import type { MembershipPort, MessagingPort } from './ports.ts'
+import { type NodeRole, type Replication, StoreReplication } from './store-replication.ts'
+
+/** Options of {@link replicate}. */
+export interface ReplicateOptions {
+  /** A `Memberlist` from `@hearsay/membership` that has not been started. */
+  readonly memberlist: { use(delegate: KvDelegate): unknown }
+  /**
+   * That memberlist's `Messaging` from `@hearsay/messaging`. Changes then use its connections, and writes are ordered
+   * by the cluster's clock. Default: changes spread by gossip and push/pull, as in dskit.
+   */
+  readonly messaging?: { send(member: string, body: never): Promise<void> } | undefined
+  /**
+   * How long `leave` waits for pending messages, requests and handlers, in milliseconds; 0 means no limit. Default
+   * 10 000. Only a different value limits a transfer of the store that is making progress.
+   */
+  readonly flushTimeoutMs?: number | undefined
+  /** @internal Set by `createNode`. */
+  readonly node?: NodeRole | undefined
+}
+
+const SAME_VERSION = 'of the same version as @hearsay/kv'
+const checks: Checks<ReplicateOptions> = {
+  memberlist: required(mustWithoutValue(`a Memberlist ${SAME_VERSION}`, (value) => hasMethods(value, 'storeSupport'))),
+  messaging: mustWithoutValue(`a Messaging ${SAME_VERSION}`, (value) => hasMethods(value, 'connectStore')),
+  flushTimeoutMs: number(0),
+  node: internal(checkedLater),
+}
+
+const replicated = new WeakSet<KvStore>()
+
+/**
+ * Replicates a store among the members of a memberlist. Call it before `memberlist.start()`.
+ *
+ * The store's messages are kept apart from the application's. Unless the store has its own `maxGossipedBytes` and
+ * `maxStateBytes`, they are derived from the transport and from the encryption keys at the start.
+ *
+ * Throws {@link KvError} OPTION_INVALID for invalid arguments, and for calls in the wrong order.
+ */
+export function replicate(store: KvStore, options: ReplicateOptions): Replication {
+  if (!hasMethods(store, 'useLimits'))
+    throw new KvError('OPTION_INVALID', 'the first argument must be a KvStore: call replicate(store, { memberlist })')
+  assertOptions(options, checks, invalidOptions)
+  store.closing.throwIfAborted()
+  const memberlist = options.memberlist as MembershipPort
+  const messaging = options.messaging as MessagingPort | undefined
+  const problem = orderProblem(store, memberlist) ?? messaging?.storeProblem?.(memberlist)
+  if (problem) throw new KvError('OPTION_INVALID', problem)
+  const replication = new StoreReplication(store, { ...options, memberlist, messaging })
+  replicated.add(store)
+  return replication
+}
+
+function orderProblem(store: KvStore, { phase }: MembershipPort): string | undefined {
+  if (phase === 'closed') return 'the memberlist is closed. Create a new one, and call replicate() before its start().'
+  if (phase !== 'new') return 'the memberlist has already been started. Call replicate() before memberlist.start().'
+  if (replicated.has(store) || store.isAttached)
+    return 'the store is already replicated. Call replicate() once, and give each memberlist its own KvStore.'
+  return undefined
+}

@@ -1,0 +1,188 @@
+/** The life cycle of a replicated store: attaching it, waiting for the seeds' state, and leaving the cluster. */
+import { abortSignal, assertOptions, type Checks, must, pause, TimeLimit } from '@hearsay/runtime/internal'
+import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
+import { KvError } from '../contract/errors.ts'
+import { invalidOptions } from '../contract/options.ts'
+import type { KvStore } from '../store/kv-store.ts'
+import type { MemberEvent, MembershipPort, MessagingPort, StoreConnections } from './ports.ts'
+import { isStorePair } from './shared-channel.ts'
+import { StoreHandover } from './store-handover.ts'
+
+/** How long a leaving member looks for a seed that can take over its store. */
+const LAST_JOIN_TIMEOUT_MS = 1000
+const POLL_MS = 10
+
+export const leaveDefaults = { flushTimeoutMs: 10_000, goodbyeTimeoutMs: 20_000 }
+
+interface LeaveOptions {
+  /** Maximum time for the whole leave, in milliseconds. Default: each step has its own timeout. */
+  readonly timeoutMs?: number | undefined
+  /** Ends the waiting at once, like an expired timeout. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export const leaveChecks: Checks<LeaveOptions> = {
+  timeoutMs: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
+  signal: abortSignal,
+}
+
+/** The result of `replicate`. It needs no closing: replication ends when the store or the memberlist closes. */
+export interface Replication {
+  /**
+   * Resolves when the state of the seeds that have answered is readable. Call it after `memberlist.join()`, or after
+   * `start()` on a member without seeds. Rejects with NO_HOST before the start, and with STOPPED after a close.
+   */
+  ready(): Promise<void>
+  /**
+   * Leaves the cluster, in place of `memberlist.leave()`. It hands the store to a member that stays, or warns with
+   * HEARSAY_STORE_NOT_TRANSFERRED, and lets pending messages and requests finish. The store then rejects writes, so
+   * leave any rings first. Close the parts afterwards. A second call waits for the first. Rejects like {@link ready}.
+   */
+  leave(options?: LeaveOptions): Promise<void>
+  /** @internal {@link leave} as one step of a longer shutdown. */
+  leaveWithin(limit: TimeLimit, isNameInUse: boolean): Promise<void>
+}
+
+/** The settings that only a node has. */
+export interface NodeRole {
+  /** With `none`, the store stays local, and only messaging takes part in the leave. */
+  readonly replication: 'direct' | 'gossip' | 'none'
+  readonly goodbyeTimeoutMs: number
+  beforeLeaveMessage(limit: TimeLimit): Promise<void> | undefined
+}
+
+interface Settings {
+  readonly memberlist: MembershipPort
+  readonly messaging: MessagingPort | undefined
+  readonly flushTimeoutMs?: number | undefined
+  readonly node?: NodeRole | undefined
+}
+
+/** Without messaging, the store treats every member as it treats a Go member. */
+const noConnections: KvPeers = {
+  names: () => [],
+  send: () => Promise.reject(Object.assign(new Error('this member has no messaging'), { code: 'NOT_SUPPORTED' })),
+}
+
+export class StoreReplication implements Replication {
+  readonly #store: KvStore
+  readonly #settings: Settings
+  readonly #connections: StoreConnections | undefined
+  readonly #support: ReturnType<MembershipPort['storeSupport']>
+  #leaving: Promise<void> | undefined
+
+  constructor(store: KvStore, settings: Settings) {
+    const { memberlist, messaging, node } = settings
+    this.#store = store
+    this.#settings = settings
+    this.#support = memberlist.storeSupport()
+    const delegate = store.delegate()
+    const isGossipOnly = messaging === undefined || node?.replication === 'gossip'
+    if (node?.replication !== 'none') {
+      memberlist.use({
+        ...delegate,
+        ownsMessage: isStorePair,
+        attach: (host) => {
+          // Encryption keys may have been added since this constructor ran.
+          store.useLimits(memberlist.storeSupport())
+          delegate.attach({ ...host, peers: this.#connections?.peers ?? noConnections, isGossipOnly })
+        },
+      })
+      memberlist.on('member', (event) => this.#memberChanged(delegate, event))
+    }
+    store.useLimits(this.#support)
+    this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly)
+    if (this.#connections) store.useClusterClock(this.#connections.clocks)
+  }
+
+  async ready(): Promise<void> {
+    const store = this.#store
+    const { memberlist, node } = this.#settings
+    this.#assertRunning('ready')
+    // A node has already waited for as long as its `joinTimeoutMs` allows. A stalled transfer ends with its stream.
+    while (!node && memberlist.isFetchingState && !this.#isClosed) await pause(this.#support.system, POLL_MS)
+    // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to
+    // older writes.
+    if (store.isAttached && memberlist.hasMetFarClock) await this.#connections?.clocks.measured()
+    await store.idle()
+    if (this.#isClosed) return
+    // A member without peers uses the values of an old snapshot, because no other member can have newer ones.
+    if (memberlist.members().length === 1) store.useHints()
+    store.finishJoin()
+  }
+
+  async leave(options: LeaveOptions = {}): Promise<void> {
+    assertOptions(options, leaveChecks, invalidOptions)
+    if (this.#leaving === undefined) {
+      this.#assertRunning('leave')
+      const limit = new TimeLimit(this.#support.system, options.timeoutMs ?? Number.POSITIVE_INFINITY, options.signal)
+      this.#leaving = this.leaveWithin(limit, this.#settings.memberlist.isNameInUse)
+    }
+    return this.#connections?.shutdown.follow(this.#leaving) ?? this.#leaving
+  }
+
+  async leaveWithin(limit: TimeLimit, isNameInUse: boolean): Promise<void> {
+    try {
+      await this.#leave(limit, isNameInUse)
+    } catch (error) {
+      // Closing interrupts the leave on purpose.
+      if (!this.#isClosed) throw error
+    }
+    if (!this.#isClosed) this.#connections?.shutdown.reportUnfinished()
+  }
+
+  /**
+   * Once `limit` expires, the current step is abandoned, and the leave is announced without waiting for it to spread.
+   */
+  async #leave(limit: TimeLimit, isNameInUse: boolean): Promise<void> {
+    const store = this.#store
+    const { memberlist, node, flushTimeoutMs = leaveDefaults.flushTimeoutMs } = this.#settings
+    const shutdown = this.#connections?.shutdown
+    shutdown?.begin()
+    const hasData = store.isAttached && !store.codecIdsOfData().next().done
+    if (hasData && !isNameInUse) await limit.part(LAST_JOIN_TIMEOUT_MS).run((signal) => memberlist.joinLast(signal))
+    const flushLimit = limit.part(flushTimeoutMs || Number.POSITIVE_INFINITY)
+    // Wait for members that have just restarted at a new address. They are still listed as left, but may be the only
+    // ones that can receive the store.
+    if (memberlist.hasPendingMoves) await flushLimit.run((signal) => memberlist.finishMoves(signal))
+    // An explicit default counts as unset, because flags and saved configuration files always pass a value.
+    const isLimited = flushTimeoutMs !== 0 && flushTimeoutMs !== leaveDefaults.flushTimeoutMs
+    const transferLimit = isLimited ? limit.part(flushTimeoutMs) : limit
+    // Peers reject a member whose name is in use, so there is nobody to hand the store to.
+    const handover = isNameInUse ? undefined : StoreHandover.begin(store, memberlist, transferLimit)
+    const stored = handover?.wait() ?? Promise.resolve()
+    await shutdown?.drain(stored, flushLimit)
+    // Handlers and listeners may have written during the drain.
+    await stored.then(() => handover?.wait())
+    await shutdown?.beforeLeaveMessage(limit)
+    // Peers would apply the leave message to the other member with this name.
+    if (isNameInUse) return
+    await node?.beforeLeaveMessage(limit)
+    const timeoutMs = limit.atMost((node ?? leaveDefaults).goodbyeTimeoutMs)
+    const left = memberlist.leave({ timeoutMs })
+    await (timeoutMs === 0 ? left : limit.allows(left))
+    await shutdown?.afterLeaveMessage(limit, flushLimit)
+    await handover?.finish()
+    if (!store.isSaved && store.logger)
+      handover?.reportLoss(store.logger, (member) => this.#connections?.isReplaced(member) ?? false)
+  }
+
+  #memberChanged(delegate: Required<KvDelegate>, { type, member }: MemberEvent): void {
+    if (type !== 'join' && type !== 'fail' && type !== 'leave') return
+    delegate.peersChanged()
+    const startMs = this.#support.startedAtMs(member.incarnation)
+    this.#store.replicator?.departures.memberChanged(type, member.name, startMs)
+    if (type === 'join' && !member.isSelf) this.#store.peerStarted(startMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  get #isClosed(): boolean {
+    return this.#store.closing.aborted || this.#settings.memberlist.phase === 'closed'
+  }
+
+  #assertRunning(method: 'ready' | 'leave'): void {
+    if (this.#isClosed)
+      throw new KvError('STOPPED', `the store or its memberlist is closed. Await ${method}() before you close them.`)
+    if (this.#settings.memberlist.phase !== 'running')
+      throw new KvError('NO_HOST', `the memberlist has not started. Await memberlist.start() before ${method}().`)
+  }
+}

@@ -1,0 +1,32 @@
+/** What `replicate` and `MemberRings` need from a memberlist, since their packages do not depend on this one. */
+import type { ProblemLogger } from '@hearsay/runtime'
+import { MAX_FRAME_BYTES, parseAddress, parseIp } from '@hearsay/wire'
+import type { MemberlistSettings } from './options.ts'
+import { startedAtMs } from './protocol/clock-incarnation.ts'
+import { MAX_BURST_BYTES } from './protocol/gossip.ts'
+
+/** Space reserved for the member list in an encrypted push/pull state. Each member takes about 150 bytes. */
+const MEMBERS_BYTES = 1024 * 1024
+
+export interface StoreSupport {
+  readonly system: MemberlistSettings['system']
+  readonly logger: ProblemLogger | undefined
+  /** About what one gossip round can send. With a longer queue, a new change would wait behind a backlog. */
+  readonly maxGossipedBytes: number
+  /** Set if streams are encrypted, because members then reject a larger push/pull. */
+  readonly maxStateBytes: number | undefined
+  /** Whether the transport is dskit's, so that Go programs can share the store. */
+  readonly isDskitTransport: boolean
+  isWildcard(address: string): boolean
+  startedAtMs(incarnation: number): number | undefined
+}
+
+export const storeSupport = ({ system, logger, transport, encryption }: MemberlistSettings): StoreSupport => ({
+  system,
+  logger,
+  maxGossipedBytes: Math.max(transport.packetBudgetBytes, MAX_BURST_BYTES),
+  maxStateBytes: encryption.keyring.size > 0 ? MAX_FRAME_BYTES - MEMBERS_BYTES : undefined,
+  isDskitTransport: transport.carriedPackets !== undefined,
+  isWildcard: (address) => (parseAddress(address)?.ip ?? parseIp(address))?.every((byte) => byte === 0) ?? false,
+  startedAtMs,
+})

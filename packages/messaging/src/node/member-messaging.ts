@@ -1,0 +1,77 @@
+/** The exported `Messaging`: the calls, and the hooks through which a composed member's store and rings use them. */
+import type { Memberlist } from '@hearsay/membership'
+import type { RequestOptions } from '../calls/call-types.ts'
+import { Messaging as MessagingCalls } from '../calls/messaging.ts'
+import type { MessagingOptions, StorePort } from '../calls/options.ts'
+import { OutgoingCall } from '../calls/request-tracing.ts'
+import { ClockMonitor } from '../clocks/clock-monitor.ts'
+import type { MessagingHost } from '../sessions/host.ts'
+import { decodeBody, encodeBody } from '../wire/bodies.ts'
+import type { RingKey } from '../wire/frames.ts'
+import { deliverToListeners, isBehind } from './node-message.ts'
+import { Replacements } from './replacements.ts'
+import { Reports } from './reports.ts'
+import { type RequestOwner, unlessSuspect, withRingKey } from './ring-requests.ts'
+import { Shutdown } from './shutdown.ts'
+import { type StoreConnections, storeConnections } from './store-peers.ts'
+
+/** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
+export class Messaging extends MessagingCalls {
+  readonly #host: MessagingHost
+  readonly #hasOnStore: boolean
+
+  constructor(host: MessagingHost, options: MessagingOptions = {}) {
+    super(host, options)
+    this.#host = host
+    this.#hasOnStore = options.onStore !== undefined
+  }
+
+  /** @internal Returns the reason why `replicate` cannot use this object with a memberlist, if there is one. */
+  storeProblem(memberlist: unknown): string | undefined {
+    if (memberlist !== this.#host) return 'messaging belongs to another memberlist. Pass new Messaging(memberlist).'
+    if (this.#hasOnStore) return 'messaging has an onStore option. Remove it, because replicate() connects the store.'
+    return this.isClosed ? 'messaging is closed. Close it only after the member has left.' : undefined
+  }
+
+  /** @internal Called by `replicate`, which has checked that the host is a `Memberlist`. */
+  connectStore(receive: StorePort['receive'], isGossipOnly: boolean): StoreConnections {
+    const memberlist = this.#host as Memberlist
+    const { system, logger } = memberlist.storeSupport()
+    const parts = { memberlist, messaging: this, system, logger }
+    const replacements = new Replacements(memberlist, this)
+    this.attachStore({
+      receive,
+      isGossipOnly,
+      connected: (member) => replacements.connected(member),
+      deliver: (messages) => deliverToListeners(memberlist, this, messages),
+      isBehind: () => isBehind(memberlist),
+    })
+    const shutdown = new Shutdown({ ...parts, reports: new Reports(memberlist, system, logger) })
+    return storeConnections({ ...parts, clocks: new ClockMonitor(parts), replacements, shutdown })
+  }
+
+  /** @internal Called by `MemberRings`. */
+  connectRings(ownsKey: (key: RingKey) => boolean): RequestOwner {
+    this.ownsKey = ownsKey
+    return unlessSuspect(this.#host, (...call) => this.#requestOwner(...call))
+  }
+
+  async #requestOwner(
+    to: string,
+    name: string,
+    body: unknown,
+    options: RequestOptions,
+    key: RingKey,
+  ): Promise<unknown> {
+    const encoded = encodeBody(body)
+    const outgoing = OutgoingCall.start(to, name, encoded, options.headers, this)
+    try {
+      const answer = decodeBody(await this.request(to, name, withRingKey(outgoing?.body ?? encoded, key), options))
+      outgoing?.span?.end()
+      return answer
+    } catch (error) {
+      outgoing?.span?.fail(error as Error)
+      throw error
+    }
+  }
+}

@@ -1,0 +1,224 @@
+/** The rings of one member: their defaults, their link to membership, and the routing of their requests. */
+import { given } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Checks,
+  callable,
+  checkedLater,
+  hasMethods,
+  internal,
+  isClockIncarnation,
+  mustWithoutValue,
+  required,
+  type TimeLimit,
+} from '@hearsay/runtime/internal'
+import { invalidOptions, RingError } from './errors.ts'
+import { ringDesc } from './instances/merge-and-tombstones.ts'
+import { leaveRing } from './leave-within.ts'
+import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from './lookup/ring-view.ts'
+import { withOrigin, withRandomId } from './members/marks.ts'
+import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
+import type { RingOptions as NodeRingOptions } from './node-ring-options.ts'
+import { replicaDesc } from './other-dskit-values.ts'
+import { partitionRingDesc } from './partitions/merge-and-tombstones.ts'
+import { PartitionRing } from './partitions/partition-ring.ts'
+import { OwnedKeys, type RequestKey } from './requests/owned-keys.ts'
+import type { AskInstance } from './requests/owner-request.ts'
+import { Ring } from './ring.ts'
+import { RingCache } from './ring-cache.ts'
+import { type RingOptions, type RingStore, ringLoggerOf } from './ring-options.ts'
+
+/** Number of heartbeat timeouts after which an unresponsive instance is removed, as in most of Mimir's rings. */
+const FORGET_AFTER_TIMEOUTS = 10
+/** Stands for a random instance id in tokens files, so that the next process finds and accepts them. */
+const RANDOM_ID_IN_FILES = '(default)'
+
+type RingInit = ConstructorParameters<typeof Ring>[0]
+type TokenStore = RingOptions['tokenStore']
+type RequestOwner = (
+  member: string,
+  name: string,
+  body: unknown,
+  time: Parameters<AskInstance>[3],
+  key: RequestKey,
+) => Promise<unknown>
+
+/** Options of {@link MemberRings}. */
+export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | 'logger'> {
+  /** A `Memberlist` from `@hearsay/membership`, started or not. */
+  readonly memberlist: WatchDeathsOptions['memberlist'] & {
+    readonly address: string
+    /** @internal */
+    storeSupport(): { readonly isDskitTransport: boolean; isWildcard(address: string): boolean }
+  }
+  /** That memberlist's `Messaging` from `@hearsay/messaging`, which `ring.request` needs. Default: none. */
+  readonly messaging?:
+    | {
+        send(member: string, body: never): Promise<void>
+        /** @internal */
+        connectRings(ownsKey: (key: RequestKey) => boolean): RequestOwner
+      }
+    | undefined
+  /** Returns where an instance saves its tokens, such as `dataDir.tokenStore(key, id)`. Default: they are not saved. */
+  readonly tokenStore?: ((key: string, instanceId: string) => TokenStore) | undefined
+  /** Clocks, timers and the random source. Default: those of Node.js. */
+  readonly system?: RingInit['system']
+  /** @internal The settings that only a node has. */
+  readonly node?:
+    | {
+        readonly ringStore: RingStore
+        /** Whether entries contain only the fields that dskit writes, and are never forgotten by default. */
+        readonly followsMimir: boolean
+        readonly allowForeignCodecs: boolean
+        readonly hasRandomName: boolean
+        tokensFile(path: string, instanceId: string): TokenStore
+      }
+    | undefined
+}
+
+const SAME_VERSION = 'of the same version as @hearsay/ring'
+const checks: Checks<MemberRingsOptions> = {
+  memberlist: required(mustWithoutValue(`a Memberlist ${SAME_VERSION}`, (value) => hasMethods(value, 'storeSupport'))),
+  messaging: mustWithoutValue(`a Messaging ${SAME_VERSION}`, (value) => hasMethods(value, 'connectRings')),
+  tokenStore: callable,
+  store: checkedLater,
+  logger: checkedLater,
+  system: checkedLater,
+  node: internal(checkedLater),
+}
+
+/**
+ * Creates a member's rings with the defaults of `node.ring`. An instance has the member's name and address, is skipped
+ * as soon as its member is declared dead, and is forgotten after ten heartbeat timeouts. Create one for each
+ * memberlist, in place of `watchDeaths`, and before `memberlist.join()`, so that the store keeps the seeds' rings.
+ */
+export class MemberRings {
+  readonly #options: MemberRingsOptions
+  readonly #store: RingStore
+  /** Whether the rings are in etcd or Consul instead of the member's own store. */
+  readonly #isExternal: boolean
+  readonly #writesMarks: boolean
+  readonly #deaths: MemberDeathWatch
+  readonly #ownedKeys: OwnedKeys
+  readonly #requestOwner: RequestOwner | undefined
+  readonly #rings = new RingCache()
+  readonly #partitionRings = new Map<string, PartitionRing>()
+
+  /** Throws {@link RingError} OPTION_INVALID. */
+  constructor(options: MemberRingsOptions) {
+    assertOptions(options, checks, invalidOptions())
+    const { memberlist, store, messaging, logger, system, node } = options
+    this.#options = options
+    this.#store = node?.ringStore ?? store
+    this.#isExternal = this.#store !== store
+    // Entries in an external store do not record their member: readers in other clusters would not know it, and treat
+    // it as dead.
+    const writesMarks = node?.allowForeignCodecs !== false && !this.#isExternal
+    const deaths = watchDeaths({ isPartOfNode: node !== undefined, memberlist, store, writesMarks, logger, system })
+    this.#writesMarks = writesMarks
+    this.#deaths = deaths
+    if (!node) for (const type of [ringDesc, partitionRingDesc, replicaDesc]) store.declare?.(type)
+    const reading = { store: this.#store, deaths, system }
+    this.#ownedKeys = new OwnedKeys({
+      deaths,
+      system,
+      address: () => memberlist.address,
+      receivesFor: (instance) => deaths.memberOf(instance) === memberlist.name,
+      storedKeys: () => this.keys(),
+      createReader: (key) =>
+        new Ring({ ...reading, key, instance: { id: memberlist.name, address: memberlist.address } }),
+    })
+    this.#requestOwner = messaging?.connectRings((key) => this.#ownedKeys.owns(key))
+  }
+
+  /**
+   * Returns the ring with this key and these options, like `node.ring`. Call it after `memberlist.start()`, which
+   * determines the member's address.
+   */
+  get(key: string, options: Omit<NodeRingOptions, 'tokensFile'> = {}): Ring {
+    return this.#rings.get(key, options, () => {
+      const requestOwner = this.#requestOwner
+      const ask: AskInstance | undefined =
+        requestOwner &&
+        ((instance, name, body, time, token) =>
+          requestOwner(this.#deaths.memberOf(instance), name, body, time, this.#ownedKeys.requestKey(ring, token!)))
+      const full = { ...this.#withDefaults(key, options), ask }
+      const ring: Ring = new Ring(full)
+      return this.#ownedKeys.add(ring, full)
+    })
+  }
+
+  /** @internal Returns the keys of the rings in the store. */
+  keys(): readonly string[] {
+    return this.#store.ringKeys?.() ?? []
+  }
+
+  /** @internal */
+  partitionRing(key: string): PartitionRing {
+    const { logger, system } = this.#options
+    const known = this.#partitionRings.get(key) ?? new PartitionRing({ key, store: this.#store, logger, system })
+    this.#partitionRings.set(key, known)
+    return known
+  }
+
+  /** @internal Leaves every ring. Returns the first error instead of throwing it, so that the shutdown continues. */
+  async leaveWithin(limit: TimeLimit): Promise<RingError | undefined> {
+    const failures = await Promise.all(this.#rings.all().map((ring) => leaveRing(ring, limit)))
+    return failures.find((failure) => failure !== undefined)
+  }
+
+  /** Closes every ring without leaving it, and stops following the memberlist. */
+  async close(): Promise<void> {
+    this.#deaths.close()
+    for (const ring of this.#rings.all()) await ring.close()
+  }
+
+  /** Whether other programs may have ring entries: true if the ring store is external or the cluster has Go members. */
+  readonly #sharesRings = (): boolean =>
+    this.#isExternal || this.#options.memberlist.members().some(({ incarnation }) => !isClockIncarnation(incarnation))
+
+  #withDefaults(key: string, options: NodeRingOptions): RingInit {
+    const { memberlist, logger, system, node } = this.#options
+    const { isDskitTransport, isWildcard } = memberlist.storeSupport()
+    // Go programs can register in a ring only through etcd, Consul, or gossip over dskit's transport.
+    const isShared = this.#isExternal || isDskitTransport
+    const own = { id: memberlist.name, address: memberlist.address, zone: '', ...given(options.instance ?? {}) }
+    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, hasDefaultId, ...rest } = options
+    // With a wildcard address, clients would connect to their own host.
+    if (isWildcard(String(address)))
+      ringLoggerOf(this.#options).warn(
+        'the ring instance has a wildcard address, which clients cannot connect to; set address to a routable address of this host',
+        { ring: key, instance: instanceId, address, code: 'HEARSAY_RING_ADDRESS_WILDCARD' },
+      )
+    const isNamedAfterMember = (options.instanceId ?? options.instance?.id) === undefined
+    const hasRandomId = isNamedAfterMember && node?.hasRandomName === true
+    const tokenStore = this.#tokenStore(key, hasRandomId ? RANDOM_ID_IN_FILES : instanceId, tokensFile)
+    const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
+    const forgetAfterMs = node?.followsMimir ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
+    let versions = options.instance?.versions
+    if (isShared && !node?.followsMimir) versions = withOrigin(versions)
+    if (hasRandomId && (!node.followsMimir || this.#writesMarks)) versions = withRandomId(versions, memberlist)
+    return {
+      ...rest,
+      isPartOfNode: true,
+      hasRandomId,
+      sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
+      autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
+      autoForgetOnlyHearsay: isShared && options.autoForgetAfterMs === undefined,
+      key,
+      store: this.#store,
+      deaths: this.#deaths,
+      instance: { ...own, ...(versions && { versions }), id: instanceId, address, zone },
+      ...(tokenStore && { tokenStore }),
+      system,
+      logger,
+    }
+  }
+
+  #tokenStore(key: string, instanceId: string, path: string | undefined): TokenStore {
+    const { tokenStore, node } = this.#options
+    if (path === undefined) return tokenStore?.(key, instanceId)
+    if (node) return node.tokensFile(path, instanceId)
+    throw new RingError('OPTION_INVALID', 'tokensFile: only a node has this option. Pass tokenStore to MemberRings.')
+  }
+}
