@@ -903,6 +903,15 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../../packages/encoding
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../../packages/membership
+      '@hearsay/messaging':
+        specifier: workspace:^
+        version: link:../../packages/messaging
       '@hearsay/node':
         specifier: workspace:^
         version: link:../../apps/node
@@ -918,6 +927,9 @@ importers:
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
         version: link:../../packages/socket.io-adapter
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
       '@hearsay/wire':
         specifier: workspace:^
         version: link:../../packages/wire

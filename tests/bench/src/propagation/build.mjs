@@ -23,7 +23,7 @@ export const bundlePath = (name) => join(outdir, `${name}.mjs`)
 
 /** Bundles the Node programs, with the packages of `commit` if it is given, else with those of the working tree. */
 export async function buildBundles(commit) {
-  if (commit === undefined) return bundle({ entryPoints, outdir })
+  if (commit === undefined) return bundle({ entryPoints, outdir, splitting: true })
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
   try {
     const packages = join(scratch, 'node_modules', '@hearsay')
@@ -33,6 +33,7 @@ export async function buildBundles(commit) {
     await bundle({
       entryPoints,
       outdir,
+      splitting: true,
       // An alias is resolved from the working directory, even one that maps a name to itself.
       absWorkingDir: scratch,
       alias: { '@hearsay/node': '@hearsay/node' },

@@ -10,6 +10,7 @@ export const systems = {
   dskit: {},
   mimir: { profile: 'mimir' },
   default: {},
+  composed: { isComposed: true },
   encrypted: { encryptionKey: randomBytes(32).toString('hex') },
 }
 

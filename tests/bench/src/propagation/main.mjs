@@ -7,7 +7,7 @@ import { startChild } from '../processes/child.mjs'
 import { buildBundles, resolveCommit } from './build.mjs'
 import { nodeArguments, runCluster, systems } from './cluster.mjs'
 import { print, writePage } from './page.mjs'
-import { comparisonRows, rotatingWritersRows, summarize, throughputRows } from './rows.mjs'
+import { comparisonRows, composedRow, rotatingWritersRows, summarize, throughputRows } from './rows.mjs'
 import { workloads } from './workloads.mjs'
 
 const measurements = [...Object.keys(workloads), 'changes']
@@ -57,20 +57,21 @@ async function* measure(measurement, { systems: wanted, sizes, writes, runs, qui
       yield* rotatingWritersRows(own, await runCluster(own, workload, profile))
       continue
     }
-    let dskit
+    const measured = {}
     for (const system of wanted) {
       const count = runs ?? (quick || profile ? 1 : (workloads[measurement].runs?.[system] ?? 1))
       const results = []
       while (results.length < count) results.push(await runCluster({ ...run, system }, workload, profile))
       const figures = summarize(results)
-      yield* comparisonRows({ ...run, system, runs: count }, figures, dskit)
-      if (system === 'dskit') dskit = figures
+      yield* comparisonRows({ ...run, system, runs: count }, figures, measured.dskit)
+      if (system === 'composed' && measured.default) yield composedRow({ ...run, system }, figures, measured.default)
+      measured[system] = figures
     }
   }
 }
 
 /** `--only` names measurements and systems. Where it names none of a kind, all of that kind run. */
-function selection({ only, members, writes, runs, quick }) {
+function selection({ only, members, writes, runs, quick, commit }) {
   // The first item is the whole argument, and the others are its parts.
   const names = only?.slice(1) ?? []
   const known = [...measurements, ...Object.keys(systems)]
@@ -83,7 +84,8 @@ function selection({ only, members, writes, runs, quick }) {
   const usual = names.length > 0 ? ['registrations', 'heartbeats'] : quick ? Object.keys(workloads) : measurements
   return {
     measurements: named(measurements, usual),
-    systems: named(Object.keys(systems), Object.keys(systems)),
+    // Composed members are always built from the working tree.
+    systems: named(Object.keys(systems), Object.keys(systems)).filter((name) => !commit || name !== 'composed'),
     sizes: members?.split(',').map((size) => integer('--members', size, 2)),
     writes: writes === undefined ? undefined : integer('--writes', writes, 1),
     runs: runs === undefined ? undefined : integer('--runs', runs, 1),

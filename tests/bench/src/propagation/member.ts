@@ -10,17 +10,10 @@
  *   cpu {}                          milliseconds of CPU time since the process started
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  createNode,
-  type HearsayNode,
-  InstanceDesc,
-  type NodeOptions,
-  type Profile,
-  type RingDesc,
-  ringDesc,
-} from '@hearsay/node'
+import { createNode, InstanceDesc, type NodeOptions, type Profile, type RingDesc, ringDesc } from '@hearsay/node'
 import { answerLines } from '../processes/lines.ts'
 import { now } from '../processes/machine.ts'
+import type { BenchMember } from './composed.ts'
 
 const RING_KEY = 'collectors/ring'
 
@@ -28,6 +21,8 @@ interface StartRequest extends Pick<NodeOptions, 'replication' | 'tuning'> {
   readonly names: readonly string[]
   /** Without a seed, the first member is the seed of the others. */
   readonly seed?: string
+  /** Composes the members from the individual packages. */
+  readonly isComposed?: boolean
   readonly profile?: Profile
   /** The encryption key, in hexadecimal. */
   readonly encryptionKey?: string
@@ -53,7 +48,7 @@ interface CompletedWrite {
 }
 
 interface Member {
-  readonly node: HearsayNode
+  readonly node: BenchMember
   /** By instance: when the watcher first saw each timestamp of its entry, oldest first. */
   readonly sightings: Map<string, { readonly timestamp: number; readonly atMs: number }[]>
 }
@@ -63,10 +58,13 @@ let written: Promise<CompletedWrite[]> = Promise.resolve([])
 /** Set while `arrivals` waits. */
 let onChange: (() => void) | undefined
 
-async function start({ names, seed, encryptionKey, readsRing, ...options }: StartRequest): Promise<string> {
+async function start({ names, seed, encryptionKey, readsRing, isComposed, ...options }: StartRequest): Promise<string> {
   const encryptionKeys = encryptionKey === undefined ? undefined : [Buffer.from(encryptionKey, 'hex')]
   const startMember = async (name: string, join: string[]): Promise<string> => {
-    const node = await createNode({ ...options, name, join, encryptionKeys, bindAddress: '127.0.0.1', bindPort: 0 })
+    // Imported late, because with --commit it would load a second copy of the packages.
+    const node = isComposed
+      ? await (await import('./composed.ts')).compose(name, join)
+      : await createNode({ ...options, name, join, encryptionKeys, bindAddress: '127.0.0.1', bindPort: 0 })
     const member: Member = { node, sightings: new Map() }
     members.set(name, member)
     void (readsRing ? watchRing(member) : watchStore(member))

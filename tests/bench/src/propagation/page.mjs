@@ -10,6 +10,7 @@ const systemTitles = {
   dskit: 'dskit',
   mimir: 'hearsay, profile `mimir`',
   default: 'hearsay, default profile',
+  composed: 'hearsay, composed',
   encrypted: 'hearsay, encrypted',
 }
 
@@ -17,6 +18,7 @@ const threeDigits = (value) => Number(value.toPrecision(3)).toLocaleString('en')
 
 function format(value, unit) {
   if (unit === 'ms') return value < 1000 ? amount(value * 1e6, 'ns') : `${threeDigits(value / 1000)} s`
+  if (unit === '×') return formatRatio(value)
   if (unit === 'B') return value < 1e6 ? `${threeDigits(value / 1e3)} kB` : `${threeDigits(value / 1e6)} MB`
   return `${threeDigits(value)} ${unit}`
 }
@@ -53,7 +55,8 @@ export function print(rows, environment) {
 function pivot(rows, measurement, columnOf) {
   const own = rows.filter((row) => row.measurement === measurement)
   const columns = [...new Set(own.map(columnOf))]
-  const cell = ({ value, unit, ratio }) => format(value, unit) + (ratio === undefined ? '' : ` (${formatRatio(ratio)})`)
+  const cell = ({ value, unit, ratio } = {}) =>
+    value === undefined ? '–' : format(value, unit) + (ratio === undefined ? '' : ` (${formatRatio(ratio)})`)
   const lines = [...new Set(own.map(({ what }) => what))].map((what) => [
     what,
     ...columns.map((column) => cell(own.find((row) => row.what === what && columnOf(row) === column))),
@@ -77,7 +80,7 @@ export function writePage(rows, environment) {
     '',
     '24 processes start at once, join through one seed, then take turns registering a ring instance with 16 tokens: 96 registrations, one every 300 ms.',
     "The clock starts just before the write and stops when the last member's watcher sees it. CPU and bytes are totals of all processes.",
-    'Each hearsay process iterates over `ring.changes()`. Figures are medians of ten runs for each profile and three for dskit; the encrypted cluster runs once.',
+    'Each hearsay process iterates over `ring.changes()`. Figures are medians of ten runs for each profile and three for dskit and for [composed members](../composing.md); the encrypted cluster runs once.',
     "The worst run is compared with dskit's best.",
     'dskit has its default flags. The encrypted cluster has the default profile and `encryptionKeys`; dskit does not encrypt here.',
     '',

@@ -54,6 +54,21 @@ export function rotatingWritersRows(run, figures) {
   })
 }
 
+/** The median latency of composed members, as a multiple of that of nodes. */
+export function composedRow(run, composed, nodes) {
+  const value = composed.medianMs / nodes.medianMs
+  const max = 1.25
+  return {
+    ...run,
+    metric: 'medianToNodes',
+    what: 'median ÷ default profile',
+    unit: '×',
+    value,
+    target: { max },
+    met: value <= max,
+  }
+}
+
 /** The rows of the messaging benchmark's `changes`, in the shape of the other rows. */
 export const throughputRows = (rows) =>
   rows.map(({ what, unit, ours, aim }) => ({

@@ -10,7 +10,7 @@ const HEARTBEATS_PER_MEMBER = 6
  */
 export const workloads = {
   registrations: {
-    runs: { dskit: 3, mimir: 10, default: 10 },
+    runs: { dskit: 3, composed: 3, mimir: 10, default: 10 },
     sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
     create: ({ members, quick, writes = quick ? 8 : 96 }) => ({
       ...common(members, quick),
