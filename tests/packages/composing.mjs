@@ -1,5 +1,5 @@
 // Runs the program of docs/composing.md as three processes, in one ring with a createNode member and a dskit member.
-// One of the three is killed and restarted, and another leaves. Needs Go.
+// One of the three is killed and restarted, and another sends a message, writes a burst and leaves. Needs Go.
 
 import assert from 'node:assert/strict'
 import { fork } from 'node:child_process'
@@ -23,9 +23,11 @@ const TIMEOUT_MS = 25_000
 /** Keys that are evenly spaced on the ring. */
 const KEYS = Array.from({ length: 256 }, (_, index) => index * 2 ** 24)
 
-/** Reports a member's view to the test. It only reads `memberlist` and `ring`, and does not keep the process alive. */
+/** Reports a member's view to the test. It does not keep the process alive. */
 const reporter = `
 const declaredAt = {}, movedAfterMs = {}
+let messages = 0
+memberlist.on('message', () => messages++)
 memberlist.on('member', ({ type, member }) => { if (type === 'fail') declaredAt[member.name] = performance.now() })
 ;(async () => {
   for await (const _ of ring.changes())
@@ -38,12 +40,26 @@ setInterval(() => process.send({
   owners: ${JSON.stringify(KEYS)}.map((key) => ring.owner(key)?.instance.address),
   jobs: ['w', 'x', 'y', 'z'].map((job) => ring.owner(job)?.instance.id).join(' '),
   movedAfterMs,
+  messages,
+  burstKeys: store.keys('burst/').length,
 }), 200).unref()
+`
+
+const BURST_WRITES = 10_000
+/** On SIGUSR2, sends one message to `a`, writes a burst, and runs the program's own shutdown at once. */
+const lastWords = `
+process.once('SIGUSR2', async () => {
+  const text = (await import('@hearsay/kv')).register()
+  await memberlist.send('a', new TextEncoder().encode('hello'))
+  for (let key = 0; key < ${BURST_WRITES}; key++) await store.update('burst/' + key, text, (old) => old.set('x'.repeat(500)))
+  process.emit('SIGTERM')
+})
 `
 
 const nodeProgram = `
 import { createNode } from '@hearsay/node'
 const memberlist = await createNode({ name: 'node', transport: 'tcp', bindAddress: '127.0.0.1', bindPort: 0 })
+const store = memberlist.kv
 const ring = memberlist.ring('workers')
 await ring.join()
 ${reporter}`
@@ -64,7 +80,7 @@ export async function checkComposing(folder, installInto) {
       // The program ends in a loop, so the reporter goes before its last line.
       writeFileSync(
         join(home, 'member.mjs'),
-        code.replace(/^for await/m, (loop) => reporter + loop),
+        code.replace(/^for await/m, (loop) => reporter + lastWords + loop),
       )
       installInto(nodeHome, '@hearsay/node')
       writeFileSync(join(nodeHome, 'member.mjs'), nodeProgram)
@@ -127,6 +143,11 @@ async function runCluster(home, nodeHome, DskitPeer) {
       assert.deepEqual([node.view.statuses.b, a.view.statuses.b], ['left', 'left'])
       await assertAgreement([node, a, c])
     })
+
+    c.child.kill('SIGUSR2')
+    await eventually(() => assert.equal(c.child.exitCode, 0, c.stderr))
+    await eventually(() => assert.deepEqual([node.view.burstKeys, a.view.burstKeys], [BURST_WRITES, BURST_WRITES]))
+    assert.deepEqual([node.view.messages, a.view.messages], [0, 1])
     assert.equal(members.map(({ stderr }) => stderr).join(''), '')
   } finally {
     for (const { child } of members) child.kill('SIGKILL')
