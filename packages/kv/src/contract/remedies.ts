@@ -10,7 +10,7 @@ export interface Remedies {
 
 const standalone: Remedies = {
   declareType: 'with the `types` option or `store.declare`',
-  attach: 'Call replicate(), or pass store.delegate() to memberlist.use(), before the memberlist starts.',
+  attach: 'Pass store.delegate() to memberlist.use(), or preferably call replicate(), before the memberlist starts.',
 }
 const ofNode: Remedies = {
   declareType: 'with the `values` option or `kv.declare`',
