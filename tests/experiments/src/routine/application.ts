@@ -2,10 +2,14 @@
 import { createNode, type HearsayNode, type Logger, type NodeOptions, register } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
+import type { MemberKind } from './case.ts'
+import { type ClusterMember, composeMember } from './composed-member.ts'
 import { withFixedHostName } from './host-name.ts'
 import type { Ledger } from './ledger.ts'
 
 const TICK_MS = 500
+const BULK_WRITES = 150
+const BULK_VALUE_BYTES = 500
 const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
 /** Time within which a crash is detected. Calls for the keys of the crashed member wait that long. */
 export const DETECTION_MS = 12_000
@@ -27,6 +31,8 @@ interface Room {
 export interface Environment {
   readonly ledger: Ledger
   readonly hasShardedState: boolean
+  /** Whether every member has messaging, which ring requests need. */
+  readonly hasMessaging: boolean
   readonly replication: NodeOptions['replication']
   /** The processes that have started, and have not been told to stop. */
   serving(): readonly Application[]
@@ -42,7 +48,10 @@ export class Application {
   readonly label: string
   readonly host: Host
   state: 'starting' | 'serving' | 'stopping' | 'stopped' = 'starting'
-  node!: HearsayNode
+  node!: ClusterMember
+  /** The same object as `node`, unless the member is composed. */
+  wholeNode: HearsayNode | undefined
+  readonly #kind: MemberKind
   readonly #process: HostProcess
   readonly #environment: Environment
   readonly #received = new Set<unknown>()
@@ -56,15 +65,16 @@ export class Application {
   /** The senders whose messages have skipped it for that reason. */
   readonly #skippedBy = new Set<string>()
 
-  constructor(label: string, host: Host, environment: Environment) {
+  constructor(label: string, kind: MemberKind, host: Host, environment: Environment) {
     this.label = label
+    this.#kind = kind
     this.host = host
     this.#process = host.spawn()
     this.#environment = environment
   }
 
   /** A job only sends and writes. */
-  async start(options: NodeOptions, isJob: boolean, onCreated?: (node: HearsayNode) => void): Promise<void> {
+  async start(options: NodeOptions, isJob: boolean, onCreated?: (node: ClusterMember) => void): Promise<void> {
     const { label } = this
     const { ledger, isTrue } = this.#environment
     const warn = (_: string, fields: Readonly<Record<string, unknown>> = {}): void => {
@@ -74,10 +84,11 @@ export class Application {
     const logger = { debug() {}, info() {}, warn, error: warn }
     ledger.lastStartAtMs = ledger.now
     ledger.trace(`${label} starts at ${this.host.address}`)
+    if (this.#kind !== 'node') ledger.trace(`${label} is ${this.#kind}`)
     const node = await this.#timed(
       this.#environment.hasOnlyStaleSeeds() ? 'lone start' : 'start',
-      'createNode',
-      withFixedHostName(() => createNode({ ...options, ...this.#process.options, logger })),
+      'start',
+      this.#createMember(options, logger),
     )
     this.node = node
     this.#firstIncarnation = node.member(node.name)!.incarnation
@@ -89,22 +100,34 @@ export class Application {
       if (type === 'fail') ledger.lastVerdictAtMs = ledger.now
     })
     if (isJob) return
-    node.on('gap', this.#onGap)
-    node.on('message', ({ data }) => this.#received.add(data))
-    node.handle('echo', (body) => body)
-    node.presence('online').track(node.name, {})
-    await this.#subscribe('news')
+    const { wholeNode } = this
+    if (wholeNode) {
+      wholeNode.on('gap', this.#onGap)
+      wholeNode.on('message', ({ data }) => this.#received.add(data))
+      wholeNode.handle('echo', (body) => body)
+      wholeNode.presence('online').track(node.name, {})
+      await this.#subscribe('news')
+    }
     await this.#timed('call', 'ring.join', node.ring('workers').join({ tokens: 16 }))
     if (this.#environment.hasShardedState) await this.#hostRooms(logger)
-    await this.#timed('start', 'announce', node.announce())
+    if (wholeNode) await this.#timed('start', 'announce', wholeNode.announce())
     this.state = 'serving'
     ledger.trace(`${label} is ready`)
   }
 
+  async #createMember(options: NodeOptions, logger: Logger): Promise<ClusterMember> {
+    if (this.#kind === 'node') {
+      this.wholeNode = await withFixedHostName(() => createNode({ ...options, ...this.#process.options, logger }))
+      return this.wholeNode
+    }
+    const hasMessaging = this.#kind === 'composed'
+    return composeMember(this.#process, { name: options.name!, seeds: options.join as string[], hasMessaging, logger })
+  }
+
   async #hostRooms(logger: Logger): Promise<void> {
-    const { node, label } = this
+    const { label } = this
     const { ledger } = this.#environment
-    const rooms = await shardedState(node, 'rooms', {
+    const rooms = await shardedState(this.wholeNode!, 'rooms', {
       ...{ logger, system: this.#process.options.system },
       load: (key): Room => ({ ops: [...(ledger.rows.get(key) ?? [])] }),
       save: (key, { ops }) => void ledger.rows.set(key, [...ops]),
@@ -140,8 +163,11 @@ export class Application {
     this.#stopTicking?.()
   }
 
+  /** Does nothing if the members lack the feature. */
   async call(kind: CallKind): Promise<void> {
-    const { ledger } = this.#environment
+    const { ledger, hasMessaging } = this.#environment
+    const isAvailable = kind === 'request' ? hasMessaging : kind === 'write' || this.wholeNode !== undefined
+    if (!isAvailable) return
     const sinceMs = ledger.now - DETECTION_MS
     ledger.count(`call: ${kind}`)
     try {
@@ -151,6 +177,15 @@ export class Application {
       if (mayHaveLostOwner) ledger.count('calls failed by a crash')
       else ledger.violate('no-failed-call', `${kind} of ${this.label}: ${error}`)
     }
+  }
+
+  /** Writes more than gossip carries during a leave. The values are random, so that they do not compress. */
+  async writeInBulk(): Promise<void> {
+    const { random } = this.#process.options.system
+    const value = (): Uint8Array => Uint8Array.from({ length: BULK_VALUE_BYTES }, () => 256 * random())
+    await Promise.all(
+      Array.from({ length: BULK_WRITES }, () => this.#write(`${this.label}/${++this.#lastId}`, value())),
+    )
   }
 
   /** Awaits its own calls and leaves, as after SIGTERM. */
@@ -181,19 +216,11 @@ export class Application {
   }
 
   readonly #calls: Readonly<Record<CallKind, (id: string) => Promise<unknown>>> = {
-    publish: (id) => this.#sendToAll('publish', id, this.node.topic('news').publish(id)),
-    broadcast: (id) => this.#sendToAll('broadcast', id, this.node.broadcast(id, { to: 'all' })),
+    publish: (id) => this.#sendToAll('publish', id, this.wholeNode!.topic('news').publish(id)),
+    broadcast: (id) => this.#sendToAll('broadcast', id, this.wholeNode!.broadcast(id, { to: 'all' })),
     subscribe: (id) => this.#subscribe(id),
     request: (id) => this.#timed('call', 'ring.request', this.node.ring('workers').request(id, 'echo', id), true),
-    write: async (id) => {
-      const { ledger } = this.#environment
-      await this.#timed(
-        'call',
-        'kv.update',
-        this.node.kv.update(id, register, (held) => held.set(true)),
-      )
-      ledger.writes.set(id, { writer: this.label, atMs: ledger.now })
-    },
+    write: (id) => this.#write(id, true),
     append: async (id) => {
       const { ledger } = this.#environment
       // A host that has not reached a seed is not ready, and its calls wait.
@@ -209,17 +236,27 @@ export class Application {
       ? this.#environment.ledger.count('true: gap of the only seed')
       : this.#environment.ledger.violate('no-gap', `${this.label} gets a gap from ${member}`)
 
+  async #write(key: string, value: true | Uint8Array): Promise<void> {
+    const { ledger } = this.#environment
+    await this.#timed(
+      'call',
+      'kv.update',
+      this.node.kv.update(key, register, (held) => held.set(value)),
+    )
+    ledger.writes.set(key, { writer: this.label, atMs: ledger.now })
+  }
+
   #subscribe(topic: string): Promise<unknown> {
-    const subscribed = this.node.topic(topic).subscribe((id) => this.#received.add(id), { onGap: this.#onGap })
+    const subscribed = this.wholeNode!.topic(topic).subscribe((id) => this.#received.add(id), { onGap: this.#onGap })
     return this.#timed('call', 'subscribe', subscribed)
   }
 
-  /** Every process that is serving at the time of the call, and still is a moment after it, must have the message. */
+  /** Every node that is serving at the time of the call, and still is a moment after it, must have the message. */
   async #sendToAll(what: string, id: string, sent: Promise<unknown>): Promise<void> {
     const { ledger, serving } = this.#environment
     const skipped = serving().find((each) => each.#isOnlySeed && !this.knows(each))
     if (skipped) skipped.#skippedBy.add(this.node.name)
-    const receivers = serving().filter((each) => each !== this && each !== skipped)
+    const receivers = serving().filter((each) => each.wholeNode && each !== this && each !== skipped)
     await this.#timed('call', what, sent)
     for (const receiver of receivers)
       receiver.#process.options.system.arm(limitsMs.call, () => {

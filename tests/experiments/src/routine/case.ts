@@ -17,11 +17,20 @@ const restartKinds = ['crash and restart', 'repeated crashes', 'quick deploy'] a
 /** One seed in this many keeps its basic case. They include those of `failedSeeds` that were found with one. */
 const BASIC_EVERY = 9
 
-export type Step = (typeof stepKinds | typeof restartKinds)[number] | 'idle for ten minutes'
+export type Step =
+  | (typeof stepKinds | typeof restartKinds)[number]
+  | 'idle for ten minutes'
+  | 'bulk job'
+  | 'move'
+  | 'crash and move'
+
+export type MemberKind = 'node' | 'composed' | 'composed without messaging'
 
 export interface RoutineCase {
   readonly seed: number
   readonly size: number
+  /** Successive processes cycle through these. */
+  readonly kinds: readonly MemberKind[]
   readonly seedKind: (typeof seedKinds)[number] | 'static with one seed'
   /** The `name` option is omitted, the same for all processes of a host, or different for each process. */
   readonly names: 'default' | 'fixed' | 'unique'
@@ -34,7 +43,7 @@ export interface RoutineCase {
   readonly steps: readonly Step[]
 }
 
-const picker =
+export const picker =
   (random: () => number) =>
   <Item>(items: readonly Item[]): Item =>
     items[Math.floor(random() * items.length)]!
@@ -64,6 +73,7 @@ function drawBasicCase(seed: number): RoutineCase {
   return {
     seed,
     size,
+    kinds: ['node'],
     seedKind: oneOf(seedKinds),
     names: 'unique',
     replication: 'direct',

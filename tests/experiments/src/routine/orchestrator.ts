@@ -1,9 +1,10 @@
 /** Starts and stops the processes of the service, and keeps its seeds up to date. */
-import type { HearsayNode, NodeOptions } from '@hearsay/node'
+import type { NodeOptions } from '@hearsay/node'
 import { Host, LoadBalancer, type World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { Application, type Environment } from './application.ts'
 import type { RoutineCase } from './case.ts'
+import type { ClusterMember } from './composed-member.ts'
 import type { Ledger } from './ledger.ts'
 
 const DNS_NAME = 'members.internal'
@@ -22,6 +23,8 @@ export class Orchestrator implements Environment {
   readonly #world: World
   readonly #case: RoutineCase
   readonly #network: MemoryNetwork
+  /** The name that the processes of a host take over from another host. */
+  readonly #movedNames = new Map<Host, string>()
   #hostCount = 0
 
   constructor(world: World, each: RoutineCase, ledger: Ledger) {
@@ -51,7 +54,11 @@ export class Orchestrator implements Environment {
   }
 
   get replication(): RoutineCase['replication'] {
-    return this.#case.replication
+    return this.hasMessaging ? this.#case.replication : 'gossip'
+  }
+
+  get hasMessaging(): boolean {
+    return !this.#case.kinds.includes('composed without messaging')
   }
 
   get hasStaticSeeds(): boolean {
@@ -72,8 +79,17 @@ export class Orchestrator implements Environment {
     return host
   }
 
-  async start(host: Host, isJob = false, onCreated?: (node: HearsayNode) => void): Promise<Application> {
-    const application = new Application(`p${this.#applications.length}`, host, this)
+  /** Returns a new host whose processes have the name of this replica. */
+  newHostFor({ node }: Application): Host {
+    const host = this.newHost()
+    this.#movedNames.set(host, node.name)
+    return host
+  }
+
+  async start(host: Host, isJob = false, onCreated?: (node: ClusterMember) => void): Promise<Application> {
+    const { kinds, names, replication, hasDataDir } = this.#case
+    const index = this.#applications.length
+    const application = new Application(`p${index}`, kinds[index % kinds.length]!, host, this)
     this.#applications.push(application)
     if (!isJob) this.#replicas.add(application)
     const stale = this.#case.seedKind === 'dns with stale addresses' ? STALE : []
@@ -81,9 +97,10 @@ export class Orchestrator implements Environment {
       DNS_NAME,
       [...stale, ...this.#addresses()].map((address) => address.split(':')[0]!),
     )
-    const { names, replication, hasDataDir } = this.#case
-    const naming = { default: {}, fixed: { name: `at-${host.address}` }, unique: { name: application.label } }[names]
-    const options = { ...naming, replication, join: this.#seeds(), dataDir: hasDataDir ? '/data' : undefined }
+    const name =
+      this.#movedNames.get(host) ??
+      { default: undefined, fixed: `at-${host.address}`, unique: application.label }[names]
+    const options = { name, replication, join: this.#seeds(), dataDir: hasDataDir ? '/data' : undefined }
     await application.start(options, isJob, onCreated)
     return application
   }
@@ -92,7 +109,9 @@ export class Orchestrator implements Environment {
   get hasAbandonedEntry(): boolean {
     const replicas = [...this.#replicas]
     const hasSuccessor = (crashed: Application): boolean =>
-      this.#case.names !== 'unique' && replicas.findLast(({ host }) => host === crashed.host) !== crashed
+      replicas.findLast(({ host, node }) =>
+        this.#case.names === 'default' ? host === crashed.host : node.name === crashed.node.name,
+      ) !== crashed
     return !this.#crashed().every(hasSuccessor)
   }
 

@@ -1,6 +1,7 @@
 /** The invariants of the ring after a restart. */
-import type { HearsayNode } from '@hearsay/node'
+
 import type { Application } from './application.ts'
+import type { ClusterMember } from './composed-member.ts'
 import type { Ledger } from './ledger.ts'
 
 /** Time from the join of a restarted process within which ring requests succeed. */
@@ -19,7 +20,7 @@ export class Failover {
   }
 
   /** The only seed starts alone, and joins when another member finds it. */
-  watch(restarted: HearsayNode): void {
+  watch(restarted: ClusterMember): void {
     const onMember = (): void => {
       if (!this.#survivors.some(({ node }) => restarted.member(node.name))) return
       restarted.off('member', onMember)

@@ -68,7 +68,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     for (let count = 0; count < times; count++) {
       crash(replica)
       await sleep(1000 * random())
-      const failover = new Failover(ledger, serving())
+      const failover = new Failover(ledger, service.hasMessaging ? serving() : [])
       replica = await service.start(replica.host, false, (node) => failover.watch(node))
       await admit()
       await failover.finished()
@@ -125,6 +125,28 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       for (const kind of ['publish', 'broadcast', 'write'] as const) await job.call(kind)
       await job.stop()
     },
+    async 'bulk job'() {
+      const job = await service.start(service.newHost(), true)
+      await sleep(3000 * random())
+      await job.writeInBulk()
+      await job.stop()
+      // The next step may crash the only member that has received them.
+      for (const replica of serving()) replica.rest()
+      await afterReplication()
+      await admit()
+    },
+    move() {
+      const replica = anyReplica()
+      return restart(replica, () => add(service.newHostFor(replica)))
+    },
+    /** The name returns before the verdict, soon after it, or after a node's `deadNodeReclaimMs`. */
+    async 'crash and move'() {
+      await afterCrashes('suspect', 'dead')
+      const crashed = anyReplica()
+      crash(crashed)
+      await sleep(1.5 * DETECTION_MS * random())
+      await add(service.newHostFor(crashed))
+    },
     async crash() {
       // Without a prompt restart on the same port, a member that is still listed as dead delays the next verdict.
       await afterCrashes('suspect', 'dead')
@@ -152,22 +174,33 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       node.kv.get(key, register) || ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS) ? [] : [key],
     )
 
-  function checkReplica({ label, node }: Application): void {
-    const expected = serving()
-      .map((each) => each.node.name)
-      .sort()
-      .join()
+  async function afterReplication(): Promise<void> {
+    await sleep(2 * REPLICATION_MS)
+    // Gossip is best effort, and is also spent on dead names. A push/pull brings what it has missed.
+    if (service.replication === 'gossip' && serving().some((replica) => lackingWrites(replica).length > 0)) {
+      ledger.count('waits for a push/pull')
+      await sleep(2 * PUSH_PULL_MS)
+    }
+  }
+
+  function checkReplica({ label, node, wholeNode }: Application): void {
     const views = {
       members: node.members().flatMap((each) => (each.status === 'alive' ? [each.name] : [])),
-      presence: [...node.presence('online').list().keys()],
+      ...(wholeNode && { presence: [...wholeNode.presence('online').list().keys()] }),
       ring: node
         .ring('workers')
         .view({ followsMembership: true })
         .instances.flatMap((each) => (each.isHeartbeatHealthy ? [each.id] : [])),
     }
-    for (const [view, names] of Object.entries(views))
+    for (const [view, names] of Object.entries(views)) {
+      const expected = serving()
+        .filter((each) => view !== 'presence' || each.wholeNode)
+        .map((each) => each.node.name)
+        .sort()
+        .join()
       if (names.sort().join() !== expected)
         ledger.violate('converges', `the ${view} of ${label}: ${names}, not ${expected}`)
+    }
     for (const key of lackingWrites({ node })) ledger.violate('no-loss', `${label} lacks the write ${key}`)
   }
 
@@ -186,12 +219,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     await sleep(3000 * random())
     await Promise.all(serving().map((replica) => replica.finishCalls()))
     await afterCrashes('suspect')
-    await sleep(2 * REPLICATION_MS)
-    // Gossip is best effort, and is also spent on dead names. A push/pull brings what it has missed.
-    if (each.replication === 'gossip' && serving().some((replica) => lackingWrites(replica).length > 0)) {
-      ledger.count('waits for a push/pull')
-      await sleep(2 * PUSH_PULL_MS)
-    }
+    await afterReplication()
     serving().forEach(checkReplica)
     checkRings()
     ledger.trace('FULL STOP')
@@ -208,7 +236,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   ledger.count(`members: ${String(each.size).padStart(2)}`)
   ledger.count(`seeds: ${each.seedKind}`)
   ledger.count(`names: ${each.names}`)
-  ledger.count(`replication: ${each.replication}`)
+  ledger.count(`replication: ${service.replication}`)
   const { violations, lines, counts } = ledger
   const digest = createHash('sha256')
     .update(JSON.stringify([lines, counts]))

@@ -51,6 +51,9 @@ const samples = [
   'ticks --from 5 --seeds 1',
   'outages --from 40 --seeds 6',
   'routine --seeds 12',
+  'routine --composed --from 6 --seeds 5',
+  // A bulk job without messaging, whose writes only the handover saves.
+  'routine --composed --seed 16',
   'sharding --seeds 2',
   'durability --seeds 3',
   'clocks --from 8 --seeds 2',
