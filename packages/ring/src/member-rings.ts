@@ -45,9 +45,11 @@ type RequestOwner = (
 
 /** Options of {@link MemberRings}. */
 export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | 'logger'> {
-  /** A `Memberlist` from `@hearsay/membership`, started or not. */
+  /** A `Memberlist` from `@hearsay/membership` that has not been started. */
   readonly memberlist: WatchDeathsOptions['memberlist'] & {
     readonly address: string
+    /** @internal */
+    readonly phase: string
     /** @internal */
     storeSupport(): { readonly isDskitTransport: boolean; isWildcard(address: string): boolean }
   }
@@ -90,7 +92,7 @@ const checks: Checks<MemberRingsOptions> = {
 /**
  * Creates a member's rings with the defaults of `node.ring`. An instance has the member's name and address, is skipped
  * as soon as its member is declared dead, and is forgotten after ten heartbeat timeouts. Create one for each
- * memberlist, in place of `watchDeaths`, and before `memberlist.join()`, so that the store keeps the seeds' rings.
+ * memberlist, in place of `watchDeaths`, and before `memberlist.start()`, so that the store keeps the seeds' rings.
  */
 export class MemberRings {
   readonly #options: MemberRingsOptions
@@ -108,6 +110,11 @@ export class MemberRings {
   constructor(options: MemberRingsOptions) {
     assertOptions(options, checks, invalidOptions())
     const { memberlist, store, messaging, logger, system, node } = options
+    if (memberlist.phase !== 'new')
+      throw new RingError(
+        'OPTION_INVALID',
+        'the memberlist has already been started. Create MemberRings before memberlist.start().',
+      )
     this.#options = options
     this.#store = node?.ringStore ?? store
     this.#isExternal = this.#store !== store

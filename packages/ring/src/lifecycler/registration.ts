@@ -10,7 +10,7 @@ import {
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
-import { type Deferred, deferred, detached, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
+import { codeOf, type Deferred, deferred, detached, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -302,7 +302,7 @@ export class Registration {
         const [code, message] =
           effect.during === 'join'
             ? (['JOIN_FAILED', `could not join ${key}${joinAdvice(effect.cause)}`] as const)
-            : (['LEAVE_FAILED', `could not be removed from ${key}`] as const)
+            : (['LEAVE_FAILED', `could not be removed from ${key}${leaveAdvice(effect.cause)}`] as const)
         this.#end(this.#idConflict ?? new RingError(code, `${instance.id} ${message}`, { cause: effect.cause }))
         break
       }
@@ -441,3 +441,6 @@ export function handledDeferred(): Deferred {
   droppable(result.promise)
   return result
 }
+
+const leaveAdvice = (cause: unknown): string =>
+  codeOf(cause) === 'STOPPED' ? '. Leave the ring before its member leaves the cluster or closes the store.' : ''

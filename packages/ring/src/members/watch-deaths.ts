@@ -111,7 +111,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   if (watched.has(memberlist))
     throw new RingError(
       'OPTION_INVALID',
-      `memberlist: ${memberlist.name} is already watched. Call watchDeaths() once, and pass its result to every ring as deaths.`,
+      `memberlist: ${memberlist.name} is already watched. Call watchDeaths() once, and pass its result to every ring as deaths. Or create one MemberRings instead.`,
     )
   const system = (options.system ?? nodeSystem) as RingSystem
   const logger = ringLoggerOf(options)
