@@ -126,8 +126,21 @@ describe('replicate', () => {
     await expect(replication.ready()).rejects.toThrow(/Await memberlist.start\(\)/)
     await memberlist.start()
     expect(() => replicate(parts().store, options)).toThrow(/before memberlist.start\(\)/)
+    expect(() => new MemberRings({ memberlist, store })).toThrow(/before memberlist.start\(\)/)
     store.close()
     await expect(replication.leave()).rejects.toThrow(/before you close/)
+  })
+
+  it('keeps messages and handlers in order, and reports a failed notification', async () => {
+    const { start, node, warnings } = cluster()
+    const a = await start('a')
+    await using b = await node(a.seeds)
+    const seen: unknown[] = []
+    a.memberlist.on('message', ({ data }) => seen.push(data))
+    a.messaging!.handle('note', (body) => encodeBody(seen.push(decodeBody(body))))
+    await b.notify('a', 'missing', 0)
+    await Promise.all([b.send('a', 1), b.notify('a', 'note', 2), b.send('a', 3), b.request('a', 'note', 4)])
+    expect([seen, warnings]).toEqual([[1, 2, 3, 4], ['HEARSAY_HANDLER_FAILED']])
   })
 
   it('lets a handler await leave()', async () => {

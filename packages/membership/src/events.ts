@@ -19,6 +19,8 @@ import { nameInUse } from './self-diagnostics.ts'
 /** A received user message. The payload is a copy that the listener may keep. */
 export interface Message extends MessageSource {
   readonly payload: Uint8Array
+  /** The bytes or plain data that were sent, if the message arrived through `@hearsay/messaging`. */
+  readonly data?: unknown
 }
 
 /** The listener argument for each event type. */

@@ -29,7 +29,8 @@ export interface MembershipPort extends HandoverMembers {
     readonly maxStateBytes: number | undefined
     startedAtMs(incarnation: number): number | undefined
   }
-  use(delegate: KvDelegate & { ownsMessage(payload: Uint8Array): boolean }): unknown
+  use(delegate: KvDelegate & { ownsMessage(payload: Uint8Array): boolean; onPing?(member: Member): void }): unknown
+  skipSilentSeeds(): void
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
   members(): readonly Member[]
   joinLast(signal: AbortSignal): Promise<void>

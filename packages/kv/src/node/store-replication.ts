@@ -5,6 +5,7 @@ import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { MemberEvent, MembershipPort, MessagingPort, StoreConnections } from './ports.ts'
+import { ProbedMembers } from './probed-members.ts'
 import { isStorePair } from './shared-channel.ts'
 import { StoreHandover } from './store-handover.ts'
 
@@ -69,6 +70,7 @@ export class StoreReplication implements Replication {
   readonly #settings: Settings
   readonly #connections: StoreConnections | undefined
   readonly #support: ReturnType<MembershipPort['storeSupport']>
+  readonly #probed = new ProbedMembers()
   #leaving: Promise<void> | undefined
 
   constructor(store: KvStore, settings: Settings) {
@@ -82,6 +84,7 @@ export class StoreReplication implements Replication {
       memberlist.use({
         ...delegate,
         ownsMessage: isStorePair,
+        ...(!messaging && { onPing: ({ name }) => this.#probed.answered(name) }),
         attach: (host) => {
           // Encryption keys may have been added since this constructor ran.
           store.useLimits(memberlist.storeSupport())
@@ -90,6 +93,7 @@ export class StoreReplication implements Replication {
       })
       memberlist.on('member', (event) => this.#memberChanged(delegate, event))
     }
+    if (!node) memberlist.skipSilentSeeds()
     store.useLimits(this.#support)
     this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly)
     if (this.#connections) store.useClusterClock(this.#connections.clocks)
@@ -164,7 +168,7 @@ export class StoreReplication implements Replication {
     await shutdown?.afterLeaveMessage(limit, flushLimit)
     await handover?.finish()
     if (!store.isSaved && store.logger)
-      handover?.reportLoss(store.logger, (member) => this.#connections?.isReplaced(member) ?? false)
+      handover?.reportLoss(store.logger, (member) => (this.#connections ?? this.#probed).isReplaced(member))
   }
 
   #memberChanged(delegate: Required<KvDelegate>, { type, member }: MemberEvent): void {
@@ -172,7 +176,9 @@ export class StoreReplication implements Replication {
     delegate.peersChanged()
     const startMs = this.#support.startedAtMs(member.incarnation)
     this.#store.replicator?.departures.memberChanged(type, member.name, startMs)
-    if (type === 'join' && !member.isSelf) this.#store.peerStarted(startMs ?? Number.POSITIVE_INFINITY)
+    if (type !== 'join' || member.isSelf) return
+    this.#probed.joined()
+    this.#store.peerStarted(startMs ?? Number.POSITIVE_INFINITY)
   }
 
   get #isClosed(): boolean {

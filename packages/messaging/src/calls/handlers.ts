@@ -346,7 +346,11 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
 
   #checked(call: Call, answer: Body): Outcome {
     if (!(answer?.bytes instanceof Uint8Array))
-      return this.#refuse(call, 'HANDLER_FAILED', `the handler must return a format and bytes, not ${shown(answer)}`)
+      return this.#refuse(
+        call,
+        'HANDLER_FAILED',
+        `the handler must return a format and bytes, not ${shown(answer)}. Return encodeBody(answer).`,
+      )
     if (answer.bytes.length > MAX_BODY_BYTES) return this.#refuse(call, 'TOO_LARGE', tooLong(answer.bytes))
     this.#measure(call, false)
     return answer

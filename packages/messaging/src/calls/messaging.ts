@@ -134,17 +134,22 @@ export class Messaging {
         this.#hasAnswered = true
         this.#input({ kind: 'answer', session, frame: this.#copyIfQueued(frame) })
       },
-      failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
-      overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
+      failed: (failure) => this.#guard(() => this.#optionsWith('onHandlerFailed').onHandlerFailed?.(failure)),
+      overloaded: (calls) => this.#guard(() => this.#optionsWith('onOverloaded').onOverloaded?.(calls)),
       finished: () => this.#receiver.resume(),
       refusesRequests: () => this.drain.refusesRequests,
       ownsKey: (key) => this.#guard(() => this.ownsKey(key)) === true,
     })
     this.#handlers = handlers
     this.#receiver = new Receiver({
-      ...{ name, options, handlers, counters, system },
+      ...{ name, handlers, counters, system },
       guard: (call) => this.#guard(call),
-      deliver: (messages) => (options.onMessages ? options.onMessages(messages) : this.#store?.deliver?.(messages)),
+      options: {
+        acceptsMessages: () => options.acceptsMessages?.() ?? true,
+        onMessages: (messages) => this.#optionsWith('onMessages').onMessages?.(messages),
+        onGap: (member) => this.#optionsWith('onGap').onGap?.(member),
+        onStalled: (consumer) => this.#optionsWith('onStalled').onStalled?.(consumer),
+      },
       setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
@@ -182,7 +187,8 @@ export class Messaging {
       isConnected: (member) => this.isConnected(member),
       isDirect: (member) => this.#machine.isDirect(member),
       hasSessions: (member) => this.hasSessions(member),
-      onLinkChange: (link, isBroken) => this.#guard(() => options.onLinkChange?.(link, isBroken)),
+      onLinkChange: (link, isBroken) =>
+        this.#guard(() => this.#optionsWith('onLinkChange').onLinkChange?.(link, isBroken)),
     })
   }
 
@@ -650,7 +656,8 @@ export class Messaging {
   }
 
   readonly #flush = (): void => {
-    if (this.#options.isBehind ? this.#guard(() => this.#options.isBehind?.()) === true : this.#store?.isBehind?.()) {
+    const options = this.#optionsWith('isBehind')
+    if (options.isBehind && this.#guard(() => options.isBehind?.()) === true) {
       this.#behindSinceMs ??= this.#system.now()
       if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
     }
@@ -785,7 +792,7 @@ export class Messaging {
       case 'test-path':
         return this.#streams.router.stalled(effect.member)
       case 'reconnected':
-        return this.#guard(() => this.#options.onReconnected?.(effect.member, effect.silentMs))
+        return this.#guard(() => this.#optionsWith('onReconnected').onReconnected?.(effect.member, effect.silentMs))
       case 'process-replaced':
         return this.#guard(() => this.#options.onProcessReplaced?.(effect.member, effect.previous))
       case 'declared-dead':
@@ -847,6 +854,12 @@ export class Messaging {
     // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued
     // reply to a ping.
     if (wantsAck) this.#input({ kind: 'flush' })
+  }
+
+  /** Returns the application's options if they have this callback, and otherwise the defaults of `replicate`. */
+  #optionsWith(callback: keyof MessagingOptions): MessagingOptions {
+    const defaults = this.#store?.defaults
+    return defaults === undefined || this.#options[callback] ? this.#options : defaults
   }
 
   /** Runs an application callback, whose exceptions must not close the connection or crash the process. */

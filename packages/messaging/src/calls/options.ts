@@ -94,10 +94,8 @@ export interface StorePort {
   /** Receives data from another member's store. The bytes are valid only during the call. */
   receive(bytes: Uint8Array, member: string): void
   connected?(member: string): void
-  /** The default of the `onMessages` option. */
-  deliver?(messages: ReceivedMessages): void
-  /** The default of the `isBehind` option. */
-  isBehind?(): boolean
+  /** Callbacks that stand in for those that the application has not set. */
+  readonly defaults?: MessagingOptions
 }
 
 /** The interface through which messaging uses the clock monitor. */

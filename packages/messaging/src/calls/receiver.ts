@@ -19,13 +19,12 @@ export interface Source {
 
 export interface ReceiverHost<S extends Source> {
   readonly name: string
-  readonly options: MessagingOptions
+  readonly options: Pick<MessagingOptions, 'acceptsMessages' | 'onMessages' | 'onGap' | 'onStalled'>
   readonly handlers: Handlers<S>
   readonly counters: Counters
   readonly system: MessagingSystem
   /** Runs an application callback and catches its errors, so that they cannot close a connection. */
   guard<T>(call: () => T): T | undefined
-  deliver(messages: ReceivedMessages): void
   setFlow(member: string, flow: Flow): void
   /** Whether any member is applying backpressure to this one. */
   isPaused(): boolean
@@ -139,7 +138,7 @@ export class Receiver<S extends Source> {
     const { member, address } = source
     if (frame.kind === 'messages') {
       if (!this.#isClosed && guard(() => options.acceptsMessages?.()) === false) return false
-      guard(() => this.#host.deliver(new ReceivedMessages(member, address, frame)))
+      guard(() => options.onMessages?.(new ReceivedMessages(member, address, frame)))
     } else if (frame.kind === 'request') {
       if (frame.id === 0) return handlers.notify(member, frame, source.sender)
       handlers.answer(source as S, frame)

@@ -1,6 +1,7 @@
 /** The exported `Messaging`: the calls, and the hooks through which a composed member's store and rings use them. */
 import type { Memberlist } from '@hearsay/membership'
 import type { RequestOptions } from '../calls/call-types.ts'
+import type { Answering, RequestHandler } from '../calls/handlers.ts'
 import { Messaging as MessagingCalls } from '../calls/messaging.ts'
 import type { MessagingOptions, StorePort } from '../calls/options.ts'
 import { OutgoingCall } from '../calls/request-tracing.ts'
@@ -8,10 +9,10 @@ import { ClockMonitor } from '../clocks/clock-monitor.ts'
 import type { MessagingHost } from '../sessions/host.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
 import type { RingKey } from '../wire/frames.ts'
-import { deliverToListeners, isBehind } from './node-message.ts'
+import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
-import { type RequestOwner, unlessSuspect, withRingKey } from './ring-requests.ts'
+import { assertStillOwner, type RequestOwner, unlessSuspect, withRingKey } from './ring-requests.ts'
 import { Shutdown } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
 
@@ -19,11 +20,22 @@ import { type StoreConnections, storeConnections } from './store-peers.ts'
 export class Messaging extends MessagingCalls {
   readonly #host: MessagingHost
   readonly #hasOnStore: boolean
+  #hasStore = false
 
   constructor(host: MessagingHost, options: MessagingOptions = {}) {
     super(host, options)
     this.#host = host
     this.#hasOnStore = options.onStore !== undefined
+  }
+
+  /** Registers the handler for a request name. Returns a function that removes it. */
+  override handle(name: string, handler: RequestHandler): () => void {
+    if (typeof handler !== 'function') return super.handle(name, handler)
+    const inOrder = afterMessages(this.#host as Memberlist, (body, context) => {
+      assertStillOwner(this, context as Answering)
+      return handler(body, context)
+    })
+    return super.handle(name, (body, context) => (this.#hasStore ? inOrder : handler)(body, context))
   }
 
   /** @internal Returns the reason why `replicate` cannot use this object with a memberlist, if there is one. */
@@ -39,14 +51,19 @@ export class Messaging extends MessagingCalls {
     const { system, logger } = memberlist.storeSupport()
     const parts = { memberlist, messaging: this, system, logger }
     const replacements = new Replacements(memberlist, this)
+    const reports = new Reports(memberlist, system, logger)
+    this.#hasStore = true
     this.attachStore({
       receive,
       isGossipOnly,
       connected: (member) => replacements.connected(member),
-      deliver: (messages) => deliverToListeners(memberlist, this, messages),
-      isBehind: () => isBehind(memberlist),
+      defaults: {
+        ...reports.callbacks(),
+        onMessages: (messages) => deliverToListeners(memberlist, this, messages),
+        isBehind: () => isBehind(memberlist),
+      },
     })
-    const shutdown = new Shutdown({ ...parts, reports: new Reports(memberlist, system, logger) })
+    const shutdown = new Shutdown({ ...parts, reports })
     return storeConnections({ ...parts, clocks: new ClockMonitor(parts), replacements, shutdown })
   }
 

@@ -73,7 +73,7 @@ export class NodeListeners {
 
   #message(message: Message | NodeMessage): NodeMessage {
     // Only a message that arrived over a connection has `data` already.
-    return 'data' in message ? message : { ...message, data: message.payload }
+    return 'data' in message ? (message as NodeMessage) : { ...message, data: message.payload }
   }
 
   /** Returns an iterator over future messages, which ends when the signal aborts or the node closes. */

@@ -1,7 +1,9 @@
 /** Passes the messages that arrive over connections to a memberlist's listeners. */
 
 import type { Memberlist } from '@hearsay/membership'
+import { detached } from '@hearsay/runtime/internal'
 import type { NodeMessage } from '../calls/call-types.ts'
+import type { RequestHandler } from '../calls/handlers.ts'
 import type { Messaging } from '../calls/messaging.ts'
 import { decodeBodyAt } from '../wire/bodies.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
@@ -65,3 +67,11 @@ export function deliverToListeners(memberlist: Memberlist, messaging: Messaging,
 }
 
 export const isBehind = (memberlist: Memberlist): boolean => memberlist.pendingMessageBytes > MAX_UNDELIVERED_BYTES
+
+/** Wraps a handler, so that it runs after the earlier messages that are still queued for the listeners. */
+export const afterMessages =
+  (memberlist: Memberlist, run: RequestHandler): RequestHandler =>
+  (body, context) =>
+    memberlist.hasPendingEvents
+      ? new Promise((resolve) => memberlist.inTurn(() => resolve(detached(async () => run(body, context)))))
+      : run(body, context)

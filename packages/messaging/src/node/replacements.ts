@@ -1,21 +1,29 @@
 /**
  * Decides which unreachable members a stopping member warns about. A member counts as replaced if this one has
  * connected to a new process since it lost its connection to that member, as it does after a crash but not while it is
- * cut off.
+ * cut off. For a hearsay member without messaging, an answered probe stands in for the connection.
  */
 import type { Memberlist } from '@hearsay/membership'
+import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import { remember } from './departures.ts'
 
 export class Replacements {
   readonly #messaging: Messaging
   readonly #runs = new Map<string, string | undefined>()
+  readonly #runsHearsay = new Map<string, boolean>()
   /** The members that have joined or had a connection since the first connection to the newest process. */
   #current = new Map<string, true>()
 
   constructor(memberlist: Memberlist, messaging: Messaging) {
     this.#messaging = messaging
-    memberlist.on('member', ({ type, member: { name, address } }) => {
+    memberlist.use({
+      onPing: ({ name }) => {
+        if (messaging.isMemberlistOnly(name) && this.#runsHearsay.get(name)) this.connected(name)
+      },
+    })
+    memberlist.on('member', ({ type, member: { name, address, incarnation } }) => {
+      remember(this.#runsHearsay, name, isClockIncarnation(incarnation))
       // Gossip about a process that crashed at its start may arrive after its successor has connected.
       const isSuccessor = (other: string): boolean => other !== name && memberlist.member(other)?.address === address
       if (type === 'join') remember(this.#current, name, true)
@@ -34,6 +42,7 @@ export class Replacements {
   }
 
   isReplaced(member: string): boolean {
-    return !this.#current.has(member) && !this.#messaging.isMemberlistOnly(member)
+    const isGo = this.#messaging.isMemberlistOnly(member) && !this.#runsHearsay.get(member)
+    return !this.#current.has(member) && !isGo
   }
 }

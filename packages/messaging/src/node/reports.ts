@@ -5,7 +5,7 @@ import { stackOf } from '@hearsay/runtime/internal'
 import type { GapEvent, RejoinEvent } from '../calls/call-types.ts'
 import type { HandlerFailure, UnfinishedCalls } from '../calls/handlers.ts'
 import type { Messaging } from '../calls/messaging.ts'
-import type { StalledConsumer } from '../calls/options.ts'
+import type { MessagingOptions, StalledConsumer } from '../calls/options.ts'
 import type { BrokenLink } from '../telemetry/metrics.ts'
 
 /** The events about delivery, by name. */
@@ -28,6 +28,26 @@ export class Reports {
     this.#memberlist = memberlist
     this.#logger = logger
     this.#log = new ThrottledLogger(clock, logger)
+  }
+
+  /** The callbacks through which `Messaging` reports its problems here. */
+  callbacks(): MessagingOptions {
+    return {
+      onReconnected: (member, silentMs) => this.reconnected(member, silentMs),
+      onLinkChange: (link, isBroken) => this.linkChanged(link, isBroken),
+      onStalled: (consumer) => this.stalled(consumer),
+      onOverloaded: (calls) => this.overloaded(calls),
+      onHandlerFailed: (failure) => this.handlerFailed(failure),
+      onGap: (member) =>
+        this.#log.warn(
+          `gap ${member}`,
+          'broadcasts from a member were lost; pass onGap to Messaging to resynchronize',
+          {
+            member,
+            code: 'HEARSAY_MESSAGES_LOST',
+          },
+        ),
+    }
   }
 
   on<Type extends keyof DeliveryEvents>(type: Type, listener: (event: DeliveryEvents[Type]) => void): void {

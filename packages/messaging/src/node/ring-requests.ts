@@ -1,6 +1,9 @@
 /** Requests to the owner of a key in a hash ring. */
+
+import { KeyMoved } from '../calls/call-errors.ts'
 import type { RequestOptions } from '../calls/call-types.ts'
-import type { RequestBody } from '../calls/handlers.ts'
+import type { Answering, RequestBody } from '../calls/handlers.ts'
+import type { Messaging } from '../calls/messaging.ts'
 import { MessagingError } from '../errors.ts'
 import type { MessagingHost } from '../sessions/host.ts'
 import { MAX_EXCLUDED_ZONES, type RingKey } from '../wire/frames.ts'
@@ -31,3 +34,8 @@ export const unlessSuspect =
     const message = `${member} is suspected of having failed, so the request was not sent`
     return Promise.reject(new MessagingError('UNREACHABLE', message))
   }
+
+/** The key was checked on arrival, but may have moved while the request waited for its turn or its schema. */
+export function assertStillOwner(messaging: Messaging, { ringKey }: Answering): void {
+  if (ringKey && !messaging.ownsKey(ringKey)) throw new KeyMoved('the key has moved to another member')
+}
