@@ -63,6 +63,7 @@ export {
   TaggedMembers,
   tagsInMeta,
 } from './node/member-tags.ts'
+export { isAlone, whileOthersListen } from './node/while-others-listen.ts'
 export { checkZone, zonePlace } from './node/zone-options.ts'
 export { noAnswer } from './seeds/join-seeds.ts'
 export type { MachineOptions } from './status/context.ts'

@@ -87,6 +87,7 @@ export { GoRandom, shardSeed } from './lookup/shuffle-shards.ts'
 export type { InstanceCounts } from './lookup/topology.ts'
 /** Failure detection for rings. */
 export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
+export { MemberRings, type MemberRingsOptions } from './node/member-rings.ts'
 export * from './node/ring.ts'
 export type { AskInstance, RequestTime } from './options/ask-instance.ts'
 export type {

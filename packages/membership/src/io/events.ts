@@ -19,6 +19,8 @@ import { RepeatedFailures } from './repeated-failures.ts'
 /** A received user message. The payload is a copy that the listener may keep. */
 export interface Message extends MessageSource {
   readonly payload: Uint8Array
+  /** The bytes or plain data that were sent, if the message arrived through `@hearsay/messaging`. */
+  readonly data?: unknown
 }
 
 /** The listener argument for each event type. */
@@ -160,6 +162,7 @@ export class EventListeners {
    * Delivers a user message. `payload` is borrowed: delegates must copy it to keep it, and listeners receive a copy.
    */
   message(payload: Uint8Array, source: MessageSource): void {
+    if (this.delegates.deliverToOwner(payload, source)) return
     this.delegates.message(payload, source)
     if (this.#listeners.message.all.length > 0)
       this.#emit(this.#listeners.message, { ...source, payload: payload.slice() }, payload.length)

@@ -34,6 +34,7 @@ import { resolveSeed, SharedLookups } from '../seeds/seeds.ts'
 import { isOfHost, ownEndpoints } from '../status/local-member.ts'
 import { AdvertisedAddress, NameConflictTracker } from './self-diagnostics.ts'
 import { declinedProblem, Isolation } from './split-diagnostics.ts'
+import { type StoreSupport, storeSupport } from './store-support.ts'
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
 const DEFAULT_META_TIMEOUT_MS = 10_000
@@ -82,6 +83,8 @@ export class Memberlist {
   #ownsTransport = false
   #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
   #resumedAtMs = Number.NEGATIVE_INFINITY
+  #areEnoughSeeds: SilentAddresses['areEnough'] | undefined
+  #hasMetNameHolder = false
   #starting: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
@@ -121,7 +124,7 @@ export class Memberlist {
     })
   }
 
-  /** Adds a delegate: `memberlist.use(kv.delegate())`. Throws `ALREADY_STARTED` after `start`. */
+  /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */
   use(delegate: Delegate): this {
     if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
     this.#listeners.delegates.add(assertDelegate(delegate))
@@ -138,6 +141,22 @@ export class Memberlist {
     if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
     this.#starting = this.#start()
     return this.#starting
+  }
+
+  /** @internal */
+  get phase(): 'new' | 'starting' | 'running' | 'closed' {
+    if (this.#closing) return 'closed'
+    return this.#machine ? 'running' : this.#starting ? 'starting' : 'new'
+  }
+
+  /** @internal */
+  storeSupport(): StoreSupport {
+    return storeSupport(this.#settings)
+  }
+
+  /** @internal Whether this member has not joined, because another live member has its name. */
+  get isNameInUse(): boolean {
+    return this.#hasMetNameHolder && !this.hasJoined
   }
 
   /** @internal Probes the named members immediately, and suspects those that do not respond. */
@@ -280,8 +299,13 @@ export class Memberlist {
   ): Promise<JoinResult> {
     return this.#call(() => {
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
-      return this.#join(seedList(seeds), options.signal, purpose, options.areEnough)
+      return this.#join(seedList(seeds), options.signal, purpose, options.areEnough ?? this.#areEnoughSeeds)
     })
+  }
+
+  /** @internal Lets a successful `join` end without the addresses that accept no connection, such as stale ones. */
+  skipSilentSeeds(): void {
+    this.#areEnoughSeeds = (outcomes) => outcomes.some(({ ok }) => ok) || (this.hasJoined && this.members().length > 1)
   }
 
   /** @internal Tries the seeds once more if this member has lost all of them, or all its peers. */
@@ -358,6 +382,7 @@ export class Memberlist {
       // Peers silently drop an empty or oversized stream message, so both are rejected here.
       if (reliable && own.length === 0) throw new MemberlistError('EMPTY', 'cannot send an empty message')
       if (reliable) payloadWithin(own, MAX_STREAM_USER_BYTES)
+      this.#assertUnclaimed(own)
       const { result, reason } = await this.#calls.ask({ kind: 'send', to: name, payload: own, reliable }, signal)
       if (result === 'sent') return
       const codes = { 'unknown-member': 'UNKNOWN_MEMBER', 'too-large': 'TOO_LARGE', failed: 'SEND_FAILED' } as const
@@ -407,6 +432,7 @@ export class Memberlist {
   broadcast(key: string, payload: Uint8Array): void {
     this.#running()
     const own = payloadWithin(payload, MAX_STREAM_USER_BYTES).slice()
+    this.#assertUnclaimed(own)
     const onFinished = (end: BroadcastEnd): void => {
       if (end === 'pruned') this.#counters.drops.add('broadcast-queue-full')
     }
@@ -643,7 +669,18 @@ export class Memberlist {
     this.#running()
     if (this.#advertised?.isOutOfReachFrom(address))
       return { address, ok: false, reason: `${address} was not contacted: ${this.#advertised.loopbackProblem}` }
-    return (await this.#calls.ask({ kind: 'join', addresses: [address], purpose }, signal)).seeds[0]!
+    const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address], purpose }, signal)).seeds[0]!
+    this.#hasMetNameHolder ||= !outcome.ok && outcome.nameHolder !== undefined
+    return outcome
+  }
+
+  /** Rejects a payload that the receivers would take for a change of the store. */
+  #assertUnclaimed(payload: Uint8Array): void {
+    if (this.#listeners.delegates.ownerOf(payload))
+      throw new MemberlistError(
+        'INVALID_ARGUMENT',
+        'the payload is also a valid key-value store update, so receivers would merge it. Prefix it with an extra byte.',
+      )
   }
 
   #retryAddresses(addresses: readonly string[]): readonly string[] {

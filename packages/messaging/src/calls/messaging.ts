@@ -34,7 +34,7 @@ import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls }
 import { LocalTurns } from './local-turns.ts'
 import { type GroupKind, MessageBatcher } from './message-batcher.ts'
 import { MessageCall } from './message-call.ts'
-import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
+import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
 import { isReleased, RetainedCalls } from './retained-calls.ts'
@@ -91,6 +91,7 @@ export class Messaging {
   #isPerforming = false
   #topics: TopicsPort | undefined
   #clocks: ClocksPort | undefined
+  #store: StorePort | undefined
   #isFlushScheduled = false
   #behindSinceMs: number | undefined
   #hasAnswered = false
@@ -133,16 +134,22 @@ export class Messaging {
         this.#hasAnswered = true
         this.#input({ kind: 'answer', session, frame: this.#copyIfQueued(frame) })
       },
-      failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
-      overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
+      failed: (failure) => this.#guard(() => this.#optionsWith('onHandlerFailed').onHandlerFailed?.(failure)),
+      overloaded: (calls) => this.#guard(() => this.#optionsWith('onOverloaded').onOverloaded?.(calls)),
       finished: () => this.#receiver.resume(),
       refusesRequests: () => this.drain.refusesRequests,
       ownsKey: (key) => this.#guard(() => this.ownsKey(key)) === true,
     })
     this.#handlers = handlers
     this.#receiver = new Receiver({
-      ...{ name, options, handlers, counters, system },
+      ...{ name, handlers, counters, system },
       guard: (call) => this.#guard(call),
+      options: {
+        acceptsMessages: () => options.acceptsMessages?.() ?? true,
+        onMessages: (messages) => this.#optionsWith('onMessages').onMessages?.(messages),
+        onGap: (member) => this.#optionsWith('onGap').onGap?.(member),
+        onStalled: (consumer) => this.#optionsWith('onStalled').onStalled?.(consumer),
+      },
       setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
@@ -170,7 +177,7 @@ export class Messaging {
     })
     this.#streams = new Streams({
       ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
-      lacksStore: options.onStore === undefined || options.isGossipOnly === true,
+      lacksStore: options.onStore === undefined,
       input: (input) => {
         this.#input(input as ConnectionsInput<Call>)
         if (input.kind === 'opened') this.#clocks?.opened(input.member, input.hasClocks ?? false)
@@ -180,7 +187,8 @@ export class Messaging {
       isConnected: (member) => this.isConnected(member),
       isDirect: (member) => this.#machine.isDirect(member),
       hasSessions: (member) => this.hasSessions(member),
-      onLinkChange: (link, isBroken) => this.#guard(() => options.onLinkChange?.(link, isBroken)),
+      onLinkChange: (link, isBroken) =>
+        this.#guard(() => this.#optionsWith('onLinkChange').onLinkChange?.(link, isBroken)),
     })
   }
 
@@ -280,6 +288,13 @@ export class Messaging {
   attachTopics(topics: TopicsPort): Counters {
     this.#topics = topics
     return this.#counters
+  }
+
+  /** @internal Routes store frames to `store`. Idle connections then stay open, which shows when a process ends. */
+  attachStore(store: StorePort): void {
+    this.#store = store
+    this.#machine.watchesProcesses = true
+    if (!store.isGossipOnly) this.#streams.offerStore()
   }
 
   /** Offers clock frames on later connections, and routes them to `clocks`. */
@@ -641,7 +656,8 @@ export class Messaging {
   }
 
   readonly #flush = (): void => {
-    if (this.#options.isBehind && this.#guard(() => this.#options.isBehind?.()) === true) {
+    const options = this.#optionsWith('isBehind')
+    if (options.isBehind && this.#guard(() => options.isBehind?.()) === true) {
       this.#behindSinceMs ??= this.#system.now()
       if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
     }
@@ -769,13 +785,14 @@ export class Messaging {
       case 'connected':
         if (effect.isConnected) this.#retained.reset(effect.member)
         this.#requests.sendWaiting(effect.member)
+        if (effect.isConnected) this.#store?.connected?.(effect.member)
         return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
       case 'flow-changed':
         return this.#receiver.resume()
       case 'test-path':
         return this.#streams.router.stalled(effect.member)
       case 'reconnected':
-        return this.#guard(() => this.#options.onReconnected?.(effect.member, effect.silentMs))
+        return this.#guard(() => this.#optionsWith('onReconnected').onReconnected?.(effect.member, effect.silentMs))
       case 'process-replaced':
         return this.#guard(() => this.#options.onProcessReplaced?.(effect.member, effect.previous))
       case 'declared-dead':
@@ -816,7 +833,7 @@ export class Messaging {
       if (frame.kind !== 'request' && frame.kind !== 'answer') this.#clock.invalidate()
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
       else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
-      else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, session.member))
+      else if (frame.kind === 'store') this.#guard(() => this.#receiveStoreFrame(frame.body, session.member))
       else {
         if (frame.kind === 'messages') this.#counters.messagesReceived += frame.count
         else if (frame.kind === 'request' && frame.name !== SYSTEM_REQUEST) this.#counters.requestsReceived++
@@ -828,11 +845,21 @@ export class Messaging {
     if (this.#hasAnswered) this.#input({ kind: 'flush' })
   }
 
+  #receiveStoreFrame(bytes: Uint8Array, member: string): void {
+    return this.#store ? this.#store.receive(bytes, member) : this.#options.onStore?.(bytes, member)
+  }
+
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
     for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
     // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued
     // reply to a ping.
     if (wantsAck) this.#input({ kind: 'flush' })
+  }
+
+  /** Returns the application's options if they have this callback, and otherwise the defaults of `replicate`. */
+  #optionsWith(callback: keyof MessagingOptions): MessagingOptions {
+    const defaults = this.#store?.defaults
+    return defaults === undefined || this.#options[callback] ? this.#options : defaults
   }
 
   /** Runs an application callback, whose exceptions must not close the connection or crash the process. */

@@ -19,7 +19,7 @@ export interface Source {
 
 export interface ReceiverHost<S extends Source> {
   readonly name: string
-  readonly options: MessagingOptions
+  readonly options: Pick<MessagingOptions, 'acceptsMessages' | 'onMessages' | 'onGap' | 'onStalled'>
   readonly handlers: Handlers<S>
   readonly counters: Counters
   readonly system: MessagingSystem

@@ -111,7 +111,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   if (watched.has(memberlist))
     throw new RingError(
       'OPTION_INVALID',
-      `memberlist: ${memberlist.name} is already watched. Call watchDeaths() once, and pass its result to every ring as deaths.`,
+      `memberlist: ${memberlist.name} is already watched. Call watchDeaths() once, and pass its result to every ring as deaths. Or create one MemberRings instead.`,
     )
   const system = (options.system ?? nodeSystem) as RingSystem
   const logger = ringLoggerOf(options)
@@ -134,7 +134,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore && store.isAttached === false)
       logger.warn(
-        'the store is not replicated, so this member owns every key of its rings. Call memberlist.use(store.delegate()) before start()',
+        'the store is not replicated, so this member owns every key of its rings. Call replicate(store, { memberlist }) before start()',
         { code: 'HEARSAY_STORE_NOT_REPLICATED' },
       )
     shouldCheckStore = false
