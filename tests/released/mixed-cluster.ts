@@ -1,15 +1,12 @@
 /** Whole nodes of today and of releases in one cluster, on virtual time. */
 import * as today from '../../apps/node/src/index.ts'
-import { Host, type HostProcess, World } from '../../packages/simulator/src/index.ts'
+import type { HostProcess } from '../../packages/simulator/src/index.ts'
 import { importReleased, type Release } from '../kit/releases.ts'
-import { advance, finish } from '../kit/simulation/time.ts'
+import { Simulation } from '../kit/simulation/simulation.ts'
 
 export type Version = Release | 'today'
 
-export class MixedCluster {
-  readonly world = new World({ seed: 1 })
-  readonly #random = this.world.random('delays')
-  readonly network = this.world.network({ delayMs: () => 0.2 + this.#random() })
+export class MixedCluster extends Simulation {
   readonly #addresses: string[] = []
   readonly #processes = new Map<string, HostProcess>()
 
@@ -17,9 +14,9 @@ export class MixedCluster {
   async start(name: string, version: Version, seed?: today.HearsayNode): Promise<today.HearsayNode> {
     const { createNode } = version === 'today' ? today : await importReleased<typeof today>(version, 'node')
     const join = seed ? [seed.address] : this.#addresses.slice(0, 1)
-    const address = `10.0.0.${this.#addresses.length + 1}:7946`
-    this.#addresses.push(address)
-    const process = new Host(this.world, this.network, address).spawn()
+    const host = this.hosts.add()
+    this.#addresses.push(host.address)
+    const process = host.spawn()
     this.#processes.set(name, process)
     return this.finish(createNode({ name, join, logger: false, ...process.options }))
   }
@@ -30,13 +27,5 @@ export class MixedCluster {
 
   crash(name: string): void {
     this.#processes.get(name)!.crash()
-  }
-
-  finish<T>(promise: Promise<T>): Promise<T> {
-    return finish(this.world, 'a call', promise)
-  }
-
-  wait(ms: number): Promise<void> {
-    return advance(this.world, ms)
   }
 }

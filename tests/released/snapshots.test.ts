@@ -8,9 +8,9 @@ import { growOnlySet } from '../../packages/kv/test/grow-only-set.ts'
 import { Memberlist, mimir } from '../../packages/membership/src/index.ts'
 import { MemoryDisk } from '../../packages/persistence/test/memory-disk.ts'
 import { Ring, ringDesc } from '../../packages/ring/src/index.ts'
-import { Host } from '../../packages/simulator/src/index.ts'
 import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased } from '../kit/releases.ts'
+import { warningLogger } from '../kit/simulation/loggers.ts'
 import { MixedCluster } from './mixed-cluster.ts'
 
 const WRITERS = await Promise.all(
@@ -53,7 +53,7 @@ class Machine {
   readonly cluster = new MixedCluster()
   /** The simulator's disk lacks the hard links that patching needs. */
   readonly storage = new MemoryDisk()
-  readonly #host = new Host(this.cluster.world, this.cluster.network, '10.0.1.1:7946')
+  readonly #host = this.cluster.hosts.add('10.0.1.1:7946')
 
   async start({ createNode }: typeof today, options: today.NodeOptions = {}) {
     const { cluster } = this
@@ -74,7 +74,7 @@ class Machine {
       Object.assign(process.options.transport, { carriedPackets: { sent() {}, received() {} } })
     const warnings: unknown[] = []
     const warn = (message: string, fields?: { code?: unknown }): void => void warnings.push(fields?.code ?? message)
-    const logger = { debug() {}, info() {}, warn, error: warn }
+    const logger = warningLogger(warn)
     const node = await cluster.finish(
       createNode({ name: 'a', dataDir: '/data', logger, ...process.options, system, ...options }),
     )
@@ -179,7 +179,7 @@ it.each(WRITERS)(
     const { cluster } = machine
     // A plain store with a low incarnation stands in for a dskit member.
     const address = '10.0.2.1:7946'
-    const server = new Host(cluster.world, cluster.network, address).spawn()
+    const server = cluster.hosts.add(address).spawn()
     const { system } = server.options
     const store = new KvStore({ types: [ringDesc], system })
     const member = new Memberlist({

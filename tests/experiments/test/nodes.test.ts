@@ -1,7 +1,8 @@
 // Goal: `createNode` runs deterministically on simulated hosts, and the ledger detects incorrect deliveries.
 import { createNode, register } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
+import { World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
+import { Hosts } from '../../kit/simulation/hosts.ts'
 import type { NodesCase } from '../src/nodes/case.ts'
 import { Ledger } from '../src/nodes/ledger.ts'
 import { nodesTrial } from '../src/nodes/trial.ts'
@@ -31,7 +32,7 @@ describe('complete nodes on simulated hosts', () => {
 
   it('restore only the data that was saved before a crash', async () => {
     const world = new World()
-    const host = new Host(world, world.network(), '10.0.0.1:7946')
+    const host = new Hosts(world).add()
     const text = register<string>()
     const process = host.spawn()
     const before = await world.finish(createNode({ ...process.options, name: 'one', dataDir: '/data' }))
@@ -49,7 +50,7 @@ describe('complete nodes on simulated hosts', () => {
 
   it('restore a whole save after a crash at each step of patching a large snapshot', async () => {
     const world = new World()
-    const host = new Host(world, world.network(), '10.0.0.1:7946')
+    const host = new Hosts(world).add()
     const keys = Array.from({ length: 20 }, (_, at) => `key-${at}`)
     const restored: string[] = []
     // A patched save begins by opening the spare copy for writing. Each disk operation takes 0.125 ms.

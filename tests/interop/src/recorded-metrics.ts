@@ -7,10 +7,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Admin, createAdmin } from '@hearsay/admin'
-import { createNode, type HearsayNode, type MemoryNetwork, type NodeOptions } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
+import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
-import { advance, finish } from '../../kit/simulation/time.ts'
+import { hostAddress } from '../../kit/simulation/hosts.ts'
+import { Simulation } from '../../kit/simulation/simulation.ts'
 
 const SCRAPE_SECONDS = 15
 const JOB = 'cluster'
@@ -23,9 +23,7 @@ export interface Question {
 }
 
 /** A cluster whose members are scraped every 15 s. */
-export class RecordedCluster {
-  readonly world: World = new World({ seed: 1 })
-  readonly network: MemoryNetwork = this.world.network({ delayMs: 1 })
+export class RecordedCluster extends Simulation {
   /** The HTTP APIs of the nodes that are scraped. */
   readonly #running = new Map<string, Admin>()
   readonly #all: HearsayNode[] = []
@@ -35,23 +33,19 @@ export class RecordedCluster {
 
   /** Records the metrics whose names match. */
   constructor(metrics: RegExp) {
+    super(1, 1)
     this.#metrics = metrics
   }
 
   /** Starts a node that joins the first one. Pass `isScraped = false` for a node of another cluster. */
   async start(name: string, options: NodeOptions = {}, isScraped = true): Promise<HearsayNode> {
     const [first] = this.#all
-    const process = new Host(this.world, this.network, `10.0.0.${this.#all.length + 1}:7946`).spawn()
+    const process = this.hosts.add(hostAddress(this.#all.length + 1)).spawn()
     const seeds = first ? [first.address] : []
-    const node = await this.during(createNode({ name, join: seeds, ...options, ...process.options }))
+    const node = await this.finish(createNode({ name, join: seeds, ...options, ...process.options }))
     this.#all.push(node)
     if (isScraped) this.#running.set(name, createAdmin(node))
     return node
-  }
-
-  /** Lets time pass until the promise settles. */
-  during<T>(promise: Promise<T>): Promise<T> {
-    return finish(this.world, 'a call', promise)
   }
 
   /** Cuts the links between two groups of nodes. */
@@ -70,14 +64,14 @@ export class RecordedCluster {
 
   /** Shuts a node down gracefully. */
   async stop(node: HearsayNode): Promise<void> {
-    await this.during(node.leave())
-    await this.during(node.close())
+    await this.finish(node.leave())
+    await this.finish(node.close())
     this.#running.delete(node.name)
   }
 
   async minutes(count: number): Promise<void> {
     for (let i = 0; i < (count * 60) / SCRAPE_SECONDS; i++) {
-      await advance(this.world, SCRAPE_SECONDS * 1000)
+      await this.wait(SCRAPE_SECONDS * 1000)
       for (const [name, admin] of this.#running) await this.#scrape(name, admin)
       this.scrapes++
       // Marks ended series as stale, as Prometheus does when a target disappears.
@@ -99,7 +93,7 @@ export class RecordedCluster {
   }
 
   async close(): Promise<void> {
-    await this.during(Promise.all(this.#all.map((node) => node.close())))
+    await this.finish(Promise.all(this.#all.map((node) => node.close())))
   }
 
   /**

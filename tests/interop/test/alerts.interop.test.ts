@@ -59,7 +59,7 @@ it('GossipClusterSplit fires when the cluster splits into equal halves', () =>
 
 it('GossipMembersDead and RingInstancesSilent fire when a ring member crashes', () =>
   alertsAfter(['GossipMembersDead', 'RingInstancesSilent'], async ([a, , , d]) => {
-    for (const node of [a!, d!]) await cluster.during(node.ring('workers').join())
+    for (const node of [a!, d!]) await cluster.finish(node.ring('workers').join())
     await cluster.minutes(1)
     cluster.kill(d!)
   }))
@@ -111,8 +111,8 @@ it('StoresDisagree fires when a key is written with different types on the two s
     ['StoresDisagree'],
     async ([a, b, c, d]) => {
       cluster.cut([a!, b!], [c!, d!])
-      await cluster.during(a!.kv.update('key', register<number>(), (state) => state.set(1)))
-      await cluster.during(c!.kv.update('key', lastWriterMap<number>(), (state) => state.set('x', 1)))
+      await cluster.finish(a!.kv.update('key', register<number>(), (state) => state.set(1)))
+      await cluster.finish(c!.kv.update('key', lastWriterMap<number>(), (state) => state.set('x', 1)))
       cluster.network.heal()
     },
     { minutes: 35 },

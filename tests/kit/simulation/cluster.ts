@@ -1,8 +1,9 @@
 /** Whole nodes with default options on virtual time. */
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
+import type { Host, HostProcess } from '@hearsay/simulator'
+import { codeLogger } from './loggers.ts'
 import type { Sidecar } from './sidecar.ts'
-import { advance, finish } from './time.ts'
+import { Simulation } from './simulation.ts'
 
 export interface Member {
   readonly node: HearsayNode
@@ -10,33 +11,25 @@ export interface Member {
   readonly warnings: string[]
 }
 
-type StartOptions = NodeOptions & { readonly sidecar?: Sidecar }
+type StartOptions = NodeOptions & { readonly sidecar?: Pick<Sidecar, 'wrap'> }
 
 export const upTo = (count: number) => Array.from({ length: count }, (_, index) => index)
 
-export class Cluster {
-  readonly world: World
-  readonly network
-  readonly #hosts = new Map<string, Host>()
+export class Cluster extends Simulation {
   readonly #processes = new Map<string, HostProcess>()
 
   constructor(seed = 1, minDelayMs = 0.2) {
-    this.world = new World({ seed })
-    const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => minDelayMs + random() })
+    super(seed, (random) => minDelayMs + random)
   }
 
   /**
    * Starts a process, reusing the host of an earlier one with the same name. The caller must advance time meanwhile.
    */
   async spawn(name: string, seed?: Member, { sidecar, ...options }: StartOptions = {}): Promise<Member> {
-    const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
-    this.#hosts.set(name, host)
-    const process = host.spawn()
+    const process = this.hosts.named(name).spawn()
     this.#processes.set(name, process)
     const warnings: string[] = []
-    const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(String(fields?.code))
-    const logger = { debug() {}, info() {}, warn, error: warn }
+    const logger = codeLogger(warnings)
     const transport = sidecar?.wrap(process.options) ?? process.options.transport
     const join = seed ? [seed.node.address] : []
     const node = await createNode({ name, join, logger, ...process.options, transport, ...options })
@@ -52,22 +45,8 @@ export class Cluster {
     this.#processes.get(name)!.crash()
   }
 
-  /** Gives the next process of a name another address. */
-  move(name: string): void {
-    this.#hosts.set(`${name} before ${this.#hosts.size}`, this.#hosts.get(name)!)
-    this.#hosts.set(name, new Host(this.world, this.network, `10.0.0.${this.#hosts.size}:7946`))
-  }
-
   hostOf({ node }: Member): Host {
-    return this.#hosts.get(node.name)!
-  }
-
-  finish<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
-    return finish(this.world, 'a call', promise, limitMs)
-  }
-
-  wait(ms: number): Promise<void> {
-    return advance(this.world, ms)
+    return this.hosts.named(node.name)
   }
 
   /** Subscribes. Returns the list to which bodies and gaps are added. */

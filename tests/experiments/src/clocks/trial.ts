@@ -1,7 +1,8 @@
 /** One run: whole nodes perform the steps of a case, and the recorded history is checked against the model. */
 import { counter, createNode, type HearsayNode } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
-import type { MemoryNetwork } from '@hearsay/transport'
+import { type Host, type HostProcess, World } from '@hearsay/simulator'
+import { Hosts } from '../../../kit/simulation/hosts.ts'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 import {
   type ClocksCase,
@@ -50,7 +51,7 @@ interface Member {
 class Trial {
   readonly #case: ClocksCase
   readonly #world: World
-  readonly #network: MemoryNetwork
+  readonly #hosts: Hosts
   readonly #members: readonly Member[]
   readonly #wallNow: () => number
   readonly #events: Event[] = []
@@ -65,9 +66,9 @@ class Trial {
     this.#case = each
     this.#world = world
     this.#wallNow = world.system('true time').wallNow
-    this.#network = world.network({ delayMs: () => 0.1 + random() * 5 })
-    this.#members = Array.from({ length: each.size }, (_, index) => ({
-      host: new Host(world, this.#network, `10.0.0.${index + 1}:7946`),
+    this.#hosts = new Hosts(world, { delayMs: () => 0.1 + random() * 5 })
+    this.#members = Array.from({ length: each.size }, () => ({
+      host: this.#hosts.add(),
       offsetMs: 0,
       running: undefined,
     }))
@@ -118,15 +119,15 @@ class Trial {
       this.#skippedMs += fault.ms
       for (const { host } of this.#members) host.jumpClock(fault.ms)
     } else if (fault.kind === 'partition') {
-      this.#network.heal()
+      this.#hosts.network.heal()
       const { members, outage = 'both' } = fault
       for (const inside of members)
         for (const [outside, { host }] of this.#members.entries()) {
           if (members.includes(outside)) continue
           if (outage === 'one link' && outside !== (inside + 1) % this.#members.length) continue
           const { address } = this.#members[inside]!.host
-          if (outage !== 'inbound') this.#network.cut(address, host.address)
-          if (outage !== 'outbound') this.#network.cut(host.address, address)
+          if (outage !== 'inbound') this.#hosts.network.cut(address, host.address)
+          if (outage !== 'outbound') this.#hosts.network.cut(host.address, address)
         }
     } else {
       const member = this.#members[fault.member]!
@@ -162,7 +163,7 @@ class Trial {
       join: this.#members.filter((_, other) => other !== member).map(({ host }) => host.address),
       dataDir: this.#case.hasDataDir ? '/data' : undefined,
       values: this.#case.steps.some((step) => 'key' in step && step.key === 'custom/1') ? [valuesOf.custom.type] : [],
-      logger: { debug() {}, info() {}, warn, error: warn },
+      logger: warningLogger(warn),
     })
     const node = await finish(this.#world, 'a start', starting)
     const watcher = new Watcher(node, valuesIn(node), (key) => this.#record({ kind: 'repeat', member, key }))

@@ -1,8 +1,8 @@
 /** One run: whole nodes execute the episodes of a case, and the recorded history is checked against the invariants. */
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
-import { Host, World } from '@hearsay/simulator'
-import type { MemoryNetwork } from '@hearsay/transport'
+import { type Host, World } from '@hearsay/simulator'
+import { Hosts } from '../../../kit/simulation/hosts.ts'
 import { Application } from './application.ts'
 import { type Change, type DeliveryCase, type Episode, episodeText, type Fault } from './case.ts'
 import { History, type Period } from './history.ts'
@@ -30,9 +30,8 @@ export const deliveryTrial = (each: DeliveryCase): Promise<DeliveryResult> => ne
 class Trial {
   readonly #case: DeliveryCase
   readonly #world: World
-  readonly #network: MemoryNetwork
+  readonly #hosts: Hosts
   readonly #history: History
-  readonly #hosts: Host[] = []
   /** The host and application of each replica, by index. */
   readonly #replicas: { readonly host: Host; readonly application: Application }[] = []
   /** The addresses that a partition cuts off. */
@@ -44,7 +43,7 @@ class Trial {
     this.#case = each
     this.#world = new World({ seed: each.seed })
     const random = this.#world.random('delays')
-    this.#network = this.#world.network({
+    this.#hosts = new Hosts(this.#world, {
       delayMs: (from) => 0.1 + random() * each.maxDelayMs + (this.#lagsMs.get(from) ?? 0),
     })
     this.#history = new History(this.#world)
@@ -123,7 +122,7 @@ class Trial {
       case 'link': {
         const [from, to] = [hostOf(fault.from), hostOf(fault.to)]
         const block = (host: Host, { address }: Host): void =>
-          fault.isRejected ? host.reject(address) : this.#network.cut(host.address, address)
+          fault.isRejected ? host.reject(address) : this.#hosts.network.cut(host.address, address)
         block(from, to)
         if (!fault.isOneWay) block(to, from)
         const heal = (): void => {
@@ -135,13 +134,13 @@ class Trial {
       case 'partition': {
         const hosts = fault.minority.map(hostOf)
         this.#minority = hosts.map(({ address }) => address)
-        for (const host of this.#hosts) if (!hosts.includes(host)) this.#cutFromMinority(host)
-        const rejecting = fault.isRejected ? this.#hosts.filter((host) => !hosts.includes(host)) : []
+        for (const host of this.#hosts.all) if (!hosts.includes(host)) this.#cutFromMinority(host)
+        const rejecting = fault.isRejected ? this.#hosts.all.filter((host) => !hosts.includes(host)) : []
         for (const host of rejecting) for (const { address } of hosts) host.reject(address)
         const heal = (): void => {
           for (const host of rejecting) for (const { address } of hosts) host.allow(address)
           this.#minority = []
-          this.#network.heal()
+          this.#hosts.network.heal()
         }
         return { hosts, heal }
       }
@@ -155,7 +154,7 @@ class Trial {
     }
     if (change.kind === 'none') return
     if (change.kind === 'job') {
-      const job = new Application(this.#history, this.#newHost(), `job${this.#hosts.length}`, {
+      const job = new Application(this.#history, this.#newHost(), `job${this.#hosts.all.length}`, {
         ...this.#case,
         isJob: true,
       })
@@ -181,7 +180,7 @@ class Trial {
     note(successor)
   }
 
-  #start(replica: number, host = this.#newHost(), name = `m${this.#hosts.length - 1}`): Promise<void> {
+  #start(replica: number, host = this.#newHost(), name = `m${this.#hosts.all.length - 1}`): Promise<void> {
     const application = new Application(this.#history, host, name, { ...this.#case, isJob: false })
     this.#replicas[replica] = { host, application }
     return application.serve(this.#seeds)
@@ -203,14 +202,13 @@ class Trial {
       .map(({ host }) => host.address)
 
   #newHost(): Host {
-    const host = new Host(this.#world, this.#network, `10.0.0.${this.#hosts.length + 1}:7946`)
-    this.#hosts.push(host)
+    const host = this.#hosts.add()
     this.#cutFromMinority(host)
     return host
   }
 
   #cutFromMinority({ address }: Host): void {
-    for (const other of this.#minority) this.#network.cut(address, other, 'both')
+    for (const other of this.#minority) this.#hosts.network.cut(address, other, 'both')
   }
 
   /** Waits until every running member sees exactly the running ones, all alive. */

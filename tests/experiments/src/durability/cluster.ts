@@ -1,6 +1,7 @@
 /** The processes, network and database of one run. */
-import { Host, World } from '@hearsay/simulator'
+import { World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
+import { Hosts, hostAddress } from '../../../kit/simulation/hosts.ts'
 import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { Database } from './database.ts'
 import { Ledger } from './ledger.ts'
@@ -19,6 +20,7 @@ export class Cluster implements Environment {
   readonly shape: Shape
   readonly network: MemoryNetwork
   readonly random: () => number
+  readonly #hosts: Hosts
   readonly #world: World
   readonly #services: Service[] = []
   onDelivery: Environment['onDelivery']
@@ -30,7 +32,8 @@ export class Cluster implements Environment {
     this.shape = shapes[this.setup.shape]()
     const maxDelayMs = this.pick([1, 5, 20])
     const delays = this.#world.random('delays')
-    this.network = this.#world.network({ delayMs: () => 0.1 + delays() * maxDelayMs })
+    this.#hosts = new Hosts(this.#world, { delayMs: () => 0.1 + delays() * maxDelayMs })
+    this.network = this.#hosts.network
     this.ledger = new Ledger(this.#world, this.setup)
     this.database = new Database(this.#world, this.ledger)
   }
@@ -49,7 +52,7 @@ export class Cluster implements Environment {
   /** Starts a process, with the name and address of `predecessor` if there is one. */
   async start(predecessor?: Service): Promise<Service> {
     const number = this.#services.length
-    const host = predecessor?.host ?? new Host(this.#world, this.network, `10.0.0.${number + 1}:7946`)
+    const host = predecessor?.host ?? this.#hosts.add(hostAddress(number + 1))
     const name = predecessor?.name ?? `m${number}`
     const service = new Service(this, host, name, `${name}#${number}`)
     this.#services.push(service)

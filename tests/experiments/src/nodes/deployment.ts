@@ -1,6 +1,6 @@
 /** The replicas of a service on simulated hosts, as an orchestrator starts and stops them. */
-import { Host, type World } from '@hearsay/simulator'
-import type { MemoryNetwork } from '@hearsay/transport'
+import type { Host, World } from '@hearsay/simulator'
+import { Hosts } from '../../../kit/simulation/hosts.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 import type { NodesCase } from './case.ts'
 import type { Ledger } from './ledger.ts'
@@ -24,9 +24,8 @@ export class Deployment {
   readonly #world: World
   readonly #case: Layout
   readonly #ledger: Ledger
-  readonly #network: MemoryNetwork
+  readonly #pool: Hosts
   readonly #onLeak: (what: string) => void
-  #hostCount = 0
   #processCount = 0
   #clockOffsetMs = 0
 
@@ -37,7 +36,7 @@ export class Deployment {
     this.#case = each
     this.#ledger = ledger
     this.#onLeak = onLeak
-    this.#network = world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+    this.#pool = new Hosts(world, { delayMs: () => 0.1 + random() * each.maxDelayMs })
     this.hosts = Array.from({ length: each.size }, () => this.#newHost())
   }
 
@@ -139,7 +138,7 @@ export class Deployment {
   }
 
   #newHost(): Host {
-    const host = new Host(this.#world, this.#network, `10.0.0.${++this.#hostCount}:${PORT}`)
+    const host = this.#pool.add()
     host.jumpClock(this.#clockOffsetMs)
     return host
   }

@@ -1,7 +1,8 @@
 /** One run: whole nodes exchange messages while the network of the last one fails. */
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
-import { Host, LoadBalancer, World } from '@hearsay/simulator'
+import { LoadBalancer, World } from '@hearsay/simulator'
+import { Hosts } from '../../../kit/simulation/hosts.ts'
 import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
@@ -38,7 +39,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   const { outage, complication, ending, endingAfterMs, slowValueCount } = each
   const world = new World({ seed: each.seed })
   const random = world.random('network')
-  const network = world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+  const hosts = new Hosts(world, { delayMs: () => 0.1 + random() * each.maxDelayMs })
+  const { network } = hosts
   const proxies = new Proxies(world)
   const lines: { atMs: number; text: string }[] = []
   const trace = (text: string): void => void lines.push({ atMs: world.now, text })
@@ -46,16 +48,9 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   let successor: Replica | undefined
   let job: Replica | undefined
   const goMembers: GoMember[] = []
-  const hosts = new Map<string, Host>()
   const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
 
-  function hostOf(name: string): Host {
-    const host = hosts.get(name) ?? new Host(world, network, `10.0.0.${hosts.size + 1}:7946`)
-    hosts.set(name, host)
-    return host
-  }
-
-  const move = (name: string): void => void hosts.set(name, hostOf(`${name} moved`))
+  const move = (name: string): void => void hosts.move(name)
 
   /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
   async function start(
@@ -63,7 +58,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     seed: string | readonly string[] | undefined = replicas[0]?.address,
     mustJoin = true,
   ): Promise<Replica> {
-    const host = hostOf(name)
+    const host = hosts.named(name)
     const isLast = replicas.length === each.size - 1
     network.cut(host.address, SILENT_SEED)
     const seeds = seed === undefined ? [] : [seed].flat()
@@ -89,7 +84,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   }
 
   async function startGoMember(index: number): Promise<GoMember> {
-    const host = new Host(world, network, `10.0.2.${index + 1}:7946`)
+    const host = hosts.add(`10.0.2.${index + 1}:7946`)
     const member = new GoMember(
       world,
       host,
@@ -158,7 +153,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     for (const replica of replicas.slice(Math.max(0, each.size - (each.senderCount ?? SENDERS)))) replica.work()
     if (each.afterHeal?.sender === 'member') await finish(world, 'a publish', affected.send('topic'))
     await settle(each.afterHeal ? 3 * CALM_MS : CALM_MS)
-    const addressOf = (name: string): string => hostOf(name).address
+    const addressOf = (name: string): string => hosts.named(name).address
     const stage = { world, network, proxies, replicas, goMembers, addressOf, move, start, trace }
     if (each.churn) return judgeChurn(await runChurn(each, each.churn, stage), each)
     if (each.episode) return judgeEpisode(await runEpisode(each.episode, stage))

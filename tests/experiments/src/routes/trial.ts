@@ -2,8 +2,10 @@
 import { KvStore, register } from '@hearsay/kv'
 import { faithful, Memberlist } from '@hearsay/membership'
 import { createNode } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
+import type { Host, HostProcess } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import { percentile } from '../statistics/summary.ts'
 import type { Scenario } from './scenarios.ts'
@@ -74,12 +76,11 @@ function metered(member: Member): Transport {
 
 async function trial(scenario: Scenario, seed: number): Promise<{ lastMs: number[]; bytes: number }> {
   const { size = 8, goCount = 0, isBurst, outageMs, crashCount = 0, joinCount = 0, storedBytes } = scenario
-  const world = new World({ seed })
-  const [random, delay] = [world.random('scenario'), world.random('delays')]
-  const network = world.network({ delayMs: () => 0.5 + delay() })
+  const { world, hosts, network } = new Simulation(seed, (random) => 0.5 + random)
+  const random = world.random('scenario')
   const members: Member[] = []
   const start = async (isGo: boolean): Promise<void> => {
-    const host = new Host(world, network, `10.0.0.${members.length + 1}:7946`)
+    const host = hosts.add(hostAddress(members.length + 1))
     const member: Member = { host, process: host.spawn(), startedAt: world.now, arrivedAt: new Map() }
     const join = members.slice(0, 1).map(({ host }) => host.address)
     members.push(member)

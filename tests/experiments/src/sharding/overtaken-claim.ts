@@ -4,7 +4,9 @@
 import { EventEmitter, on } from 'node:events'
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
-import { Host, type Violation, World } from '@hearsay/simulator'
+import type { Violation } from '@hearsay/simulator'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 import { overriding } from './confused-ring.ts'
 
@@ -12,15 +14,14 @@ import { overriding } from './confused-ring.ts'
 const STEP_MS = 500
 
 export async function overtakenClaim(): Promise<Violation[]> {
-  const world = new World({ seed: 1 })
-  const network = world.network({ delayMs: () => 1 })
+  const { world, hosts } = new Simulation(1, 1)
   /** The owner of every shard, in each member's view. */
   const views: Record<string, string> = { sender: 'sender', receiver: 'sender', claimant: 'sender' }
   const viewChanges = new EventEmitter()
   let delay: Promise<void> | undefined
 
   const start = async (name: string, index: number): Promise<() => Promise<number>> => {
-    const { options } = new Host(world, network, `10.0.0.${index}:7946`).spawn()
+    const { options } = hosts.add(hostAddress(index)).spawn()
     const node = await createNode({ ...options, name, join: index > 1 ? ['10.0.0.1:7946'] : [], logger: false })
     const ring: HearsayNode['ring'] = (key, ringOptions) =>
       overriding(node.ring(key, ringOptions), {

@@ -1,7 +1,8 @@
 /** Situations that random runs seldom reach. */
 import { createNode } from '@hearsay/node'
 import { type ShardedState, type ShardedStateOptions, shardedState } from '@hearsay/sharding'
-import { Host, type HostProcess, type Violation, World } from '@hearsay/simulator'
+import { type HostProcess, type Violation, World } from '@hearsay/simulator'
+import { Hosts, hostAddress } from '../../../kit/simulation/hosts.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 import type { Room } from './model.ts'
 
@@ -14,13 +15,13 @@ interface Member {
 
 class Stage {
   readonly world = new World({ seed: 1 })
-  readonly #network = this.world.network({ delayMs: () => 20 })
+  readonly #hosts = new Hosts(this.world, { delayMs: () => 20 })
   readonly #rows = new Map<string, Room>()
   readonly save = (key: string, room: Room): unknown => this.#rows.set(key, structuredClone(room))
   #count = 0
 
   start(settings: Pick<ShardedStateOptions<Room>, 'save' | 'durable' | 'idleMs'> = {}): Promise<Member> {
-    const process = new Host(this.world, this.#network, `10.0.0.${++this.#count}:7946`).spawn()
+    const process = this.#hosts.add(hostAddress(++this.#count)).spawn()
     const { options } = process
     const load = (key: string): Room => structuredClone(this.#rows.get(key) ?? { ops: [] })
     const join = this.#count > 1 ? ['10.0.0.1:7946'] : []

@@ -1,20 +1,21 @@
 /** A race that random delays do not reach: a caller still takes a host for the owner when that host closes. */
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
-import { Host, type Violation, World } from '@hearsay/simulator'
+import type { Violation } from '@hearsay/simulator'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 import { overriding } from './confused-ring.ts'
 
 const DELAY_MS = 20
 
 export async function staleCaller(): Promise<Violation[]> {
-  const world = new World({ seed: 1 })
-  const network = world.network({ delayMs: () => DELAY_MS })
+  const { world, hosts } = new Simulation(1, DELAY_MS)
   const start = async (
     name: string,
     index: number,
   ): Promise<{ node: HearsayNode; call(key: string): Promise<number> }> => {
-    const { options } = new Host(world, network, `10.0.0.${index}:7946`).spawn()
+    const { options } = hosts.add(hostAddress(index)).spawn()
     const node = await createNode({ ...options, name, join: index > 1 ? ['10.0.0.1:7946'] : [], logger: false })
     const ring: HearsayNode['ring'] = (key, ringOptions) =>
       overriding(node.ring(key, ringOptions), {

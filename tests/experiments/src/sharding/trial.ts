@@ -1,8 +1,8 @@
 /**
  * One run: a seed determines the mode, the network and a few cluster changes, which happen while clients make calls.
  */
-import { Host, World } from '@hearsay/simulator'
-import type { MemoryNetwork } from '@hearsay/transport'
+import { World } from '@hearsay/simulator'
+import { Hosts, hostAddress } from '../../../kit/simulation/hosts.ts'
 import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
 import type { TrialResult } from './journal.ts'
 import { type Mode, Model } from './model.ts'
@@ -24,12 +24,12 @@ export const shardingTrial = (seed: number): Promise<TrialResult> => new Trial(s
 
 class Trial {
   readonly #world: World
-  readonly #network: MemoryNetwork
+  readonly #hosts: Hosts
   readonly #random: () => number
   readonly #model: Model
   readonly #environment: Environment
   readonly #services: Service[] = []
-  readonly #hosts: Service[] = []
+  readonly #shardHosts: Service[] = []
   /** Set while a crash is to happen in the middle of the next handover. */
   #onHandover: ((from: Service, to: string) => void) | undefined
 
@@ -40,7 +40,7 @@ class Trial {
     this.#world = new World({ seed })
     this.#random = this.#world.random('case')
     const maxDelayMs = this.#oneOf([1, 5, 30])
-    this.#network = this.#world.network({ delayMs: () => 0.1 + this.#random() * maxDelayMs })
+    this.#hosts = new Hosts(this.#world, { delayMs: () => 0.1 + this.#random() * maxDelayMs })
     this.#model = new Model(this.#world, mode!)
     this.#environment = {
       model: this.#model,
@@ -68,7 +68,7 @@ class Trial {
 
   /** Any number of hosts join and leave at about the same time. At least one stays. */
   async #deploy(): Promise<void> {
-    const [, ...others] = this.#shuffled(this.#running(this.#hosts))
+    const [, ...others] = this.#shuffled(this.#running(this.#shardHosts))
     const leaving = others.slice(0, this.#below(others.length + 1))
     const joinCount = this.#below(Math.min(3, MAX_HOSTS - others.length + leaving.length))
     const spreadMs = this.#oneOf([0, 50, 400])
@@ -100,7 +100,7 @@ class Trial {
     this.#onHandover = (from, to) => {
       if (skipped-- > 0) return
       this.#onHandover = undefined
-      const any = this.#oneOf(this.#running(this.#hosts))
+      const any = this.#oneOf(this.#running(this.#shardHosts))
       const target =
         chosen === 'sender' ? from : chosen === 'any' ? any : this.#services.findLast(({ name }) => name === to)!
       world.schedule(this.#random() * 10, () => {
@@ -123,7 +123,7 @@ class Trial {
 
   /** Pauses a host, or cuts one or two off, until they are declared dead. */
   async #split(): Promise<void> {
-    const minority = this.#shuffled(this.#hosts).slice(0, 1 + this.#below(2))
+    const minority = this.#shuffled(this.#shardHosts).slice(0, 1 + this.#below(2))
     const isPause = this.#random() < 0.4
     const before = (): number[] => minority.map(({ servedAtMs }) => servedAtMs)
     this.#model.note(`${isPause ? 'pause' : 'partition'} of ${minority.map(({ label }) => label)}`)
@@ -132,13 +132,13 @@ class Trial {
       if (isPause) service.process.pause(SPLIT_MS)
       else
         for (const other of this.#services)
-          if (!minority.includes(other)) this.#network.cut(service.host.address, other.host.address, 'both')
+          if (!minority.includes(other)) this.#hosts.network.cut(service.host.address, other.host.address, 'both')
     await advance(this.#world, DETECTION_MS)
     const served = before().join()
     await advance(this.#world, SPLIT_MS - DETECTION_MS)
     const isStopped = isPause || this.#environment.minMembers === 1 || before().join() === served
     this.#model.require(isStopped, 'minority-stops', () => 'the minority still runs methods')
-    this.#network.heal()
+    this.#hosts.network.heal()
     this.#model.note('healed')
   }
 
@@ -190,11 +190,11 @@ class Trial {
   /** Starts a process, with the name and address of `predecessor` if there is one. */
   async #start(predecessor?: Service, isHost = true): Promise<void> {
     const number = this.#services.length
-    const host = predecessor?.host ?? new Host(this.#world, this.#network, `10.0.0.${number + 1}:7946`)
+    const host = predecessor?.host ?? this.#hosts.add(hostAddress(number + 1))
     const name = predecessor?.name ?? `m${number}`
     const service = new Service(this.#environment, host, name, `${name}#${number}`)
     this.#services.push(service)
-    if (isHost) this.#hosts.push(service)
+    if (isHost) this.#shardHosts.push(service)
     // Uses a single seed, so that members which start together discover each other late.
     const seeds = (): string[] => [this.#running(this.#services)[0]!.host.address]
     await service.start(seeds, isHost)

@@ -1,15 +1,12 @@
 /** The test fixture: two whole nodes on virtual time, plus any components that a table row adds. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
-import { finish } from '../../../kit/simulation/time.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 /** The context of the application, as a web framework would set it for each request. */
 export const tenant = new AsyncLocalStorage<string>()
 
-export class Stage {
-  readonly world = new World({ seed: 1 })
-  readonly network = this.world.network({ delayMs: () => 1 })
+export class Stage extends Simulation {
   a!: HearsayNode
   b!: HearsayNode
   /** The system of a separate process, for components that are used without a node. */
@@ -18,7 +15,7 @@ export class Stage {
   #hostCount: number | undefined
 
   static async start(): Promise<Stage> {
-    const stage = new Stage()
+    const stage = new Stage(1, 1)
     stage.a = await stage.finish(stage.node({ name: 'a' }))
     stage.b = await stage.finish(stage.node({ name: 'b', join: [stage.a.address] }))
     stage.#owned.length = 0
@@ -33,7 +30,7 @@ export class Stage {
   }
 
   process() {
-    return new Host(this.world, this.network, this.address()).spawn().options
+    return this.hosts.add(this.address()).spawn().options
   }
 
   async node(options: NodeOptions): Promise<HearsayNode> {
@@ -58,8 +55,8 @@ export class Stage {
     return new Promise((resolve) => void this.world.schedule(ms, resolve))
   }
 
-  finish<T>(promise: Promise<T>): Promise<T> {
-    return finish(this.world, 'a row', promise, 120_000)
+  override finish<T>(promise: Promise<T>): Promise<T> {
+    return super.finish(promise, 120_000)
   }
 }
 

@@ -2,6 +2,7 @@
 // nodes on virtual time, with a proxy in front of the sender.
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
 import { Sidecar } from '../../../kit/simulation/sidecar.ts'
 
 const UNDELIVERED = 'HEARSAY_MESSAGES_UNDELIVERED'
@@ -13,7 +14,7 @@ async function setUp(size: number, { hasPublished = true } = {}) {
   const warned: Record<string, unknown>[] = []
   const warn = (_: string, fields: Record<string, unknown> = {}) => void warned.push(fields)
   const a = await cluster.start('a')
-  const sender = await cluster.start('sender', a, { sidecar, logger: { debug() {}, info() {}, warn, error: warn } })
+  const sender = await cluster.start('sender', a, { sidecar, logger: warningLogger(warn) })
   const receivers = size === 2 ? [a] : [a, await cluster.start('b', a)]
   const heard: unknown[][] = []
   for (const receiver of receivers) heard.push(await cluster.listen(receiver, 'news'))

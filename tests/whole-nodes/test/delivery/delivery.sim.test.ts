@@ -1,54 +1,26 @@
 // Goal: a node loses no message silently. Method: whole nodes with default options on virtual time, with pauses,
 // partitions and dropped flows.
-import { createNode, type HearsayNode } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../../vitest.runs.ts'
-import { advance, finish } from '../../../kit/simulation/time.ts'
+import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
 
-interface Member {
-  readonly node: HearsayNode
-  readonly process: HostProcess
+interface Listener extends Member {
   /** The received messages, and events formatted as text. */
   readonly heard: unknown[]
-  readonly warnings: string[]
 }
 
-class Cluster {
-  readonly world: World
-  readonly network
-  readonly #hosts = new Map<string, Host>()
-
-  constructor(seed: number) {
-    this.world = new World({ seed })
-    const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => 0.2 + random() })
-  }
-
-  async start(name: string, seed?: Member, { listens = true } = {}): Promise<Member> {
-    const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
-    this.#hosts.set(name, host)
-    const process = host.spawn()
-    const warnings: string[] = []
-    const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(String(fields?.code))
-    const logger = { debug() {}, info() {}, warn, error: warn }
+class Listeners extends Cluster {
+  async listener(name: string, seed?: Member, { listens = true } = {}): Promise<Listener> {
+    const member = await this.spawn(name, seed)
+    const { node } = member
     const heard: unknown[] = []
-    const node = await createNode({ name, join: seed ? [seed.node.address] : [], logger, ...process.options })
     if (listens) {
       node.on('message', ({ data }) => heard.push(data))
       node.on('gap', ({ member }) => heard.push(`gap of ${member}`))
       node.on('rejoin', () => heard.push('rejoin'))
     }
     node.handle('echo', (body) => body)
-    return { node, process, heard, warnings }
-  }
-
-  finish<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
-    return finish(this.world, 'a call', promise, limitMs)
-  }
-
-  wait(ms: number): Promise<void> {
-    return advance(this.world, ms)
+    return { ...member, heard }
   }
 
   /** Broadcasts consecutive numbers, one every 100 ms. */
@@ -63,17 +35,16 @@ class Cluster {
 }
 
 async function trio(seed = 1, options = {}) {
-  const cluster = new Cluster(seed)
-  const a = await cluster.finish(cluster.start('a'))
-  const b = await cluster.finish(cluster.start('b', a, options))
-  const c = await cluster.finish(cluster.start('c', a))
+  const cluster = new Listeners(seed)
+  const a = await cluster.finish(cluster.listener('a'))
+  const b = await cluster.finish(cluster.listener('b', a, options))
+  const c = await cluster.finish(cluster.listener('c', a))
   await cluster.wait(5000)
   return { cluster, a, b, c }
 }
 
-const upTo = (count: number) => Array.from({ length: count }, (_, index) => index)
-const numbers = ({ heard }: Member) => heard.filter((each) => typeof each === 'number')
-const events = ({ heard }: Member) => heard.filter((each) => typeof each === 'string')
+const numbers = ({ heard }: Listener) => heard.filter((each) => typeof each === 'number')
+const events = ({ heard }: Listener) => heard.filter((each) => typeof each === 'string')
 const statusOf = ({ node }: Member, name: string) => node.members().find((member) => member.name === name)?.status
 
 describe('a member that was declared dead', () => {
@@ -157,7 +128,7 @@ describe('a member that was declared dead', () => {
     const { cluster, a, b } = await trio()
     b.process.pause(30_000)
     await cluster.wait(10_000)
-    await cluster.broadcast(await cluster.finish(cluster.start('d', a)), 1000)
+    await cluster.broadcast(await cluster.finish(cluster.listener('d', a)), 1000)
     await cluster.wait(80_000)
     expect(events(b).sort()).toEqual(['gap of d', 'rejoin'])
   })
@@ -180,7 +151,7 @@ it('a restarted member receives neither the messages retained for its previous p
   const { cluster, a, b } = await trio()
   b.process.crash()
   await cluster.broadcast(a, 15_000)
-  const next = await cluster.finish(cluster.start('b', a))
+  const next = await cluster.finish(cluster.listener('b', a))
   await cluster.finish(next.node.announce())
   await cluster.broadcast(a, 1000, 1000)
   await cluster.wait(70_000)
@@ -192,15 +163,15 @@ describe('announce', () => {
   it.each([1, ...nightlyOnly(2, 3, 4, 5)])(
     'resolves when every member includes the node in its broadcasts (seed %i)',
     async (seed) => {
-      const cluster = new Cluster(seed)
-      const old = [await cluster.finish(cluster.start('old-0'))]
-      for (let index = 1; index < 12; index++) old.push(await cluster.finish(cluster.start(`old-${index}`, old[0])))
+      const cluster = new Listeners(seed)
+      const old = [await cluster.finish(cluster.listener('old-0'))]
+      for (let index = 1; index < 12; index++) old.push(await cluster.finish(cluster.listener(`old-${index}`, old[0])))
       await cluster.wait(5000)
       // The new members join at the same time, through different seeds.
       const fresh = await cluster.finish(
         Promise.all(
           [0, 1, 2].map(async (index) => {
-            const member = await cluster.start(`new-${index}`, old[index])
+            const member = await cluster.listener(`new-${index}`, old[index])
             expect((await member.node.announce()).missed).toEqual([])
             return member
           }),

@@ -12,7 +12,7 @@ it.each([300, 800, 3000, 8000])(
     const heardByPeer = await cluster.listen(a, 'from c')
     await cluster.publish(c, 'from c', 'before')
     cluster.crash('c')
-    cluster.move('c')
+    cluster.hosts.move('c')
     await cluster.wait(ms)
     const moved = await cluster.start('c', a)
     const heard = await cluster.listen(moved, 'to c')
@@ -29,7 +29,7 @@ it.each([0, 50, 150])('two members that move %i ms apart list each other after a
   const { cluster, a } = await trio()
   for (const name of ['b', 'c']) {
     cluster.crash(name)
-    cluster.move(name)
+    cluster.hosts.move(name)
   }
   await cluster.wait(500)
   const starting = cluster.spawn('b', a)
@@ -58,7 +58,7 @@ it.each([
     for (const member of [a, c]) await broadcast(member, -1)
     if (end === 'leave') await cluster.finish(c.node.leave())
     cluster.crash('c')
-    cluster.move('c')
+    cluster.hosts.move('c')
     await cluster.wait(1000)
     const moved = await cluster.start('c', a, { profile })
     const received: unknown[] = []
@@ -81,7 +81,7 @@ it('a moved member gets a gap for the broadcasts that skip it while a peer appli
   const late = await cluster.start('late', a, { sidecar })
   await cluster.wait(5000)
   cluster.crash('c')
-  cluster.move('c')
+  cluster.hosts.move('c')
   await cluster.wait(1000)
   sidecar.stop('pass', false)
   const moved = await cluster.start('c', b)
@@ -105,7 +105,7 @@ it.each([300, 1000])('a join %i ms after a crash causes no gap when the crashed 
   await cluster.publish(c, 'news', 'before')
   await cluster.wait(12_000)
   cluster.crash('c')
-  cluster.move('c')
+  cluster.hosts.move('c')
   await cluster.wait(ms)
   const joiner = await cluster.start('joiner', a)
   const gaps: string[] = []
@@ -129,7 +129,7 @@ it.each([
     await cluster.wait(5000)
     if (end === 'leave') await cluster.finish(b.node.leave())
     cluster.crash('b')
-    cluster.move('b')
+    cluster.hosts.move('b')
     await cluster.wait(3000)
     const moved = await cluster.start('b', a, { profile })
     const key = defineKey<number>('last')

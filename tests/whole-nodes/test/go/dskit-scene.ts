@@ -3,25 +3,19 @@ import { KvStore } from '@hearsay/kv'
 import { encodeZoneMeta, Memberlist, mimir, ZoneRole, ZoneRouting } from '@hearsay/membership'
 import { createNode, type NodeOptions } from '@hearsay/node'
 import { PartitionRing, partitionRingDesc, Ring, replicaDesc, ringDesc } from '@hearsay/ring'
-import { Host } from '@hearsay/simulator'
 import { PARTITIONS, type Placement, RING } from '../../../kit/go/dskit-situations.ts'
 import { Cluster, upTo } from '../../../kit/simulation/cluster.ts'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
 
 export const seeds = upTo(3).map((at) => `10.0.1.${at + 1}:7946`)
 export const generation = (prefix: string) => upTo(3).map((at) => `${prefix}-${at}`)
 export const namesIn = ({ kv }: { kv: KvStore }) => kv.get(RING, ringDesc)?.names() ?? []
 
 export class Scene extends Cluster {
-  readonly #hosts = new Map<string, Host>()
-
-  #spawn(address: string) {
-    if (!this.#hosts.has(address)) this.#hosts.set(address, new Host(this.world, this.network, address))
-    return this.#hosts.get(address)!.spawn()
-  }
-
   /** Starts a dskit member that is in no ring. */
   async member(name: string, address: string, join: string[], routing?: Placement['routing']) {
-    const process = this.#spawn(address)
+    const process = this.hosts.at(address).spawn()
     const { system } = process.options
     const kv = new KvStore({ types: [ringDesc, partitionRingDesc, replicaDesc], system })
     const tuning = { ...mimir, rejoin: { ...mimir.rejoin, intervalMs: 0 } }
@@ -50,7 +44,7 @@ export class Scene extends Cluster {
   }
 
   async ours(at: number, options: NodeOptions = {}) {
-    const process = this.#spawn(`10.0.0.${at}:7946`)
+    const process = this.hosts.at(hostAddress(at)).spawn()
     // These counters identify dskit's transport.
     Object.assign(process.options.transport, { carriedPackets: { sent() {}, received() {} } })
     const warnings: unknown[] = []
@@ -59,7 +53,7 @@ export class Scene extends Cluster {
       messages.push(message)
       warnings.push(fields?.code)
     }
-    const logger = { debug() {}, info() {}, warn, error: warn }
+    const logger = warningLogger(warn)
     const settings = { name: `ours-${at}`, profile: 'mimir', join: seeds, dataDir: '/data', logger } as const
     const node = await this.finish(createNode({ ...settings, ...process.options, ...options }))
     return { node, kv: node.kv, process, warnings, messages }

@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto'
 import { Memberlist } from '@hearsay/membership'
 import { register } from '@hearsay/node'
-import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
 import { Sidecar } from '../../../kit/simulation/sidecar.ts'
@@ -16,7 +15,7 @@ async function setUp(goCount = 3, seed = 1) {
   const deaths: string[] = []
   const logger = { debug() {}, info() {}, warn() {}, error() {} }
   const join = ['10.0.1.1:7946']
-  const hosts = upTo(goCount).map((at) => new Host(cluster.world, cluster.network, `10.0.1.${at + 1}:7946`))
+  const hosts = upTo(goCount).map((at) => cluster.hosts.add(`10.0.1.${at + 1}:7946`))
   const lists: Memberlist[] = []
   const startGo = async (at: number, name = `go-${at}`) => {
     const process = hosts[at]!.spawn()

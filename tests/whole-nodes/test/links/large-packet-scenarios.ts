@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { defineKey, type NodeOptions } from '@hearsay/node'
 import type { Scenario } from './link-scenarios.ts'
-import { type Cluster, type Member, RECOVERY_MS } from './relay-cluster.ts'
+import { type Member, RECOVERY_MS, type RelayCluster } from './relay-cluster.ts'
 
 type Trio = [Member, Member, Member]
 
@@ -12,7 +12,7 @@ const relayedBy = (relay: string, member: string) => [{ member, relay, dropsLarg
 const text = (sizeBytes: number): string => 'x'.repeat(sizeBytes)
 
 /** A publisher that awaits each call, with subscribers that record sequence numbers and gaps. */
-async function feed(cluster: Cluster, publisher: Member, subscribers: readonly Member[]) {
+async function feed(cluster: RelayCluster, publisher: Member, subscribers: readonly Member[]) {
   const received = subscribers.map((): unknown[] => [])
   for (const [index, { node }] of subscribers.entries()) {
     const list = received[index]!

@@ -2,23 +2,23 @@
 import assert from 'node:assert/strict'
 import type { NodeOptions } from '@hearsay/node'
 import type { Violation } from '@hearsay/simulator'
-import { Cluster, type Member, RECOVERY_MS } from './relay-cluster.ts'
+import { type Member, RECOVERY_MS, RelayCluster } from './relay-cluster.ts'
 
 /** The longest delay between direct dials, plus a margin. */
 const HEAL_MS = 4500
 
 export interface Scenario {
   readonly name: string
-  run(cluster: Cluster): Promise<void>
+  run(cluster: RelayCluster): Promise<void>
 }
 
 type Trio = [Member, Member, Member]
-type Fault = (cluster: Cluster, a: Member, b: Member) => void
+type Fault = (cluster: RelayCluster, a: Member, b: Member) => void
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const metrics = ({ node }: Member) => node.metrics().messaging
 const relayOf = (member: Member): string | undefined => metrics(member).brokenLinks?.[0]?.relay
-const problems = ({ members }: Cluster): string[] =>
+const problems = ({ members }: RelayCluster): string[] =>
   members.flatMap(({ node }) => node.problems().map(({ code, message }) => `${code}: ${message.split(';')[0]}`))
 const dialCount = (from: Member, to: Member): number => from.dials.filter((each) => each === to.node.address).length
 
@@ -97,7 +97,7 @@ const losesRelay = (what: string, stop: (relay: Member) => unknown): Scenario =>
   },
 })
 
-const stopsTarget = (what: string, stop: (target: Member, cluster: Cluster) => void): Scenario => ({
+const stopsTarget = (what: string, stop: (target: Member, cluster: RelayCluster) => void): Scenario => ({
   name: `a ${what} member causes neither a report of a broken link nor a flood of dials`,
   async run(cluster) {
     const [b, ...callers] = (await cluster.start('bacdef')) as Trio
@@ -249,7 +249,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'members that never had a connection are relayed',
     async run(cluster) {
       const [a] = (await cluster.start('ac')) as [Member]
-      cluster.network.cut(a.node.address, Cluster.address('b'), 'both')
+      cluster.network.cut(a.node.address, RelayCluster.address('b'), 'both')
       const [b] = (await cluster.start('b')) as [Member]
       await cluster.echo(a, b)
       await cluster.echo(b, a)
@@ -261,7 +261,7 @@ export const scenarios: readonly Scenario[] = [
 ]
 
 export async function relayTrial({ name, run }: Scenario, seed: number): Promise<readonly Violation[]> {
-  const cluster = new Cluster(seed)
+  const cluster = new RelayCluster(seed)
   try {
     await run(cluster)
     return []

@@ -2,9 +2,11 @@
 import assert from 'node:assert/strict'
 import { Memberlist, type MemberlistOptions } from '@hearsay/membership'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
-import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
-import { advance, finish } from '../../../kit/simulation/time.ts'
+import type { HostProcess } from '@hearsay/simulator'
+import type { Transport, TransportStream } from '@hearsay/transport'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { codeLogger } from '../../../kit/simulation/loggers.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 /** The documented time within which calls work again. */
 export const RECOVERY_MS = 5000
@@ -26,9 +28,7 @@ export interface Member {
   readonly streams: { readonly to: string; readonly stream: TransportStream }[]
 }
 
-export class Cluster {
-  readonly world: World
-  readonly network: MemoryNetwork
+export class RelayCluster extends Simulation {
   readonly members: Member[] = []
   /** Membership events other than joins. */
   readonly doubts: string[] = []
@@ -42,17 +42,15 @@ export class Cluster {
   readonly #stalledUntilMs = new Map<string, number>()
 
   constructor(seed: number) {
-    this.world = new World({ seed })
-    const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => (this.#throttle?.latencyMs ?? 0.2) + this.jitterMs * random() })
+    super(seed, (random) => (this.#throttle?.latencyMs ?? 0.2) + this.jitterMs * random)
   }
 
-  static readonly address = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:7946`
+  static readonly address = (name: string): string => hostAddress(name.charCodeAt(0) - 96)
 
   /** Starts a member for each letter. */
   async start(names: string, options: NodeOptions = {}): Promise<Member[]> {
     for (const name of names) {
-      const process = new Host(this.world, this.network, Cluster.address(name)).spawn()
+      const process = this.hosts.add(RelayCluster.address(name)).spawn()
       const member = {
         process,
         warnings: [],
@@ -83,8 +81,7 @@ export class Cluster {
             handler.onStream(stream)
           },
         })
-      const warn = (_: string, fields?: Record<string, unknown>) => void member.warnings.push(String(fields?.code))
-      const logger = { debug() {}, info() {}, warn, error: warn }
+      const logger = codeLogger(member.warnings)
       const join = this.members.slice(-1).map(({ node }) => node.address)
       const node = await this.finish(createNode({ name, join, logger, ...options, ...process.options }))
       node.handle('echo', (body) => body)
@@ -100,18 +97,10 @@ export class Cluster {
   /** Starts a member for each letter that speaks only memberlist's protocol, as a Go program does. */
   async startPlain(names: string, policy: MemberlistOptions['policy'] = {}): Promise<void> {
     for (const name of names) {
-      const { options } = new Host(this.world, this.network, Cluster.address(name)).spawn()
+      const { options } = this.hosts.add(RelayCluster.address(name)).spawn()
       const plain = new Memberlist({ name, policy, ...options })
       await this.finish(plain.start().then(() => plain.join([this.members[0]!.node.address])))
     }
-  }
-
-  finish<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
-    return finish(this.world, 'a call', promise, limitMs)
-  }
-
-  wait(ms: number): Promise<void> {
-    return advance(this.world, ms)
   }
 
   drop(one: Member, other: Member, directions: 'one' | 'both' = 'both'): void {

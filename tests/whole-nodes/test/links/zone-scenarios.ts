@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { faithful } from '@hearsay/membership'
 import type { Scenario } from './link-scenarios.ts'
-import { Cluster, type Member, RECOVERY_MS } from './relay-cluster.ts'
+import { type Member, RECOVERY_MS, RelayCluster } from './relay-cluster.ts'
 
 /**
  * Each digit of `layout` is the zone of a member, in the order of their names. Zone 2 reaches both others. Each member
@@ -52,7 +52,7 @@ export const zoneScenarios: readonly Scenario[] = [
       await cluster.startPlain('g', faithful)
       await cluster.wait(3000)
       // The suspicion reaches the Go member, which gossips its refutation only while the way back is cut.
-      cluster.network.cut(Cluster.address('g'), a!.node.address, 'one')
+      cluster.network.cut(RelayCluster.address('g'), a!.node.address, 'one')
       await cluster.finish(new Promise((resolve) => a!.node.once('member', resolve)))
       await cluster.wait(1500)
       cluster.heal()

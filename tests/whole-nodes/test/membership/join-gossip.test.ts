@@ -1,8 +1,8 @@
 // Goal: a join costs the cluster one state transfer, and loses nothing. Method: whole nodes on virtual time.
 import { createNode, register } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { Cluster, upTo } from '../../../kit/simulation/cluster.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const KEYS = 3000
 
@@ -19,10 +19,9 @@ it('a new member does not queue the whole store for gossip', async () => {
 })
 
 it('the keys of a joining member survive if it and its seed leave immediately after the join', async () => {
-  const world = new World({ seed: 1 })
-  const network = world.network({ delayMs: 20 })
+  const { world, hosts } = new Simulation(1, 20)
   const start = (name: string, index: number, join: string[] = []) => {
-    const { options } = new Host(world, network, `127.0.0.${index}:41000`).spawn()
+    const { options } = hosts.add(`127.0.0.${index}:41000`).spawn()
     return world.finish(createNode({ ...options, name, join, logger: false }))
   }
   const seed = await start('a', 1)

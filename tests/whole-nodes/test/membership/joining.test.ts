@@ -2,9 +2,11 @@
 // balancer end in one cluster. Method: whole nodes on virtual time.
 import { createAdmin } from '@hearsay/admin'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
-import { Host, LoadBalancer, World } from '@hearsay/simulator'
+import { LoadBalancer, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { upTo } from '../../../kit/simulation/cluster.ts'
+import { Hosts } from '../../../kit/simulation/hosts.ts'
+import { codeLogger } from '../../../kit/simulation/loggers.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 
 const BALANCER = '10.0.1.1:7946'
@@ -14,14 +16,14 @@ const aliveCount = (node: HearsayNode): number => node.members().filter(({ statu
 function service(seed = 1) {
   const world = new World({ seed })
   const random = world.random('service')
-  const network = world.network({ delayMs: () => 0.2 + random() })
+  const hosts = new Hosts(world, { delayMs: () => 0.2 + random() })
+  const { network } = hosts
   const backends: string[] = []
   const warnings: string[] = []
-  const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(String(fields?.code))
-  const logger = { debug() {}, info() {}, warn, error: warn }
+  const logger = codeLogger(warnings)
   const spawn = (index: number, options: NodeOptions = {}): Promise<HearsayNode> => {
     backends.push(addressOf(index))
-    const process = new Host(world, network, addressOf(index)).spawn()
+    const process = hosts.add(addressOf(index)).spawn()
     return createNode({ name: `n${index}`, logger, ...process.options, ...options })
   }
   return {

@@ -1,10 +1,11 @@
 // Goal: members that start together on an overloaded machine do not stall each other with connection attempts.
 // Method: whole nodes on virtual time, whose sockets cost processing time.
 import { createNode, InstanceDesc, ringDesc } from '@hearsay/node'
-import { Host, type HostProcess } from '@hearsay/simulator'
+import type { HostProcess } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { Cluster, upTo } from '../../../kit/simulation/cluster.ts'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
 
 const MEMBERS = 24
 const PAIRS = (MEMBERS * (MEMBERS - 1)) / 2
@@ -43,7 +44,7 @@ function overload({ options: { system, transport }, pause }: HostProcess, connec
 async function startAndRegister(seed: number, connectionMs: number) {
   const cluster = new Cluster(seed)
   const start = (index: number) => {
-    const process = new Host(cluster.world, cluster.network, `10.0.0.${index + 1}:7946`).spawn()
+    const process = cluster.hosts.add(hostAddress(index + 1)).spawn()
     overload(process, connectionMs)
     const join = index === 0 ? [] : ['10.0.0.1:7946']
     return createNode({ ...process.options, name: `m${index}`, profile: 'mimir', join, logger: false })

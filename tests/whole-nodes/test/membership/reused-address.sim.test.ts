@@ -2,8 +2,9 @@
 // every profile. Method: whole nodes in the simulator. The address is reused while the dead member still gets gossip,
 // or after it is forgotten.
 import { createNode, type HearsayNode } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const liveIn = (node: HearsayNode): string[] =>
   node
@@ -17,11 +18,9 @@ describe.each(['lan', 'wan', 'local', 'mimir', 'serf', 'alertmanager'] as const)
     ['after it is forgotten', 100_000, false],
     ['that was a seed', 100_000, true],
   ])('another cluster stays apart when it gets the address of a dead member %s', async (_, delayMs, isSeed) => {
-    const world = new World({ seed: 1 })
-    const network = world.network({ delayMs: 1 })
-    const hosts = [1, 2, 3, 4].map((host) => new Host(world, network, `10.0.0.${host}:7946`))
+    const { world, hosts } = new Simulation(1, 1)
     const start = async (host: number, name: string, seeds: readonly { readonly node: HearsayNode }[] = []) => {
-      const process = hosts[host]!.spawn()
+      const process = hosts.at(hostAddress(host + 1)).spawn()
       const join = seeds.map(({ node }) => node.address)
       return {
         process,

@@ -1,9 +1,9 @@
 // Goal: a seed that is down for a while costs no data, no needless wait, and no more dials than configured.
 // Method: whole nodes with default names on virtual time.
 import { counter, createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
-import { Host } from '@hearsay/simulator'
 import { describe, expect, it, vi } from 'vitest'
 import { Cluster, upTo } from '../../../kit/simulation/cluster.ts'
+import { codeLogger } from '../../../kit/simulation/loggers.ts'
 import { runUntil } from '../../../kit/simulation/time.ts'
 import { namesIn, Scene, seeds } from '../go/dskit-scene.ts'
 
@@ -12,14 +12,12 @@ const FOREIGN = '10.0.0.4:7946'
 const viewsOf = (node: HearsayNode) => node.kv.get('views', counter)?.value
 
 class Service extends Cluster {
-  readonly warnings: unknown[] = []
-  readonly hosts = new Map([SEED, OTHER, MOVED, FOREIGN].map((at) => [at, new Host(this.world, this.network, at)]))
+  readonly warnings: string[] = []
 
   async replica(address: string, options: NodeOptions = {}) {
-    const process = this.hosts.get(address)!.spawn()
+    const process = this.hosts.at(address).spawn()
     const dial = vi.spyOn(process.options.transport, 'dial')
-    const warn = (_: string, fields?: Record<string, unknown>) => void this.warnings.push(fields?.code)
-    const logger = { debug() {}, info() {}, warn, error: warn }
+    const logger = codeLogger(this.warnings)
     return {
       dial,
       process,
@@ -204,7 +202,7 @@ describe('a joining node', () => {
       isDropping = false
       service.network.heal()
     })
-    const { options } = service.hosts.get(OTHER)!.spawn()
+    const { options } = service.hosts.at(OTHER).spawn()
     const dial = options.transport.dial.bind(options.transport)
     // TCP repeats a SYN after 1 s and 3 s, which the memory network does not.
     vi.spyOn(options.transport, 'dial').mockImplementation(async (...args) => {

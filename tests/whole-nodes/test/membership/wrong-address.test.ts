@@ -2,16 +2,16 @@
 // both directions. Method: whole nodes in the simulator. Short pauses make probes late, so that the member is also
 // asked to relay them.
 import { createNode } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 it.each([1, 13, 21])(
   'an incorrect advertised address is reported when packets are sent over persistent connections, seed %i',
   async (seed) => {
-    const world = new World({ seed })
-    const network = world.network({ delayMs: 1 })
+    const { world, hosts } = new Simulation(seed, 1)
     const random = world.random('x')
-    const processes = [1, 2, 3].map((host) => new Host(world, network, `10.0.0.${host}:7946`).spawn())
+    const processes = [1, 2, 3].map((host) => hosts.add(hostAddress(host)).spawn())
     for (const { options } of processes)
       Object.defineProperty(options.transport, 'carriedPackets', { value: { sent() {}, received() {} } })
     const { transport } = processes[1]!.options

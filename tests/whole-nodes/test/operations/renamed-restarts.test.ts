@@ -1,9 +1,9 @@
 // Goal: a crashed member that restarts on its port under a new name delays no call and costs no saved change.
 // Method: whole nodes with default names on virtual time.
 import { createNode, type HearsayNode } from '@hearsay/node'
-import { Host } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
 import { scene } from '../../../kit/simulation/sharding-scene.ts'
 
 const keys = upTo(40).map(String)
@@ -56,7 +56,7 @@ it.each([1, 2, 3])(
   async (seed) => {
     const cluster = new Cluster(seed)
     const start = (name: string, host: number, advertised = host, seedHost = 1) => {
-      const { options } = new Host(cluster.world, cluster.network, `10.0.0.${host}:7946`).spawn()
+      const { options } = cluster.hosts.add(hostAddress(host)).spawn()
       const { transport } = options
       // As with the TCP transport, packets use the open connections.
       Object.defineProperty(transport, 'carriedPackets', { value: { sent() {}, received() {} } })

@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto'
 import { Memberlist } from '@hearsay/membership'
 import { type NodeOptions, register } from '@hearsay/node'
-import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
 import { Sidecar } from '../../../kit/simulation/sidecar.ts'
@@ -87,7 +86,7 @@ it.each([
 
 it('a Go member that crashes and restarts causes no gap', async () => {
   const { cluster, members, alarms } = await service(2)
-  const host = new Host(cluster.world, cluster.network, '10.0.1.1:7946')
+  const host = cluster.hosts.add('10.0.1.1:7946')
   for (const _ of upTo(2)) {
     const process = host.spawn()
     const go = new Memberlist({ name: 'go', logger: false, ...process.options })

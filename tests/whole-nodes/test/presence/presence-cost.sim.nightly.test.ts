@@ -5,7 +5,8 @@ import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { nightlyOnly, runs } from '../../../../vitest.runs.ts'
-import { Cluster } from './presence-cluster.ts'
+import { Cluster } from '../../../kit/simulation/cluster.ts'
+import { ByteCounter } from './byte-counter.ts'
 
 const RECEIVERS = 2
 const user = (index: number) => ({ key: `user-${100_000 + index}`, meta: { name: `User ${index}`, status: 'online' } })
@@ -34,18 +35,20 @@ const publish: Method = (owner, size) => {
 /** All traffic of the cluster, probes and repair included, during one login a second. */
 async function bytesPerLogin(method: Method, size: number, logins: number): Promise<number> {
   const cluster = new Cluster()
-  const owner = await cluster.start('owner')
+  const sidecar = new ByteCounter()
+  const owner = await cluster.start('owner', undefined, { sidecar })
   const receivers = []
-  for (let index = 0; index < RECEIVERS; index++) receivers.push(await cluster.start(`receiver-${index}`, [owner]))
+  for (let index = 0; index < RECEIVERS; index++)
+    receivers.push(await cluster.start(`receiver-${index}`, owner, { sidecar }))
   const { login, count } = method(owner.node, size)
   await cluster.wait(10_000)
-  const before = cluster.sentBytes
+  const before = sidecar.sentBytes
   for (let index = 0; index < logins; index++) {
     login(size + index)
     await cluster.wait(1000)
   }
   expect(receivers.map(({ node }) => count(node))).toEqual(Array(RECEIVERS).fill(size + logins))
-  return Math.round((cluster.sentBytes - before) / logins / RECEIVERS)
+  return Math.round((sidecar.sentBytes - before) / logins / RECEIVERS)
 }
 
 it.each([100, 10_000, ...nightlyOnly(100_000)])(
@@ -65,7 +68,7 @@ it('retains no memory after a long churn of names, entries and watchers', async 
   const collect = runInNewContext('gc') as () => void
   const cluster = new Cluster()
   const a = await cluster.start('a')
-  const b = await cluster.start('b', [a])
+  const b = await cluster.start('b', a)
   // Neither watcher reads a second diff.
   const unread = [a, b].map(({ node }) => node.presence('lobby').watch())
   for (const diffs of unread) await diffs.next()

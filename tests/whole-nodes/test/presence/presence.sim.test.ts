@@ -2,10 +2,10 @@
 // time.
 import { Memberlist } from '@hearsay/membership'
 import type { Presence, PresenceDiff } from '@hearsay/node'
-import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly, runs } from '../../../../vitest.runs.ts'
-import { Cluster, type Member } from './presence-cluster.ts'
+import { Cluster, type Member } from '../../../kit/simulation/cluster.ts'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
 
 const room = ({ node }: Member) => node.presence('room')
 const line = (key: string, member: string, meta: unknown) => `${key}@${member}${meta === undefined ? '' : `=${meta}`}`
@@ -33,9 +33,9 @@ const ALL = ['ann@a', 'bob@b', 'cy@c']
 
 async function trio(seed = 1, options = {}) {
   const cluster = new Cluster(seed)
-  const a = await cluster.start('a', [], options)
-  const b = await cluster.start('b', [a], options)
-  const c = await cluster.start('c', [a], options)
+  const a = await cluster.start('a', undefined, options)
+  const b = await cluster.start('b', a, options)
+  const c = await cluster.start('c', a, options)
   const [ann, bob, cy] = [room(a).track('ann'), room(b).track('bob'), room(c).track('cy')]
   await cluster.wait(5000)
   expect([a, b, c].map(seen)).toEqual([ALL, ALL, ALL])
@@ -54,7 +54,7 @@ describe('the first event after announce()', () => {
 
   it('lists all 20,000 users of three members', async () => {
     const { cluster, a } = await busyTrio(20_000)
-    const fresh = await cluster.start('fresh', [a])
+    const fresh = await cluster.start('fresh', a)
     const joins = await cluster.finish(
       fresh.node.announce().then(() => firstJoins(fresh)),
       2000,
@@ -65,7 +65,7 @@ describe('the first event after announce()', () => {
   it('lists the users of the other members if one member never responds', async () => {
     const { cluster, a, c } = await busyTrio(6000)
     c.process.pause(600_000)
-    const fresh = await cluster.start('fresh', [a])
+    const fresh = await cluster.start('fresh', a)
     const announced = fresh.node.announce().then(async ({ missed }) => [missed, (await firstJoins(fresh)).length])
     expect(await cluster.finish(announced, 11_000)).toEqual([['c'], 4000])
   })
@@ -74,7 +74,7 @@ describe('the first event after announce()', () => {
     '%s if a member stalls partway through sending its entries',
     async (how) => {
       const { cluster, a, c } = await busyTrio(30_000)
-      const fresh = await cluster.start('fresh', [a])
+      const fresh = await cluster.start('fresh', a)
       const abort = new AbortController()
       const announced = fresh.node.announce({ signal: abort.signal }).catch(({ code }) => code)
       await cluster.until(() => room(fresh).has('user-20000'), 2000)
@@ -115,7 +115,7 @@ describe('replication', () => {
     const cluster = new Cluster()
     const a = await cluster.start('a')
     const handles = Array.from({ length: 100_000 }, (_, index) => room(a).track(`user-${index}`, index))
-    const b = await cluster.start('b', [a])
+    const b = await cluster.start('b', a)
     const presence = room(b)
     let [size, largestStep] = [presence.size, presence.size]
     const reaches = (wanted: number) => () => {
@@ -148,11 +148,11 @@ describe('replication', () => {
 
   it('rarely tries to connect to a memberlist-only member, such as a Go program', async () => {
     const cluster = new Cluster()
-    const a = await cluster.start('a', [], { kvTraffic: false })
+    const a = await cluster.start('a', undefined, { kvTraffic: false })
     const warnings: unknown[] = []
     const warn = (message: string) => void warnings.push(message)
-    const { options } = new Host(cluster.world, cluster.network, '10.0.1.1:7946').spawn()
-    const plain = new Memberlist({ name: 'go', ...options, logger: { debug() {}, info() {}, warn, error: warn } })
+    const { options } = cluster.hosts.add('10.0.1.1:7946').spawn()
+    const plain = new Memberlist({ name: 'go', ...options, logger: warningLogger(warn) })
     plain.on('message', (message) => warnings.push(message))
     await cluster.finish(plain.start().then(() => plain.join([a.node.address])))
     for (let count = 0; count < 300; count++) {
@@ -168,8 +168,8 @@ describe('replication', () => {
 
   it('warns when a live member cannot be connected', async () => {
     const cluster = new Cluster()
-    const a = await cluster.start('a', [], { kvTraffic: false })
-    const b = await cluster.start('b', [a], { kvTraffic: false })
+    const a = await cluster.start('a', undefined, { kvTraffic: false })
+    const b = await cluster.start('b', a, { kvTraffic: false })
     for (const { process } of [a, b]) process.options.transport.dial = () => Promise.reject(new Error('refused'))
     room(a).track('ann')
     await cluster.wait(120_000)
@@ -217,7 +217,7 @@ describe('the presence entries of a member', () => {
       const deaths: string[] = []
       a.node.on('member', ({ type }) => type === 'fail' && deaths.push(type))
       b.process.crash()
-      const next = await cluster.start('b', [a], { kvTraffic })
+      const next = await cluster.start('b', a, { kvTraffic })
       if (tracks) room(next).track('bea')
       await cluster.wait(withinMs)
       const expected = ['ann@a', ...(tracks ? ['bea@b'] : []), 'cy@c']
@@ -247,8 +247,8 @@ describe('the presence entries of a member', () => {
     async (pauseMs) => {
       const cluster = new Cluster()
       // Without the store, only presence opens connections.
-      const a = await cluster.start('a', [], { kvTraffic: false })
-      const b = await cluster.start('b', [a], { kvTraffic: false })
+      const a = await cluster.start('a', undefined, { kvTraffic: false })
+      const b = await cluster.start('b', a, { kvTraffic: false })
       room(b).track('bob')
       await cluster.wait(1000)
       b.process.pause(pauseMs)
@@ -265,7 +265,7 @@ describe('the presence entries of a member', () => {
     // Delays gossip to c, but not its connections.
     for (const from of [a.node.address, b.node.address, '10.0.0.4:7946'])
       cluster.network.link(from, c.node.address, { reorder: 1, reorderByMs: 200 })
-    const d = await cluster.start('d', [a])
+    const d = await cluster.start('d', a)
     room(d).track('dee')
     await cluster.wait(10)
     expect([statusOf(c, 'd'), room(c).has('dee')]).toEqual([undefined, false])
@@ -276,12 +276,12 @@ describe('the presence entries of a member', () => {
 
   it('reach a receiver whose restart went undetected', async () => {
     const cluster = new Cluster()
-    const a = await cluster.start('a', [], { kvTraffic: false })
-    const b = await cluster.start('b', [a], { kvTraffic: false })
+    const a = await cluster.start('a', undefined, { kvTraffic: false })
+    const b = await cluster.start('b', a, { kvTraffic: false })
     room(a).track('ann')
     await cluster.wait(1000)
     b.process.crash()
-    const next = await cluster.start('b', [a], { kvTraffic: false })
+    const next = await cluster.start('b', a, { kvTraffic: false })
     await cluster.wait(12_000)
     expect(seen(next)).toEqual(['ann@a'])
   })
@@ -353,10 +353,10 @@ it.each(SEEDS)(
       tracked: { key: string; meta: number; handle: ReturnType<Presence['track']> }[]
     })[] = []
     const start = async (index: number) => {
-      const member = await cluster.start(
-        `m${index}`,
-        members.filter((_, other) => other !== index),
-        { kvTraffic: seed % 3 !== 0 },
+      const join = members.filter((_, other) => other !== index).map(({ node }) => node.address)
+      const member = await cluster.finish(
+        cluster.spawn(`m${index}`, undefined, { join, kvTraffic: seed % 3 !== 0 }),
+        300_000,
       )
       members[index] = { ...member, folded: fold(cluster, member, random, mistakes), tracked: [] }
     }

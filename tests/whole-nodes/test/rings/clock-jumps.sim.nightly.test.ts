@@ -12,7 +12,7 @@ const NAMES = ['w0', 'w1', 'w2']
 async function started(): Promise<RingCluster> {
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   for (const { node } of cluster.running) await cluster.finish(node.publish('load', node.name))
-  await cluster.advance(1000)
+  await cluster.wait(1000)
   return cluster
 }
 
@@ -36,11 +36,11 @@ describe.each([1, -24, ...nightlyOnly(24, -1)])('a wall-clock jump of %i hours',
       [hours * HOUR_MS, 11 * MINUTE_MS],
       [-hours * HOUR_MS, 1.5 * MINUTE_MS],
     ] as const) {
-      for (const host of hosts) cluster.hosts[host]!.jumpClock(byMs)
+      for (const host of hosts) cluster.hosts.all[host]!.jumpClock(byMs)
       for (let atMs = 0; atMs < watchedMs; ) {
         expectWhole(cluster)
         const stepMs = atMs < 2000 ? 100 : 7000
-        await cluster.advance(stepMs)
+        await cluster.wait(stepMs)
         atMs += stepMs
       }
     }
@@ -48,8 +48,8 @@ describe.each([1, -24, ...nightlyOnly(24, -1)])('a wall-clock jump of %i hours',
 
   it('does not stop a member that joins a second later from accepting heartbeats and published state', async () => {
     const cluster = await started()
-    for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
-    await cluster.advance(1000)
+    for (const host of cluster.hosts.all) host.jumpClock(hours * HOUR_MS)
+    await cluster.wait(1000)
     const { node, ring } = await cluster.start(3, { name: 'w3', works: false })
     // Judges health by heartbeats alone, as dskit does.
     expect(ring.view({}).instances.map(({ isHeartbeatHealthy }) => isHeartbeatHealthy)).toEqual([true, true, true])
@@ -58,10 +58,10 @@ describe.each([1, -24, ...nightlyOnly(24, -1)])('a wall-clock jump of %i hours',
 
   it('does not prevent the keys of a member that crashes afterwards from being reassigned', async () => {
     const cluster = await started()
-    for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
+    for (const host of cluster.hosts.all) host.jumpClock(hours * HOUR_MS)
     cluster.crash(2)
     await cluster.membershipSettled()
-    await cluster.advance(100)
+    await cluster.wait(100)
     expect(cluster.misownedKeys()).toEqual([])
   })
 })
@@ -78,10 +78,10 @@ it.each([
     return cluster.finish(node.kv.update('workers', ringDesc, (ring) => ring.with([['ingester-1', entry]])))
   }
   await heartbeat()
-  await cluster.advance(20_000)
-  for (const host of hosts) cluster.hosts[host]!.jumpClock(HOUR_MS)
+  await cluster.wait(20_000)
+  for (const host of hosts) cluster.hosts.all[host]!.jumpClock(HOUR_MS)
   for (let count = 0; count < 24; count++) {
-    await cluster.advance(30_000)
+    await cluster.wait(30_000)
     for (const { ring } of cluster.running) expect(ring.instances().map(({ id }) => id)).toContain('ingester-1')
     await heartbeat()
   }
@@ -96,18 +96,18 @@ describe('published state', () => {
   it('of a crashed member is removed from the store after about 15 minutes', async () => {
     const cluster = await started()
     cluster.crash(2)
-    await cluster.advance(15 * MINUTE_MS + 30_000)
+    await cluster.wait(15 * MINUTE_MS + 30_000)
     expect(stored(cluster)).toEqual([NAMES.slice(0, 2), NAMES.slice(0, 2)])
   })
 
   it('is restored promptly when its member resumes after the others have removed it', async () => {
     const cluster = await started()
     cluster.workers.get(2)!.process.pause(16 * MINUTE_MS)
-    await cluster.advance(16 * MINUTE_MS - 1)
+    await cluster.wait(16 * MINUTE_MS - 1)
     expect(stored(cluster)[0]).toEqual(['w0', 'w1'])
-    await cluster.advance(1)
+    await cluster.wait(1)
     await cluster.membershipSettled()
-    await cluster.advance(5000)
+    await cluster.wait(5000)
     expectWhole(cluster)
   })
 
@@ -123,7 +123,7 @@ describe('published state', () => {
     }
     kv.on('change', remove)
     remove()
-    await cluster.advance(5000)
+    await cluster.wait(5000)
     expect(removals).toBeGreaterThan(1)
     expect(removals).toBeLessThanOrEqual(7)
   })
@@ -132,7 +132,7 @@ describe('published state', () => {
     const cluster = await started()
     const { node } = cluster.workers.get(2)!
     await cluster.finish(Promise.all([node.publish('load', 1), node.unpublish('load')]))
-    await cluster.advance(6 * MINUTE_MS)
+    await cluster.wait(6 * MINUTE_MS)
     expect([...node.published('load').keys()].sort()).toEqual(['w0', 'w1'])
   })
 })
@@ -151,14 +151,14 @@ describe.each([undefined, '/data'])('with the dataDir %s', (dataDir) => {
     async (minutes) => {
       const optionsOf = (host: number) => ({ name: `w${host}`, node: { dataDir } })
       const cluster = await RingCluster.of(optionsOf)
-      cluster.hosts[2]!.jumpClock(minutes * MINUTE_MS)
-      await cluster.advance(20_000)
+      cluster.hosts.all[2]!.jumpClock(minutes * MINUTE_MS)
+      await cluster.wait(20_000)
       await cluster.finish(cluster.workers.get(2)!.node.leave())
-      cluster.hosts[2]!.jumpClock(-minutes * MINUTE_MS)
+      cluster.hosts.all[2]!.jumpClock(-minutes * MINUTE_MS)
       await cluster.start(2, optionsOf(2))
       // A tombstone that was 61 minutes ahead becomes plausible after a minute.
       for (const stepMs of [2000, 2 * MINUTE_MS]) {
-        await cluster.advance(stepMs)
+        await cluster.wait(stepMs)
         expect(cluster.misownedKeys()).toEqual([])
         for (const { ring } of cluster.running) expect(ring.working().map(({ id }) => id)).toEqual(NAMES)
       }

@@ -1,8 +1,7 @@
 /** Whole nodes in the simulator that share a ring, publish state and answer requests. */
 import { createNode, type HearsayNode, type NodeOptions, type Ring, type RingOptions } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
-import type { MemoryNetwork } from '@hearsay/transport'
-import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
+import type { HostProcess } from '@hearsay/simulator'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 export const KEYS = Array.from({ length: 128 }, (_, index) => index * 2 ** 25)
 
@@ -20,26 +19,22 @@ export interface WorkerOptions {
   readonly works?: boolean
 }
 
-export class RingCluster {
-  readonly world: World
-  readonly network: MemoryNetwork
-  readonly hosts: readonly Host[]
+export class RingCluster extends Simulation {
   /** The workers, by host number. */
   readonly workers = new Map<number, Worker>()
   /** The body of each request that a handler has run. */
   readonly handled: unknown[] = []
 
   constructor(seed = 1) {
-    this.world = new World({ seed })
-    this.network = this.world.network({ delayMs: 1 })
-    this.hosts = [1, 2, 3, 4].map((host) => new Host(this.world, this.network, `10.0.0.${host}:7946`))
+    super(seed, 1)
+    for (let count = 0; count < 4; count++) this.hosts.add()
   }
 
   /** Starts three workers, and waits until they have settled. */
   static async of(optionsOf: (host: number) => WorkerOptions, seed = 1): Promise<RingCluster> {
     const cluster = new RingCluster(seed)
     for (const host of [0, 1, 2]) await cluster.start(host, optionsOf(host))
-    await cluster.advance(5000)
+    await cluster.wait(5000)
     return cluster
   }
 
@@ -48,8 +43,8 @@ export class RingCluster {
   }
 
   async start(host: number, { name, works = true, ...options }: WorkerOptions): Promise<Worker> {
-    const process = this.hosts[host]!.spawn()
-    const join = host === 0 ? [] : [this.hosts[0]!.address]
+    const process = this.hosts.all[host]!.spawn()
+    const join = host === 0 ? [] : [this.hosts.all[0]!.address]
     const node = await this.finish(createNode({ ...options.node, ...process.options, name, join, logger: false }))
     const worker = { process, node, ring: node.ring('workers', options.ring) }
     this.workers.set(host, worker)
@@ -90,14 +85,6 @@ export class RingCluster {
             node.members().some(({ name, status }) => name === other.node.name && status === 'alive'),
           ),
       )
-    if (!(await runUntil(this.world, isSettled, 35_000))) throw new Error('membership did not settle')
-  }
-
-  advance(durationMs: number): Promise<void> {
-    return advance(this.world, durationMs)
-  }
-
-  finish<T>(promise: Promise<T>): Promise<T> {
-    return finish(this.world, 'a call', promise)
+    await this.until(isSettled, 35_000)
   }
 }

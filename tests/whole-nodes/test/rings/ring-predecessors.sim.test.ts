@@ -3,9 +3,10 @@
 import { KvStore } from '@hearsay/kv'
 import { createNode, type NodeOptions, type RingOptions } from '@hearsay/node'
 import { type JoinOptions, Ring } from '@hearsay/ring'
-import { Host, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { TokensFile } from '../../../../packages/persistence/src/data-files.ts'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const KEY = 'workers'
 const HTTP_ADDRESS = '10.0.0.1:8080'
@@ -19,21 +20,19 @@ const tokensIn = (ring: Ring): string[] =>
 
 /** Starts three members in a ring, with the first as the only seed. The options are the defaults of `start`. */
 async function setUp(common: NodeOptions, commonRing: RingOptions = {}, joining: JoinOptions = {}) {
-  const world = new World({ seed: 1 })
-  const network = world.network({ delayMs: 1 })
-  const hosts = [0, 1, 2, 3].map((host) => new Host(world, network, addressOf(host)))
+  const { world, hosts } = new Simulation(1, 1)
   const warnings: string[] = []
   const warn = (_: string, { code }: { code?: unknown } = {}): void => {
     if (/RING|TOKENS/.test(String(code))) warnings.push(String(code))
   }
-  const logger = { debug() {}, info() {}, warn, error: warn }
+  const logger = warningLogger(warn)
   const start = async (
     host: number,
     options: NodeOptions = {},
     ringOptions = commonRing,
     advertised = addressOf(host),
   ) => {
-    const process = hosts[host]!.spawn()
+    const process = hosts.at(addressOf(host)).spawn()
     const { transport } = process.options
     const listen = transport.listen.bind(transport)
     transport.listen = async (handler) => ({ ...(await listen(handler)), advertised })
@@ -175,7 +174,7 @@ describe.each(['lan', 'mimir'] as const)('a restart with the default name under 
     async (hasCrashed) => {
       const scene = await setUp({ profile }, { tokensFile: '/data/tokens' })
       const { world, members, tokens } = scene
-      const copier = scene.hosts[3]!.spawn()
+      const copier = scene.hosts.at(addressOf(3)).spawn()
       const { node, ring } = members[2]!
       const file = new TokensFile('/data/tokens', '(default)', undefined, copier.options.system.disk)
       await world.finish(file.save(Uint32Array.from(ring.view().instance(node.name)!.tokens)))
@@ -210,7 +209,7 @@ it.each(['quick writes', 'a clock that is set back'])('replaces an entry that is
     for (let count = 0; count < 10; count++) await world.finish(ring.setReadOnly(count % 2 === 0))
   await world.advance(100)
   process.crash()
-  if (cause !== 'quick writes') hosts[2]!.jumpClock(-30_000)
+  if (cause !== 'quick writes') hosts.at(addressOf(2)).jumpClock(-30_000)
   members[2] = await start(2)
   await world.advance(1000)
   expectSameRing()

@@ -43,7 +43,7 @@ async function askFor(cluster: RingCluster, key: number, durationMs: number, lab
   const outcomes: Promise<string>[] = []
   for (let atMs = 0; atMs < durationMs; atMs += 130) {
     outcomes.push(ask(cluster, key, `${label} ${atMs}`))
-    await cluster.advance(130)
+    await cluster.wait(130)
   }
   return outcomes
 }
@@ -64,12 +64,12 @@ describe.each(Object.entries(namings))('with %s', (_, naming) => {
       const cluster = await started()
       for (let run = 1; run <= restarts; run++) {
         cluster.crash(2)
-        await cluster.advance(300)
+        await cluster.wait(300)
         await cluster.start(2, naming(2, run))
-        await cluster.advance(700)
+        await cluster.wait(700)
       }
       await cluster.membershipSettled()
-      await cluster.advance(5000)
+      await cluster.wait(5000)
       expect(cluster.misownedKeys()).toEqual([])
     },
   )
@@ -79,7 +79,7 @@ describe.each(Object.entries(namings))('with %s', (_, naming) => {
     cluster.crash(2)
     await cluster.start(2, { ...naming(2, 1), works: false })
     await cluster.membershipSettled()
-    await cluster.advance(5000)
+    await cluster.wait(5000)
     expect(cluster.misownedKeys()).toEqual([])
   })
 
@@ -90,7 +90,7 @@ describe.each(Object.entries(namings))('with %s', (_, naming) => {
     const { ring } = await cluster.start(3, naming(3, 0))
     expect(ring.instances()).toHaveLength(4)
     expect(ring.working()).toHaveLength(3)
-    await cluster.advance(1000)
+    await cluster.wait(1000)
     expect(cluster.misownedKeys()).toEqual([])
   })
 
@@ -98,7 +98,7 @@ describe.each(Object.entries(namings))('with %s', (_, naming) => {
     const cluster = await started()
     const [key] = keysOf(cluster, 2) as [number]
     cluster.crash(2)
-    await cluster.advance(5)
+    await cluster.wait(5)
     const before = await askFor(cluster, key, 1500, 'before')
     const restarted = await cluster.start(2, { ...naming(2, 1), works: false })
     const loading = await askFor(cluster, key, 3000, 'loading')
@@ -114,7 +114,7 @@ describe('a ring request', () => {
     const cluster = await started()
     const [key] = keysOf(cluster, 2) as [number]
     cluster.crash(2)
-    await cluster.advance(5)
+    await cluster.wait(5)
     await expectAnsweredOnce(cluster, await askFor(cluster, key, 12_000, 'after'))
   })
 
@@ -135,7 +135,7 @@ describe('a ring request', () => {
     const { node } = cluster.workers.get(0)!
     cluster.workers.get(2)!.process.dropConnections()
     cluster.crash(2)
-    while (node.members().every(({ status }) => status === 'alive')) await cluster.advance(100)
+    while (node.members().every(({ status }) => status === 'alive')) await cluster.wait(100)
     await expectAnsweredOnce(cluster, await askFor(cluster, key, 1000, 'suspect'))
   })
 
@@ -150,7 +150,7 @@ describe('a ring request', () => {
       })
     const asked = cluster.workers.get(0)!.ring.request(key, 'fatal')
     await expect(cluster.finish(asked)).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
-    await cluster.advance(30_000)
+    await cluster.wait(30_000)
     expect(ranAt).toEqual(['w2'])
   })
 })
@@ -158,7 +158,7 @@ describe('a ring request', () => {
 it('a new instance owns its keys on every member that has its ring entry, even before its member is known', async () => {
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   await cluster.start(3, { name: 'w3' })
-  while (cluster.running.some(({ ring }) => ring.instances().length < 4)) await cluster.advance(1)
+  while (cluster.running.some(({ ring }) => ring.instances().length < 4)) await cluster.wait(1)
   expect(cluster.misownedKeys()).toEqual([])
 })
 
@@ -166,9 +166,9 @@ it('an instance whose ring was closed reaches its heartbeat timeout, although it
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   const working = (): string[] => cluster.running[0]!.ring.working().map(({ id }) => id)
   await cluster.workers.get(2)!.ring.close()
-  await cluster.advance(30_000)
+  await cluster.wait(30_000)
   expect(working()).toEqual(['w0', 'w1', 'w2'])
-  await cluster.advance(35_000)
+  await cluster.wait(35_000)
   expect(working()).toEqual(['w0', 'w1'])
 })
 
@@ -176,7 +176,7 @@ it('a short heartbeat timeout reassigns keys before the failure detector suspect
   const node = { tuning: { probe: { intervalMs: 20_000 } } }
   const cluster = await RingCluster.of((host) => ({ name: `w${host}`, node, ring: { heartbeatTimeoutMs: 2000 } }))
   cluster.crash(2)
-  await cluster.advance(3500)
+  await cluster.wait(3500)
   expect(cluster.running[0]!.node.members().map(({ status }) => status)).toEqual(['alive', 'alive', 'alive'])
   expect(cluster.misownedKeys()).toEqual([])
 })
@@ -187,7 +187,7 @@ it('under the mimir profile, ring entries have no versions, and a restart under 
   cluster.crash(2)
   await cluster.start(2, { name: 'w2-00000001', node })
   await cluster.membershipSettled()
-  await cluster.advance(1000)
+  await cluster.wait(1000)
   expect(cluster.misownedKeys()).toEqual([])
   const entries = [...cluster.running[0]!.node.kv.get('workers', ringDesc)!]
   expect(entries.map(([, { versions }]) => versions.size)).toEqual([0, 0, 0, 0])
@@ -197,9 +197,9 @@ it('an instance restored from the snapshot of a previous process counts as dead,
   const cluster = new RingCluster()
   const options = { name: 'w0', node: { dataDir: '/data', snapshotIntervalMs: 1000 } }
   await cluster.start(0, options)
-  await cluster.advance(3000)
+  await cluster.wait(3000)
   cluster.crash(0)
-  const process = cluster.hosts[0]!.spawn()
+  const process = cluster.hosts.all[0]!.spawn()
   const { transport } = process.options
   const listen = transport.listen.bind(transport)
   transport.listen = async (handler) => {
@@ -207,7 +207,7 @@ it('an instance restored from the snapshot of a previous process counts as dead,
     return listen(handler)
   }
   const node = await cluster.finish(createNode({ ...options.node, ...process.options, name: 'w0', logger: false }))
-  await cluster.advance(2000)
+  await cluster.wait(2000)
   const ring = node.ring('workers')
   expect([ring.instances().length, ring.working().length]).toEqual([1, 0])
 })

@@ -10,33 +10,29 @@ import {
   orSet,
   register,
 } from '@hearsay/node'
-import { Host, type HostProcess, World } from '@hearsay/simulator'
+import type { Host, HostProcess } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
 import { growOnlySet } from '../../../../packages/kv/test/grow-only-set.ts'
 import { nightlyOnly } from '../../../../vitest.runs.ts'
-import { advance, finish } from '../../../kit/simulation/time.ts'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { codeLogger } from '../../../kit/simulation/loggers.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const MINUTE_MS = 60_000
 const DAY_MS = 24 * 60 * MINUTE_MS
 /** A deleted key is purged after one to two retention times. */
 const ABSENCE_MS = 11 * MINUTE_MS
 
-const addressOf = (id: number): string => `10.0.0.${id}:7946`
-
-class Cluster {
-  readonly world: World
-  readonly network: ReturnType<World['network']>
+/** Numbered members with a data directory. */
+class Replicas extends Simulation {
   readonly warnings: string[] = []
-  readonly #hosts = new Map<number, Host>()
   readonly #running = new Map<number, { readonly node: HearsayNode; readonly process: HostProcess }>()
   readonly #options: NodeOptions
   #clockOffsetMs = 0
 
   constructor(seed = 1, options: NodeOptions = {}) {
+    super(seed, (random) => 0.1 + 5 * random)
     this.#options = options
-    this.world = new World({ seed })
-    const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => 0.1 + 5 * random() })
   }
 
   get nodes(): HearsayNode[] {
@@ -49,8 +45,7 @@ class Cluster {
 
   /** Starts members at one instant. Returns what each of them read when `createNode` resolved. */
   start(ids: readonly number[], seeds: readonly number[] = [1, 2, 3], hasDataDir = true): Promise<Contents[]> {
-    const warn = (_: string, fields?: object): void => void this.warnings.push(Object(fields).code)
-    const logger = { debug() {}, info() {}, warn, error: warn }
+    const logger = codeLogger(this.warnings)
     const start = async (id: number): Promise<Contents> => {
       const process = this.#host(id).spawn()
       const dataDir = hasDataDir ? '/data' : undefined
@@ -58,7 +53,7 @@ class Cluster {
         ...this.#options,
         ...process.options,
         name: `m${id}`,
-        join: seeds.map(addressOf),
+        join: seeds.map(hostAddress),
         dataDir,
         logger,
       })
@@ -82,19 +77,15 @@ class Cluster {
   }
 
   cut(left: readonly number[], right: readonly number[]): void {
-    for (const a of left) for (const b of right) this.network.cut(addressOf(a), addressOf(b), 'both')
+    for (const a of left) for (const b of right) this.network.cut(hostAddress(a), hostAddress(b), 'both')
   }
 
   /** Days of probes would take minutes to simulate, so the wall clocks skip what is beyond {@link ABSENCE_MS}. */
-  async wait(durationMs: number): Promise<void> {
+  override async wait(durationMs: number): Promise<void> {
     const skippedMs = Math.max(0, durationMs - ABSENCE_MS)
     this.#clockOffsetMs += skippedMs
-    for (const host of this.#hosts.values()) host.jumpClock(skippedMs)
-    await advance(this.world, durationMs - skippedMs)
-  }
-
-  finish<T>(promise: Promise<T>): Promise<T> {
-    return finish(this.world, 'a step', promise)
+    for (const host of this.hosts.all) host.jumpClock(skippedMs)
+    await super.wait(durationMs - skippedMs)
   }
 
   /** Records the contents that the running members read at each change from now on. */
@@ -105,16 +96,14 @@ class Cluster {
   }
 
   #host(id: number): Host {
-    if (!this.#hosts.has(id)) {
-      const host = new Host(this.world, this.network, addressOf(id))
-      host.jumpClock(this.#clockOffsetMs)
-      this.#hosts.set(id, host)
-    }
-    return this.#hosts.get(id)!
+    const isNew = this.hosts.all.every(({ address }) => address !== hostAddress(id))
+    const host = this.hosts.at(hostAddress(id))
+    if (isNew) host.jumpClock(this.#clockOffsetMs)
+    return host
   }
 }
 
-function expectEverywhere({ nodes, warnings }: Cluster, expected: Contents): void {
+function expectEverywhere({ nodes, warnings }: Replicas, expected: Contents): void {
   expect(nodes.map(contentsOf)).toEqual(nodes.map(() => expected))
   expect(warnings).not.toContain('HEARSAY_DELETIONS_UNKNOWN')
   expect(warnings).not.toContain('HEARSAY_VALUE_REFUSED')
@@ -158,8 +147,8 @@ async function remove({ kv }: HearsayNode, name: string): Promise<void> {
 }
 
 /** Three members that have saved these names, which the last member wrote. */
-async function clusterWith(names: readonly string[], seed?: number): Promise<Cluster> {
-  const cluster = new Cluster(seed)
+async function clusterWith(names: readonly string[], seed?: number): Promise<Replicas> {
+  const cluster = new Replicas(seed)
   await cluster.start([1, 2, 3])
   await cluster.wait(5000)
   for (const name of names) await cluster.finish(write(cluster.node(3), name))
@@ -169,7 +158,7 @@ async function clusterWith(names: readonly string[], seed?: number): Promise<Clu
 }
 
 /** Deletes a name and waits. The write of `new` at the end makes the map and the set drop their tombstones. */
-async function deleteAndForget(cluster: Cluster, id: number, name: string, absenceMs = ABSENCE_MS): Promise<void> {
+async function deleteAndForget(cluster: Replicas, id: number, name: string, absenceMs = ABSENCE_MS): Promise<void> {
   await cluster.finish(remove(cluster.node(id), name))
   await cluster.wait(1000)
   await cluster.wait(absenceMs)
@@ -400,7 +389,7 @@ describe('no stored data is lost', () => {
     await cluster.start([4, 5], [4])
     await cluster.finish(write(cluster.node(4), 'b'))
     await deleteAndForget(cluster, 1, 'gone')
-    await cluster.finish(cluster.node(4).join([addressOf(1)]))
+    await cluster.finish(cluster.node(4).join([hostAddress(1)]))
     await cluster.wait(2 * MINUTE_MS)
     expectEverywhere(cluster, holding('a', 'b', 'new'))
   })
@@ -408,7 +397,7 @@ describe('no stored data is lost', () => {
 
 describe('custom types', () => {
   it('warn if a stale value that was restored without peers reaches a member that has run for long', async () => {
-    const cluster = new Cluster()
+    const cluster = new Replicas()
     await cluster.start([2], [])
     cluster.node(2).kv.declare(growOnlySet)
     await cluster.finish(cluster.node(2).kv.mergeIn('set', growOnlySet, ['old']))
@@ -418,12 +407,12 @@ describe('custom types', () => {
     await cluster.start([2], [])
     cluster.node(2).kv.declare(growOnlySet)
     expect(cluster.warnings).not.toContain('HEARSAY_DELETIONS_UNKNOWN')
-    await cluster.finish(cluster.node(2).join([addressOf(3)]))
+    await cluster.finish(cluster.node(2).join([hostAddress(3)]))
     expect(cluster.warnings).toContain('HEARSAY_DELETIONS_UNKNOWN')
   })
 
   it.each([255, 256])('are confirmed at a leave only if all %i fit in one comparison', async (count) => {
-    const cluster = new Cluster()
+    const cluster = new Replicas()
     await cluster.start([1, 2], [1], false)
     for (let index = 0; index < count; index++) {
       const type = { ...growOnlySet, codecId: `type ${index}` }
@@ -438,10 +427,10 @@ describe('custom types', () => {
 
 describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without writtenAfter (seed %i)', (seed) => {
   const keyOf = (node: HearsayNode) => node.kv.key(defineKey('tags', { type: growOnlySet }))
-  const lostWrites = ({ warnings }: Cluster) => warnings.filter((code) => code === 'HEARSAY_WRITE_TO_DELETED_KEY')
+  const lostWrites = ({ warnings }: Replicas) => warnings.filter((code) => code === 'HEARSAY_WRITE_TO_DELETED_KEY')
 
-  async function written({ hasDataDir = false, crashes = 0, isGossip = false } = {}): Promise<Cluster> {
-    const cluster = new Cluster(seed, isGossip ? { replication: 'gossip' } : {})
+  async function written({ hasDataDir = false, crashes = 0, isGossip = false } = {}): Promise<Replicas> {
+    const cluster = new Replicas(seed, isGossip ? { replication: 'gossip' } : {})
     await cluster.start([1, 2, 3], [1], hasDataDir)
     // With a dataDir, each crash puts the incarnation further ahead of the clock.
     for (let count = 0; count < crashes; count++) {

@@ -2,17 +2,16 @@
 // `dataDir`. Method: whole nodes in the simulator, so that replication, anti-entropy, push/pulls and snapshots all have
 // their chance to bring a key back.
 import { counter, createNode } from '@hearsay/node'
-import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
+import { hostAddress } from '../../../kit/simulation/hosts.ts'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const RETENTION_MS = 60_000
 
 async function threeNodes() {
-  const world = new World({ seed: 1 })
-  const network = world.network({ delayMs: 1 })
-  const hosts = [1, 2, 3].map((host) => new Host(world, network, `10.0.0.${host}:7946`))
+  const { world, hosts } = new Simulation(1, 1)
   const start = async (index: number) => {
-    const process = hosts[index]!.spawn()
+    const process = hosts.at(hostAddress(index + 1)).spawn()
     const node = await world.finish(
       createNode({
         ...process.options,
@@ -26,7 +25,7 @@ async function threeNodes() {
     )
     return { node, process }
   }
-  return { world, hosts, start, members: [await start(0), await start(1), await start(2)] }
+  return { world, start, members: [await start(0), await start(1), await start(2)] }
 }
 
 it('expired rate limiter keys are removed from every member, and are not restored from a snapshot', async () => {

@@ -2,9 +2,10 @@
 // Method: two whole nodes on virtual time, whose streams carry 200 kB per second. The store has 600 kB.
 import { randomBytes } from 'node:crypto'
 import { createNode, type NodeOptions, register } from '@hearsay/node'
-import { Host, LoadBalancer, World } from '@hearsay/simulator'
+import { LoadBalancer } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
+import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const KEYS = 60
 const VALUE_BYTES = 10_000
@@ -14,14 +15,13 @@ const STREAM_TIMEOUT_MS = 1000
 const SEED = '10.0.0.1:7946'
 
 function slowLink() {
-  const world = new World({ seed: 1 })
-  const network = world.network({ delayMs: 1 })
+  const { world, hosts, network } = new Simulation(1, 1)
   /** Streams stall once `sentBytes` has reached `stallsAfterBytes`. */
   const link = { sentBytes: 0, stallsAfterBytes: Number.POSITIVE_INFINITY, losesOpenTransfers: false }
   const reasons: unknown[] = []
 
   async function start(address: string, options: NodeOptions = {}) {
-    const { system, transport } = new Host(world, network, address).spawn().options
+    const { system, transport } = hosts.add(address).spawn().options
     const throttled = (stream: TransportStream): TransportStream => {
       let freeAt = 0
       let isDestroyed = false

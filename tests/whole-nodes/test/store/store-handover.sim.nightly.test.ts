@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto'
 import { KvStore } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import { lastWriterMap, type NodeOptions, register } from '@hearsay/node'
-import { Host } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { MAX_COMPARED_KEYS } from '../../../../packages/kv/src/peers/anti-entropy.ts'
 import { bucketOf, placeOf } from '../../../../packages/kv/src/replication/digests.ts'
@@ -78,7 +77,7 @@ it.each([5, 100, 800])(
 
 it('a connection that sends nothing delays the leave of a lone replica by at most two seconds', async () => {
   const { cluster, old, leave } = await filled()
-  const { transport } = new Host(cluster.world, cluster.network, '10.0.1.1:7946').spawn().options
+  const { transport } = cluster.hosts.add('10.0.1.1:7946').spawn().options
   await cluster.finish(transport.listen({ onPacket() {}, onStream() {}, onDrop() {} }))
   await cluster.finish(transport.dial(old.node.address, { timeoutMs: 1000 }))
   await cluster.wait(10)
@@ -523,7 +522,7 @@ async function amongGoMembers(count: number) {
   const { cluster, old } = stage
   const peers = []
   for (const index of upTo(count)) {
-    const process = new Host(cluster.world, cluster.network, `10.0.1.${index + 1}:7946`).spawn()
+    const process = cluster.hosts.add(`10.0.1.${index + 1}:7946`).spawn()
     const logger = { debug() {}, info() {}, warn() {}, error() {} }
     const store = new KvStore({ system: process.options.system, logger })
     const memberlist = new Memberlist({ name: `go-${index}`, logger, ...process.options }).use(store.delegate())
