@@ -1,8 +1,7 @@
-/**
- * Runs complete `Memberlist`s on virtual time. One task queue, ordered by time and then by insertion, serves as the
- * members' clock, timers and event loop, and as the links of a memory network.
- */
+/** Runs complete `Memberlist`s on the simulator's virtual time. */
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
+// By path, because a dependency on the simulator would be a cycle.
+import { World as SimulatedWorld } from '../../simulator/src/world.ts'
 import { lan, type Tuning } from '../src/contract/tuning.ts'
 import type { MemberlistOptions } from '../src/io/options.ts'
 import type { NodeSystem } from '../src/io/system.ts'
@@ -17,93 +16,13 @@ export const brisk: Tuning = {
   streamTimeoutMs: 1000,
 }
 
-interface Task {
-  readonly at: number
-  readonly order: number
-  readonly run: () => void
-  isCancelled: boolean
-}
-
-const isBefore = (a: Task, b: Task): boolean => a.at < b.at || (a.at === b.at && a.order < b.order)
-
-/** A binary heap of tasks, since a burst of packets creates tens of thousands of them. */
-class Tasks {
-  readonly #heap: Task[] = []
-
-  /** The earliest task. */
-  get first(): Task | undefined {
-    while (this.#heap[0]?.isCancelled) this.take()
-    return this.#heap[0]
+export class World extends SimulatedWorld {
+  override network(options: MemoryNetworkOptions = {}): MemoryNetwork {
+    return memoryNetwork({ schedule: (delayMs, run) => this.schedule(delayMs, run), ...options })
   }
 
-  get count(): number {
-    return this.#heap.filter(({ isCancelled }) => !isCancelled).length
-  }
-
-  add(task: Task): void {
-    const heap = this.#heap
-    let at = heap.length
-    for (let parent = (at - 1) >> 1; at > 0 && isBefore(task, heap[parent]!); parent = (at - 1) >> 1) {
-      heap[at] = heap[parent]!
-      at = parent
-    }
-    heap[at] = task
-  }
-
-  /** Removes the earliest task. */
-  take(): void {
-    const heap = this.#heap
-    const last = heap.pop()
-    if (!last || heap.length === 0) return
-    let at = 0
-    for (let child = 1; child < heap.length; child = 2 * at + 1) {
-      if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child++
-      if (!isBefore(heap[child]!, last)) break
-      heap[at] = heap[child]!
-      at = child
-    }
-    heap[at] = last
-  }
-}
-
-/** A virtual clock and event loop that advances only on request. */
-export class World {
-  now = 0
-  readonly #tasks = new Tasks()
-  #taskCount = 0
-  /** DNS names and their addresses. All other names fail to resolve. */
-  readonly names = new Map<string, readonly string[]>()
-  readonly services = new Map<string, readonly { readonly host: string; readonly port: number }[]>()
-
-  /** Number of pending tasks, including timers. */
-  get pendingCount(): number {
-    return this.#tasks.count
-  }
-
-  readonly schedule = (delayMs: number, run: () => void): (() => void) => {
-    const task = { at: this.now + Math.max(0, delayMs), order: this.#taskCount++, run, isCancelled: false }
-    this.#tasks.add(task)
-    return () => {
-      task.isCancelled = true
-    }
-  }
-
-  network(options: MemoryNetworkOptions = {}): MemoryNetwork {
-    return memoryNetwork({ schedule: this.schedule, ...options })
-  }
-
-  system(seed = 1): NodeSystem {
-    return {
-      now: () => this.now,
-      wallNow: () => Date.UTC(2026, 0, 1) + this.now,
-      random: seededRandom(seed),
-      arm: this.schedule,
-      afterIo: (callback) => void this.schedule(0, callback),
-      resolver: {
-        addresses: async (host) => this.#lookUp(this.names, host),
-        services: async (name) => this.#lookUp(this.services, name),
-      },
-    }
+  override system(seed = 1): NodeSystem {
+    return { ...super.system(seed), random: seededRandom(seed), afterIo: (callback) => this.post(0, callback) }
   }
 
   /** Creates a member without starting it. */
@@ -126,53 +45,15 @@ export class World {
     return members
   }
 
-  /** Advances virtual time by `durationMs`. */
-  async pass(durationMs: number): Promise<void> {
-    const end = this.now + durationMs
-    for (;;) {
-      await flushPromises()
-      const task = this.#tasks.first
-      if (!task || task.at > end) break
-      this.#do(task)
-    }
-    this.now = end
+  pass(durationMs: number): Promise<void> {
+    return this.advance(durationMs)
   }
 
-  /** Advances virtual time until `holds` returns true. Fails after `limitMs`. */
-  async until(holds: () => boolean, limitMs = 20_000): Promise<void> {
-    const end = this.now + limitMs
-    for (;;) {
-      await flushPromises()
-      if (holds()) return
-      const task = this.#tasks.first
-      if (!task || task.at > end) throw new Error(`it did not come true within ${limitMs} ms`)
-      this.#do(task)
-    }
+  override until(holds: () => boolean, limitMs = 20_000): Promise<void> {
+    return super.until(holds, limitMs)
   }
 
-  /** Advances virtual time until a promise settles, and returns its result. */
-  async finish<T>(promise: Promise<T>, limitMs = 20_000): Promise<T> {
-    let settled = false
-    const note = (): void => {
-      settled = true
-    }
-    promise.then(note, note)
-    await this.until(() => settled, limitMs)
-    return promise
-  }
-
-  #do(task: Task): void {
-    this.#tasks.take()
-    this.now = Math.max(this.now, task.at)
-    task.run()
-  }
-
-  #lookUp<T>(table: ReadonlyMap<string, T>, name: string): T {
-    const found = table.get(name)
-    if (!found) throw Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), { code: 'ENOTFOUND' })
-    return found
+  override finish<T>(promise: Promise<T>, limitMs = 20_000): Promise<T> {
+    return super.finish(promise, limitMs)
   }
 }
-
-/** Runs pending promise callbacks, so that they complete before the clock advances. */
-const flushPromises = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
