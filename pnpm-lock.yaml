@@ -1085,9 +1085,6 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../../packages/encoding
-      '@hearsay/etcd':
-        specifier: workspace:^
-        version: link:../../packages/etcd
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -1106,9 +1103,6 @@ importers:
       '@hearsay/serf':
         specifier: workspace:^
         version: link:../../packages/serf
-      '@hearsay/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport
@@ -1304,9 +1298,6 @@ importers:
       '@hearsay/ring-stores':
         specifier: workspace:^
         version: link:../../packages/ring-stores
-      '@hearsay/sharding':
-        specifier: workspace:^
-        version: link:../../packages/sharding
       '@hearsay/simulator':
         specifier: workspace:^
         version: link:../../packages/simulator
@@ -1319,9 +1310,6 @@ importers:
       socket.io:
         specifier: 'catalog:'
         version: 4.8.4
-      yjs:
-        specifier: 'catalog:'
-        version: 13.6.33
       zod:
         specifier: 'catalog:'
         version: 4.6.7
