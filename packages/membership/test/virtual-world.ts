@@ -21,8 +21,8 @@ export class World extends SimulatedWorld {
     return memoryNetwork({ schedule: (delayMs, run) => this.schedule(delayMs, run), ...options })
   }
 
-  override system(seed = 1): NodeSystem {
-    return { ...super.system(seed), random: seededRandom(seed), afterIo: (callback) => this.post(0, callback) }
+  override system(seed: string | number = 1): NodeSystem {
+    return { ...super.system(seed), random: seededRandom(Number(seed)), afterIo: (callback) => this.post(0, callback) }
   }
 
   /** Creates a member without starting it. */
