@@ -1,7 +1,7 @@
 /** Starts and stops the processes of the service, and keeps its seeds up to date. */
 import type { NodeOptions } from '@hearsay/node'
-import { Host, LoadBalancer, type World } from '@hearsay/simulator'
-import type { MemoryNetwork } from '@hearsay/transport'
+import { type Host, LoadBalancer, type World } from '@hearsay/simulator'
+import { Hosts } from '../../../kit/simulation/hosts.ts'
 import { Application, type Environment } from './application.ts'
 import type { RoutineCase } from './case.ts'
 import type { ClusterMember } from './composed-member.ts'
@@ -22,19 +22,18 @@ export class Orchestrator implements Environment {
   readonly #replicas = new Set<Application>()
   readonly #world: World
   readonly #case: RoutineCase
-  readonly #network: MemoryNetwork
+  readonly #hosts: Hosts
   /** The name that the processes of a host take over from another host. */
   readonly #movedNames = new Map<Host, string>()
-  #hostCount = 0
 
   constructor(world: World, each: RoutineCase, ledger: Ledger) {
     const random = world.random('network')
     this.ledger = ledger
     this.#world = world
     this.#case = each
-    this.#network = world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+    this.#hosts = new Hosts(world, { delayMs: () => 0.1 + random() * each.maxDelayMs })
     this.firstHosts = Array.from({ length: each.size }, () => this.newHost())
-    new LoadBalancer(this.#network, BALANCER, () => {
+    new LoadBalancer(this.#hosts.network, BALANCER, () => {
       const backends = this.#addresses()
       return backends[Math.floor(random() * backends.length)]
     })
@@ -74,8 +73,8 @@ export class Orchestrator implements Environment {
   }
 
   newHost(): Host {
-    const host = new Host(this.#world, this.#network, `10.0.0.${++this.#hostCount}:7946`)
-    for (const address of STALE) this.#network.cut(host.address, address, 'both')
+    const host = this.#hosts.add()
+    for (const address of STALE) this.#hosts.network.cut(host.address, address, 'both')
     return host
   }
 
