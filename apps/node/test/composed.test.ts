@@ -159,6 +159,13 @@ describe('replicate', () => {
 })
 
 describe('MemberRings', () => {
+  it('says that a ring must be left before the cluster', async () => {
+    const { rings, replication } = await cluster().start('a')
+    await rings.get('jobs').join()
+    await replication.leave()
+    await expect(rings.get('jobs').leave()).rejects.toThrow(/Leave the ring before/)
+  })
+
   it('routes requests to the owner of a key, from and to a node', async () => {
     const { start, node } = cluster()
     const a = await start('a')

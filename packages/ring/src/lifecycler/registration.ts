@@ -443,4 +443,4 @@ export function handledDeferred(): Deferred {
 }
 
 const leaveAdvice = (cause: unknown): string =>
-  codeOf(cause) === 'STOPPED' ? '. Leave the ring before its member leaves the cluster or closes the store.' : ''
+  codeOf(cause) === 'CLOSED' ? '. Leave the ring before its member leaves the cluster or closes the store.' : ''
