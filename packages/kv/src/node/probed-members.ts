@@ -16,6 +16,11 @@ export class ProbedMembers {
     if (this.#current.size < MAX_MISSING_MEMBERS) this.#current.add(member)
   }
 
+  /** Called for the failure of the last live peer. It has no replacement, and this member may be cut off. */
+  lastPeerFailed(member: string): void {
+    this.answered(member)
+  }
+
   isReplaced(member: string): boolean {
     return !this.#current.has(member)
   }

@@ -176,9 +176,16 @@ export class StoreReplication implements Replication {
     delegate.peersChanged()
     const startMs = this.#support.startedAtMs(member.incarnation)
     this.#store.replicator?.departures.memberChanged(type, member.name, startMs)
+    if (type === 'fail' && !this.#connections && this.#isAlone) this.#probed.lastPeerFailed(member.name)
     if (type !== 'join' || member.isSelf) return
     this.#probed.joined()
     this.#store.peerStarted(startMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  get #isAlone(): boolean {
+    return this.#settings.memberlist
+      .members()
+      .every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')
   }
 
   get #isClosed(): boolean {

@@ -4,6 +4,7 @@
  * cut off. For a hearsay member without messaging, an answered probe stands in for the connection.
  */
 import type { Memberlist } from '@hearsay/membership'
+import { isAlone } from '@hearsay/membership/internal'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import { remember } from './departures.ts'
@@ -26,7 +27,9 @@ export class Replacements {
       remember(this.#runsHearsay, name, isClockIncarnation(incarnation))
       // Gossip about a process that crashed at its start may arrive after its successor has connected.
       const isSuccessor = (other: string): boolean => other !== name && memberlist.member(other)?.address === address
-      if (type === 'join') remember(this.#current, name, true)
+      // Probes take a while to reach every member, but the last live peer cannot have been replaced.
+      const isLastPeer = type === 'fail' && messaging.isMemberlistOnly(name) && isAlone(memberlist)
+      if (type === 'join' || isLastPeer) remember(this.#current, name, true)
       else if ((type === 'suspect' || type === 'fail') && [memberlist.name, ...messaging.connected()].some(isSuccessor))
         this.#current.delete(name)
     })
