@@ -32,7 +32,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'repeat-unknown',
     change: condition(true),
     invariants: ['one-copy', 'one-at-a-time', 'no-failure'],
-    seed: 54,
+    seed: 93,
   },
   {
     name: 'leave without a handover',
