@@ -84,7 +84,10 @@ export function readRow(copy: Copy, row: Copy, known: Stamps): Reading {
   }
 
   const matches = copy.possibleWrites.flatMap(readAttempt)
-  const match = matches.findLast(({ isComplete }) => isComplete) ?? matches.at(-1)
+  // If `load` truncates a list, no save matches completely, and the row may also be a part of a later save.
+  const distances = matches.map(({ attempt }) => differences(copy.fields(attempt![0]), found).length)
+  const match =
+    matches.findLast(({ isComplete }) => isComplete) ?? matches[distances.lastIndexOf(Math.min(...distances))]
   if (match) return match
   // Methods may write the row themselves, but then they also have its version.
   const isExplained = (each: Difference): boolean =>

@@ -153,6 +153,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'durability --level saved --seed SEED',
+    seeds: [918478535],
+    reason: 'a late commit with a truncated list was taken for a later save, whose own commit then caused a conflict',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
     seeds: [574, 828],
     reason: "a late commit with added fields was taken for another writer's row",
   },
