@@ -5,9 +5,9 @@ import { createServer } from 'node:net'
 
 /**
  * The range to pick from. It lies below the ephemeral ports, which the system assigns to outgoing connections and to
- * port 0.
+ * port 0, and above 10080, the highest port that `fetch` and browsers refuse.
  */
-const [LOWEST, HIGHEST] = [10_000, 32_000]
+const [LOWEST, HIGHEST] = [10_081, 32_000]
 /** Ports already returned. A port stays free until its program starts, so it could otherwise be returned twice. */
 const handedOut = new Set()
 
