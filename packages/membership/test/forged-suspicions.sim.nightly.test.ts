@@ -83,6 +83,9 @@ describe('a flood of forged messages', { timeout: 300_000 }, () => {
   it('that marks all invented members as suspect ends with all of them reaped', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
+    // The simulator's event queue never shrinks. Grow it first, so that its capacity is not attributed to the members.
+    for (let count = 0; count < 2 * FEWER; count++) world.post(0, () => {})
+    world.run(world.now)
     const empty = heapBytes()
     await flood(world, stranger, a.address, FEWER, (index) => alive(index))
     const full = heapBytes()
