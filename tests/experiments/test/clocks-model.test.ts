@@ -32,14 +32,21 @@ function read(first: number, second: number, isFinal = false): Happening {
 function violated(steps: readonly (Happening | number)[]): string[] {
   const events: Event[] = []
   let atMs = 0
+  let epochMs = Date.UTC(2026, 0, 1)
   for (const step of [{ kind: 'start', member: 0 } as const, { kind: 'start', member: 1 } as const, 60, ...steps]) {
     if (typeof step === 'number') atMs += step * 1000
-    else events.push({ ...step, atMs, trueMs: Date.UTC(2026, 0, 1) + atMs })
+    else {
+      if (step.kind === 'skip') epochMs += step.ms
+      events.push({ ...step, atMs, trueMs: epochMs + atMs })
+    }
   }
   return judge(events, { size: 2, hasDataDir: true }).violations.map(({ checker }) => checker)
 }
 
 const ttl = { ttlMs: 100_000 }
+const shared = [write(0, 1), read(1, 1), cut]
+const earlyExpiry = [write(0, 3, ttl), clock(0, 2 * HOUR_MS), read(0, 1), clock(0, 0)]
+const skip: Happening = { kind: 'skip', ms: HOUR_MS }
 
 describe('the reference model of the store', () => {
   it.each([
@@ -48,6 +55,8 @@ describe('the reference model of the store', () => {
     ['a write that loses to one it has seen', [write(0, 1), read(1, 1), write(1, 2), read(1, 1)], 'stays-removed'],
     ['a deleted write that returns', [write(0, 1), deletion(0), 5, read(0, 1)], 'stays-removed'],
     ['a write that outlives its replacement', [write(0, 1), write(0, 2, ttl), 200, read(1, 0)], 'stays-removed'],
+    ['a revived write 12 s after a skip', [...shared, ...earlyExpiry, skip, 12, read(1, 1)], 'stays-removed'],
+    ['a revived write after the deadline', [...shared, write(0, 2), ...earlyExpiry, 112, read(1, 1)], 'stays-removed'],
     ['an expiry by the clock of another member', [write(0, 1, ttl), clock(1, HOUR_MS), read(0, 0)], 'lasts-its-ttl'],
     ['a late expiry', [write(0, 1, ttl), 101, read(1, 0)], 'expires-on-time'],
     ['a lost write from far ahead without a warning', [clock(0, 2 * HOUR_MS), write(0, 1), read(0, 0)], 'write-stays'],
@@ -72,6 +81,8 @@ describe('the reference model of the store', () => {
     ['a write that a partition holds back', [cut, write(0, 1), 60, read(1, 0)]],
     ['an expiry by the own clock', [write(0, 1, ttl), clock(1, HOUR_MS), read(1, 0)]],
     ['a lost write from far ahead with a warning', [clock(0, 2 * HOUR_MS), write(0, 1), warning(0), read(0, 0)]],
+    ['a revived write 9 s after a skip', [...shared, ...earlyExpiry, skip, 9, read(1, 1)]],
+    ['a revived write before the deadline', [...shared, write(0, 2), ...earlyExpiry, 90, read(1, 1)]],
   ] as const)('accepts %s', (_, steps) => {
     expect(violated(steps)).toEqual([])
   })

@@ -12,6 +12,8 @@ const SPREAD_MS = 3000
  * differences.
  */
 const STALLED_ROUND_MS = 60_000
+/** The store checks for due log records every 10 s of elapsed time, whatever the wall clock does. */
+const LOG_LAG_MS = 11_000
 /** Timestamps further ahead than this may be refused. The limit is an hour; the rest allows for rounding and delays. */
 export const PLAUSIBLE_MS = HOUR_MS - 5000
 
@@ -105,6 +107,9 @@ export class Member {
 
 export class Knowledge {
   readonly members: readonly Member[]
+  /** The true time up to which the members have applied their due deletion log records. */
+  logCheckedMs = 0
+  readonly #skips: { readonly atMs: number; readonly ms: number }[] = []
   readonly #hasDataDir: boolean
   #processCount = 0
   #partitionedAtMs = 0
@@ -116,6 +121,7 @@ export class Knowledge {
 
   apply(fault: Fault, { atMs, trueMs }: Moment): void {
     if (fault.kind === 'skip') {
+      this.#skips.push({ atMs, ms: fault.ms })
       for (const member of this.members) {
         member.disturbedAtMs = atMs
         for (const operation of [...member.knows.keys(), ...member.holds.keys()])
@@ -157,6 +163,8 @@ export class Knowledge {
 
   /** Exchanges sufficiently old operations between connected members, and applies expiry. */
   advance(operations: readonly Operation[], now: Moment): void {
+    const recentSkips = this.#skips.filter(({ atMs }) => now.atMs - atMs < LOG_LAG_MS)
+    this.logCheckedMs = recentSkips.reduce((trueMs, { ms }) => trueMs - ms, now.trueMs - LOG_LAG_MS)
     const running = this.members.filter(({ process }) => process !== undefined)
     const isRepairDelayed =
       this.members.some(({ isCutOff }) => isCutOff) && now.atMs - this.#partitionedAtMs < STALLED_ROUND_MS + SETTLE_MS

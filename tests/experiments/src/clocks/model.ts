@@ -9,8 +9,6 @@ import { type Deadline, type Knowledge, type Member, type Operation, PLAUSIBLE_M
 const NEVER = Number.POSITIVE_INFINITY
 /** The store rounds times to milliseconds. */
 const ROUNDING_MS = 2
-/** The store checks for due log records every 10 s. */
-const LOG_LAG_MS = 11_000
 const permanent: Deadline = { earliestMs: NEVER, latestMs: NEVER }
 
 const spanning = (deadlines: readonly Deadline[]): Deadline => ({
@@ -53,9 +51,11 @@ export class Model {
       if (!each.replaces.has(write) || each.isOptional || member.mayRefuse(each, trueMs)) return false
       // A backdated operation replaces this one, but does not inherit its precedence over older writes.
       if (this.on(write.key).some((later) => later.isBackdated && later.replaces.has(each))) return false
-      const isOver =
-        each.value === undefined || isExpired(each, member, trueMs - (each.hasLapsedEarly ? LOG_LAG_MS : 0))
-      return isOver ? member.knows.has(each) : member.holds.has(each)
+      const checkedMs = each.hasLapsedEarly ? this.#knowledge.logCheckedMs : trueMs
+      if (each.value === undefined || isExpired(each, member, checkedMs)) return member.knows.has(each)
+      // If a fast clock has expired the write that overwrote this one, no copy of either may be left.
+      const isOverwritten = this.on(write.key).some((later) => later.hasLapsedEarly && later.replaces.has(each))
+      return member.holds.has(each) && !isOverwritten
     })
   }
 

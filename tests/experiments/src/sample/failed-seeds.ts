@@ -111,6 +111,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: delivery, seeds: [236], reason: 'a return from a partition counted as a join that a sender had missed' },
   { command: delivery, seeds: [41, 105, 155, 163, 197], reason: "a gap was passed on to a joiner's first member list" },
   { command: delivery, seeds: [812], reason: 'a quick restart erased the record of a complete leave' },
+  { command: clocks, seeds: [727150162], reason: 'invariant: stays-removed counted a clock jump as elapsed time' },
   { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
   { command: clocks, seeds: [5, 146], reason: 'a replaced value returned when its replacement expired' },
