@@ -1,5 +1,6 @@
 /** Members without a network, identical to those that `go/memberlist/membership_test.go` creates. */
 import { defaultVersions, type PacketMessage } from '@hearsay/wire'
+import { improved, type Policy } from '../../../../packages/membership/src/contract/policy.ts'
 import { lan, type Tuning } from '../../../../packages/membership/src/contract/tuning.ts'
 import { nodeSystem } from '../../../../packages/membership/src/io/system.ts'
 import { Machine } from '../../../../packages/membership/src/machine/machine.ts'
@@ -38,7 +39,7 @@ const utf8 = new TextEncoder()
 const nobodysState = new Uint8Array(0)
 
 /** Creates a state machine that knows only itself. */
-export function loneMachine(tuning: Tuning = lan): Machine {
+export function loneMachine(tuning: Tuning = lan, policy: Policy = improved): Machine {
   const machine = new Machine({
     self: {
       name: selfName,
@@ -48,6 +49,7 @@ export function loneMachine(tuning: Tuning = lan): Machine {
       versions: { ...defaultVersions, protocolCurrent: 2 },
     },
     tuning,
+    policy,
     packet: { budgetBytes: 1400, overheadBytes: () => 0 },
     initialIncarnation: 1,
     random,
@@ -58,8 +60,8 @@ export function loneMachine(tuning: Tuning = lan): Machine {
 }
 
 /** Creates a state machine that knows `others` other members. */
-export function machineOf(others: number): Machine {
-  const machine = loneMachine()
+export function machineOf(others: number, policy?: Policy): Machine {
+  const machine = loneMachine(lan, policy)
   for (let index = 0; index < others; index++) tell(machine, aliveOf(index))
   return machine
 }

@@ -1,6 +1,7 @@
 /** Benchmarks the state transition that one decoded message causes. */
 import { equalBytes } from '@hearsay/encoding'
 import type { Alive } from '@hearsay/wire'
+import { improved } from '../../../../packages/membership/src/contract/policy.ts'
 import { aliveOf } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, machineOf, otherName, selfName, tell, viewOf } from './member.ts'
@@ -12,7 +13,9 @@ type Claim = 'alive' | 'suspect' | 'dead' | 'refute'
 function itemFor(claim: Claim, name: string): Item {
   const scene = lazily(() => {
     const alives = Array.from({ length: OTHERS }, (_, index) => aliveOf(index))
-    return { machine: machineOf(OTHERS), alives, incarnations: alives.map(({ incarnation }) => incarnation) }
+    // By default, a gossiped dead message only starts a suspicion, which is not the transition that Go performs.
+    const machine = machineOf(OTHERS, { ...improved, verifiedDeaths: claim !== 'dead' })
+    return { machine, alives, incarnations: alives.map(({ incarnation }) => incarnation) }
   })
   let turn = 0
   // Allocates a new message each time, as a decoder does.
@@ -59,7 +62,6 @@ function itemFor(claim: Claim, name: string): Item {
       return equalBytes(viewOf(scene().machine), golden)
     },
     work: works[claim],
-    isLarge: claim === 'dead',
     ...(changesAll ? { renewal: { every: OTHERS, renew } } : {}),
   }
 }
@@ -68,6 +70,6 @@ function itemFor(claim: Claim, name: string): Item {
 export const transitionItems = (): Item[] => [
   itemFor('alive', 'alive with a higher incarnation'),
   itemFor('suspect', 'suspect'),
-  itemFor('dead', 'dead'),
+  itemFor('dead', 'dead, without verifiedDeaths'),
   itemFor('refute', 'suspect oneself, refuted'),
 ]
