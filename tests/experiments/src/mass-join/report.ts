@@ -95,7 +95,7 @@ function timeTable(swept: readonly Result[]): Table {
         limitSeconds(cell.size),
       ]
     }),
-    note: 'Values are means over seeds, and member pairs are sampled four times per second. The limit is ⌈log2 N⌉ rounds of pairwise exchange, at four rounds per second.',
+    note: 'Values are means over seeds, and member pairs are sampled four times per second. The limit is ⌈log2 N⌉ rounds of pairwise exchange, at four rounds per second. It does not bound `improved`, which forwards updates without waiting for the next round.',
   }
 }
 
