@@ -63,10 +63,10 @@ function into(others: number, percent: number): Item {
     machine = undefined
   })
   let exchange = 0
-  /** Starts a join, so that the machine is waiting for a push/pull reply. */
+  /** Makes the machine wait for the reply to a push/pull. As on the Go side, it is not a join. */
   const begin = (): void => {
     machine ??= machineOf(others)
-    const asked = machine.handle({ kind: 'join', request: 1, addresses: [from] }, 1)
+    const asked = machine.handle({ kind: 'push-pull', count: 1 }, 1)
     for (const effect of asked) if (effect.kind === 'open-stream') exchange = effect.exchange
   }
   const merge = (): number => machine!.handle({ kind: 'stream-reply', exchange, message: receive(bytes()) }, 1).length
