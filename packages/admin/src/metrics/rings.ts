@@ -12,6 +12,7 @@ import {
   gauge,
   histogram,
   histogramSamples,
+  nonAdditiveGauge,
   type Read,
   type Sample,
 } from './definition.ts'
@@ -82,22 +83,22 @@ const ofPartitions =
 const partitionStates = { Pending: 1, Active: 2, Inactive: 3 }
 
 export const ringMetrics: readonly Definition[] = [
-  gauge(
+  nonAdditiveGauge(
     'ring_members',
     'Instances of a ring by state; those whose heartbeat is too old are Unhealthy',
     ofRings((view) => byState(view, length)),
   ),
-  gauge(
+  nonAdditiveGauge(
     'ring_oldest_member_timestamp',
     'The oldest heartbeat of a ring by state, in Unix seconds; 0 if there is none',
     ofRings((view) => byState(view, oldest)),
   ),
-  gauge(
+  nonAdditiveGauge(
     'ring_tokens_total',
     'Tokens of a ring',
     ofRings((view) => [[{}, view.tokenCount]]),
   ),
-  gauge(
+  nonAdditiveGauge(
     'ring_zone_members',
     'Instances of a ring by zone and state, where there are zones',
     ofRings((view) =>
@@ -128,7 +129,7 @@ export const ringMetrics: readonly Definition[] = [
     'Tokens that this node should own in a ring',
     ofParticipation(({ tokensToOwn }) => tokensToOwn),
   ),
-  gauge(
+  nonAdditiveGauge(
     'lifecycler_read_only',
     '1 when this node is read-only in a ring',
     ofParticipation(({ isReadOnly }) => Number(isReadOnly)),
@@ -161,7 +162,7 @@ export const ringMetrics: readonly Definition[] = [
       otherPartitionsFailures,
     ]),
   ),
-  gauge('partition_ring_partitions', 'Partitions of a partition ring by state', ({ node }) =>
+  nonAdditiveGauge('partition_ring_partitions', 'Partitions of a partition ring by state', ({ node }) =>
     partitionRingKeys(node.kv).flatMap((key): Sample[] => {
       const ring = node.kv.entry(key)?.state as PartitionRingDesc | undefined
       const states = Array.from(ring?.partitions.values() ?? [], ({ state }) => state)
