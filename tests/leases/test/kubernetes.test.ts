@@ -1,5 +1,6 @@
 // Goal: leases in a real Kubernetes API, also when it restarts, refuses, or lets others change or delete them.
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
@@ -43,6 +44,26 @@ it('the README sample for Kubernetes runs', async () => {
   await runSample('Kubernetes', { '@hearsay/lease': lease, '@kubernetes/client-node': client })
   const { spec } = await server.leases.readNamespacedLease(inDefault('nightly-report'))
   expect(spec).toMatchObject({ holderIdentity: '', leaseTransitions: 0 })
+})
+
+it('a namespace that enforces the level `restricted` admits the pod of the example manifest', async () => {
+  const manifest = readFileSync(new URL('../../../examples/feature-flags/kubernetes.yaml', import.meta.url), 'utf8')
+  const [, statefulSet] = client.loadAllYaml(manifest) as [client.V1Service, client.V1StatefulSet]
+  const core = server.configOf('admin').makeApiClient(client.CoreV1Api)
+  const namespace = 'restricted'
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' }
+  await core.createNamespace({ body: { metadata: { name: namespace, labels } } })
+  // The level is enforced only on pods, and this server has no controller to create them.
+  const { template, volumeClaimTemplates = [] } = statefulSet.spec!
+  const claims = volumeClaimTemplates.map(({ metadata }) => ({
+    name: metadata!.name!,
+    persistentVolumeClaim: { claimName: metadata!.name! },
+  }))
+  const pod = { ...template.spec!, volumes: [...(template.spec!.volumes ?? []), ...claims] }
+  const create = (spec: client.V1PodSpec) =>
+    core.createNamespacedPod({ namespace, body: { metadata: { name: 'flags-0' }, spec } })
+  await expect(create({ ...pod, securityContext: {} })).rejects.toThrow('violates PodSecurity')
+  expect((await create(pod)).spec?.securityContext).toMatchObject({ runAsUser: 1000, fsGroup: 1000 })
 })
 
 describe('error handling of the Kubernetes store', () => {
