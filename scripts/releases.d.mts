@@ -5,8 +5,9 @@
  * - `ac46a89`: adds sharded state, the ownership check of ring requests, and separate files for the deletion log.
  * - `9c2d927`: adds patched snapshots, withheld values, and periodic and durable saves of sharded state.
  * - `8a3fc914`: adds the tables of `postgresStorage` and `sqliteStorage`.
+ * - `459834f2`: awaits a slow `save` that has taken data from the state.
  */
-export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89' | '9c2d927' | '8a3fc914'
+export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89' | '9c2d927' | '8a3fc914' | '459834f2'
 export declare const RELEASED_COMMITS: Readonly<Record<Release, string>>
 export declare const RELEASES: readonly Release[]
 export declare function checkoutRoot(): string

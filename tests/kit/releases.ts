@@ -35,7 +35,7 @@ export function bundleReleased(release: Release, name: string): string {
   const flags = ['--bundle', '--platform=node', '--format=esm', '--conditions=@hearsay/source', '--log-level=error']
   // The `yaml` package is CommonJS, and requires built-in modules.
   if (name === 'config')
-    flags.push("--banner:js=import Module from 'node:module'; const require = Module.createRequire(import.meta.url);")
+    flags.push("--banner:js=const require = (await import('node:module')).createRequire(import.meta.url);")
   const thirdParty = ['kv', 'config'].map((owner) => join(root, 'packages', owner, 'node_modules'))
   // Uses the command instead of the library, because the simulator bundles this module.
   if (!existsSync(file))

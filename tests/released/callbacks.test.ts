@@ -1,4 +1,4 @@
-// Goal: a hand-written `load` and `save` lose and double no more calls than with the better of two releases. Method:
+// Goal: a hand-written `load` and `save` lose and double no more calls than with any release since 9c2d927. Method:
 // their real code on virtual time, and a ledger of the acknowledged calls.
 import { expect, it } from 'vitest'
 import { nightlyOnly } from '../../vitest.runs.ts'
@@ -58,7 +58,8 @@ it.each<Case>([
   if (program !== 'no transaction') expect(warnings.join()).not.toContain('one transaction')
   // No release can do better.
   if (lost + doubled === 0) return
-  for (const release of EXCEPTIONS.includes(program) ? (['8a3fc914'] as const) : (['9c2d927', '8a3fc914'] as const)) {
+  for (const release of ['9c2d927', ...nightlyOnly('8a3fc914'), '459834f2'] as const) {
+    if (release === '9c2d927' && EXCEPTIONS.includes(program)) continue
     const released = await trial(release, ...given)
     expect(lost, `lost, against ${release}`).toBeLessThanOrEqual(released.lost)
     expect(doubled, `doubled, against ${release}`).toBeLessThanOrEqual(released.doubled)

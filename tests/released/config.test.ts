@@ -1,15 +1,18 @@
 // Goal: hearsayd's own files mean what they did in ac46a89, and the files of servers what they did in 9c2d927.
-// Method: the real readers of these releases, and of 8a3fc914.
+// Method: the real readers of these releases, and of the later ones.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: configuration files write variables this way
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import * as today from '../../packages/config/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { checkoutRoot, importReleased } from '../kit/releases.ts'
 
 const earlier = await importReleased<typeof today>('ac46a89', 'config')
 const later = await importReleased<typeof today>('9c2d927', 'config')
-const latest = await importReleased<typeof today>('8a3fc914', 'config')
+const recent = await Promise.all(
+  ([...nightlyOnly('8a3fc914'), '459834f2'] as const).map((release) => importReleased<typeof today>(release, 'config')),
+)
 const SERVER_FILES = join(checkoutRoot(), 'apps/daemon/test/configurations')
 
 function read({ parseConfig }: typeof today, text: string, ...flags: string[]): object {
@@ -41,13 +44,13 @@ memberlist:
   for (const flags of [[], ['-profile=mimir']]) {
     const config = read(today, text, ...flags)
     expect(config).toMatchObject({ 'memberlist.advertise-addr': '203.0.113.7', 'memberlist.advertise-port': 7000 })
-    for (const version of [earlier, latest]) expect(config).toEqual(read(version, text, ...flags))
+    for (const version of [earlier, ...recent]) expect(config).toEqual(read(version, text, ...flags))
   }
 })
 
 it("an excerpt of Loki's file keeps the seed port and the variables that it had in 9c2d927", () => {
   const text = 'common: {replication_factor: 3}\nmemberlist: {join_members: [a], cluster_label: "$$x$NO${A^^}"}'
-  for (const version of [later, latest, today])
+  for (const version of [later, ...recent, today])
     expect(read(version, text, '-profile=mimir', '-memberlist.bind-port=7947')).toMatchObject({
       'memberlist.join': ['a:7946'],
       'memberlist.cluster-label': '$x$NOA',
@@ -62,5 +65,5 @@ it.each(readdirSync(SERVER_FILES))("%s is read as in 9c2d927, without the server
   expect(first).toHaveProperty(['memberlist.advertise-addr'], '203.0.113.7')
   expect(config).not.toHaveProperty(['memberlist.advertise-addr'])
   expect(config).toEqual(second)
-  expect(config).toEqual(read(latest, text, '-profile=mimir'))
+  for (const version of recent) expect(config).toEqual(read(version, text, '-profile=mimir'))
 })

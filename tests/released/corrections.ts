@@ -55,7 +55,7 @@ export const CORRECTIONS: readonly Correction[] = [
       'Its next release looks in every agreement, too.',
   },
   {
-    releases: ['addca39', 'ac46a89', '9c2d927', '8a3fc914'],
+    releases: ['addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'],
     file: 'docs/test/plain-data.test.ts',
     before: `'../../packages/kv/src/index.ts'
 import { decodeBody, encodeBody } from '../../packages/messaging/src/index.ts'`,
@@ -64,7 +64,7 @@ import { decodeBody, encodeBody } from '@hearsay/messaging'`,
     reason: 'Not a change: the test imports the packages by their paths in the old repository.',
   },
   {
-    releases: ['ac46a89', '9c2d927', '8a3fc914'],
+    releases: ['ac46a89', '9c2d927', '8a3fc914', '459834f2'],
     file: 'docs/test/monitoring.test.ts',
     before: "describe('the documented table of metric reasons'",
     after: "describe('the table of reasons'",

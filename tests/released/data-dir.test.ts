@@ -114,8 +114,9 @@ it.each([
   ['kv', 'ac46a89'],
   ['persistence', 'ac46a89'],
   ...nightlyOnly(['kv', '9c2d927'], ['persistence', '9c2d927']),
-  ['kv', '8a3fc914'],
-  ['persistence', '8a3fc914'],
+  ...nightlyOnly(['kv', '8a3fc914'], ['persistence', '8a3fc914']),
+  ['kv', '459834f2'],
+  ['persistence', '459834f2'],
 ] as const)('saves the deletion log in its own files when only %s is of %s', async (name, release) => {
   const packages = { DataDir, KvStore, register, ...(await importReleased<object>(release, name)) }
   const path = await directory()
@@ -133,14 +134,16 @@ it.each([
   ['ac46a89', 'today'],
   ['today', 'ac46a89'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
-  ['today', '8a3fc914'],
-  ['8a3fc914', 'today'],
+  ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
+  ['today', '459834f2'],
+  ['459834f2', 'today'],
 ] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
   const versions = {
     today,
     ac46a89: await importReleased<Version>('ac46a89', 'node'),
     '9c2d927': await importReleased<Version>('9c2d927', 'node'),
     '8a3fc914': await importReleased<Version>('8a3fc914', 'node'),
+    '459834f2': await importReleased<Version>('459834f2', 'node'),
   }
   const dataDir = await directory()
   const start = async (version: keyof typeof versions) => {

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { KvStore, type KvStoreOptions, register } from '../../packages/kv/src/index.ts'
 import { growOnlySet } from '../../packages/kv/test/grow-only-set.ts'
 import { World } from '../../packages/simulator/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased, RELEASES, type Release } from '../kit/releases.ts'
 import { advance } from '../kit/simulation/time.ts'
 
@@ -127,8 +128,9 @@ describe.each([
   ['today', 'ac46a89'],
   ['today', '9c2d927'],
   ['9c2d927', 'today'],
-  ['today', '8a3fc914'],
-  ['8a3fc914', 'today'],
+  ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
+  ['today', '459834f2'],
+  ['459834f2', 'today'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
   it.each(['snapshot', 'full state'])(
     'removes deleted keys from a stale store after it arrives in a %s',

@@ -45,8 +45,9 @@ it.each([
   ['today', 'ac46a89'],
   ['ac46a89', 'today'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
-  ['today', '8a3fc914'],
-  ['8a3fc914', 'today'],
+  ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
+  ['today', '459834f2'],
+  ['459834f2', 'today'],
 ] as const)('the handover of a leaving sender of %s is passed on by a witness of %s', async (ofSender, ofWitness) => {
   const cluster = new MixedCluster()
   const witness = await cluster.start('witness', ofWitness)
@@ -62,7 +63,7 @@ it.each([
   expect(gaps).toEqual(['sender'])
 })
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
   'announce() waits for the presence entries of a member of %s, and not for one that has none',
   async (release) => {
     const { start, old } = await mixedCluster(release)
@@ -77,7 +78,7 @@ it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
   200_000,
 )
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
   'a member that restarts at a new address publishes at once to subscribers of %s',
   async (release) => {
     const cluster = new MixedCluster()
@@ -99,8 +100,9 @@ it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
 it.each([
   ['ac46a89', 'today'],
   ...nightlyOnly(['9c2d927', 'today'], ['today', '9c2d927']),
-  ['8a3fc914', 'today'],
-  ['today', '8a3fc914'],
+  ...nightlyOnly(['8a3fc914', 'today'], ['today', '8a3fc914']),
+  ['459834f2', 'today'],
+  ['today', '459834f2'],
 ] as const)('a rolling deploy from %s to %s under traffic causes no gap', async (from, to) => {
   const cluster = new MixedCluster()
   const running: HearsayNode[] = []

@@ -2,6 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased } from '../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
@@ -11,7 +12,8 @@ it.each([
   ['addca39', 'NO_HANDLER'],
   ['ac46a89', 'UNKNOWN_MEMBER'],
   ['9c2d927', 'UNKNOWN_MEMBER'],
-  ['8a3fc914', 'UNKNOWN_MEMBER'],
+  ...nightlyOnly(['8a3fc914', 'UNKNOWN_MEMBER']),
+  ['459834f2', 'UNKNOWN_MEMBER'],
 ] as const)(
   'a leaving member refuses the requests of %s with the code that its ring retries',
   async (release, refusal) => {
@@ -43,11 +45,13 @@ it.each([
   ['addca39', true],
   ['ac46a89', true],
   ['9c2d927', true],
-  ['8a3fc914', true],
+  ...nightlyOnly(['8a3fc914', true]),
+  ['459834f2', true],
   ['46ded5b', false],
   ['ac46a89', false],
   ['9c2d927', false],
-  ['8a3fc914', false],
+  ...nightlyOnly(['8a3fc914', false]),
+  ['459834f2', false],
 ] as const)(
   'a member that leaves its store to %s warns unless that has the value type (%s)',
   async (release, hasType) => {

@@ -1,5 +1,5 @@
-// Goal: a release does not notice the remembered entries in the reply to its join. Method: the releases' real code, on
-// a network in memory.
+// Goal: a release before 459834f2 ignores the remembered entries in the reply to its join, and a later one remembers
+// them too. Method: the releases' real code, on a network in memory.
 import { expect, it, onTestFinished } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
 import { KvStore } from '../../packages/kv/src/index.ts'
@@ -9,7 +9,7 @@ import { importReleased, RELEASES } from '../kit/releases.ts'
 
 const KEY = 'collectors/ring'
 
-it.each(RELEASES)('%s ignores the entries that its seed remembers', async (release) => {
+it.each(RELEASES)('%s does not mistake the entries that its seed remembers for current ones', async (release) => {
   const released = await importReleased<typeof today>(release, 'node')
   const network = today.memoryNetwork()
   const start = async ({ createNode }: typeof today, host: number, seed: string) => {
@@ -41,5 +41,7 @@ it.each(RELEASES)('%s ignores the entries that its seed remembers', async (relea
   const { kv, warnings } = await start(released, 2, seed.address)
   expect((await start(today, 3, seed.address)).kv.remembered(KEY)).toEqual(['theirs'])
   expect(kv.metrics().statePushes).toBeGreaterThan(0)
-  expect([kv.keys(), kv.foreign(), warnings]).toEqual([[], [], []])
+  const remembers = RELEASES.indexOf(release) >= RELEASES.indexOf('459834f2')
+  if (remembers) expect(kv.remembered(KEY)).toEqual(['theirs'])
+  expect([kv.keys(), kv.foreign(), warnings]).toEqual([remembers ? [KEY] : [], [], []])
 })

@@ -7,7 +7,7 @@ import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased } from '../kit/releases.ts'
 import { MixedCluster, type Version } from './mixed-cluster.ts'
 
-it.each(['46ded5b', 'addca39', 'ac46a89', ...nightlyOnly('9c2d927'), '8a3fc914'] as const)(
+it.each(['46ded5b', 'addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
   'a member of %s sends and handles the requests of a ring',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -63,8 +63,9 @@ it.each([
   ['today', 'addca39'],
   ['addca39', 'today'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
-  ['today', '8a3fc914'],
-  ['8a3fc914', 'today'],
+  ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
+  ['today', '459834f2'],
+  ['459834f2', 'today'],
 ] as const)('a caller of %s that excludes a zone is served by the other zone of %s', async (caller, receiver) => {
   const { cluster, workers, ring } = await zonedCluster(caller, receiver, { excludedZones: ['a'] })
   // The large requests are chunked.
@@ -79,8 +80,9 @@ describe.each([
   ['today', 'ac46a89'],
   ['ac46a89', 'today'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
-  ['today', '8a3fc914'],
-  ['8a3fc914', 'today'],
+  ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
+  ['today', '459834f2'],
+  ['459834f2', 'today'],
 ] as const)('a stale caller of %s and a receiver of %s', (caller, receiver) => {
   it.each([{}, { heartbeatTimeoutMs: 20_000, excludedZones: ['c'] }])('check ownership with %j', async (options) => {
     const { cluster, workers, ring } = await zonedCluster(caller, receiver, options)

@@ -25,6 +25,7 @@ declare const admin: ReturnType<typeof import('@hearsay/admin').createAdmin>
 declare const requestListener: typeof import('@hearsay/admin').requestListener
 declare const leases: ReturnType<typeof import('@hearsay/lease').createLeases>
 declare const shardedState: typeof import('@hearsay/sharding').shardedState
+declare const postgresStorage: typeof import('@hearsay/sharding').postgresStorage
 declare const machine: import('@hearsay/membership').Machine
 declare const input: Parameters<typeof machine.handle>[0]
 declare const now: number
@@ -41,7 +42,7 @@ declare const rateLimit: typeof import('express-rate-limit').rateLimit
 declare const describe: typeof import('node:test').describe
 declare const it: typeof import('node:test').it
 // The reader's own code.
-declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: any, Y: any
+declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: any, postgres: any, rooms: any, Y: any
 declare const accountId: string, charge: any, limit: number, limiter: any, path: string, payment: any, thumbnail: any
 `
 
@@ -132,6 +133,28 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'packages-socket.io-adapter-README.md-1.js(8,',
     'packages-socket.io-adapter-README.md-2.js(6,',
   ],
+  '459834f2': [
+    // An empty array without a type annotation is `never[]`.
+    'docs-sharding.md-1.js(19,',
+    // A destructured parameter without a type annotation has exactly the properties that it names.
+    'docs-sharding.md-7.js(10,',
+    'docs-sharding.md-7.js(13,',
+    'docs-sharding.md-7.js(14,',
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    'nightly-job.js(46,',
+    'docs-getting-started.md-2.js(7,',
+    'socket.io-chat/src/server.js(17,',
+    'socket.io-chat/src/server.js(18,',
+    'README.md-1.js(23,',
+    'README.md-1.js(24,',
+    'packages-lease-README.md-5.js(4,',
+    'packages-lease-README.md-6.js(6,',
+    'packages-lease-README.md-8.js(4,',
+    'packages-socket.io-adapter-README.md-1.js(8,',
+    'packages-socket.io-adapter-README.md-2.js(6,',
+  ],
 }
 
 interface Sample {
@@ -192,7 +215,10 @@ afterAll(() => void sink.close())
 const sendingToSink = (code: string): string =>
   code.replace(", 7946, '127.0.0.1')", `, ${sink.address().port}, '127.0.0.1')`)
 
-describe.each(RELEASES)('the documentation of release %s', (release) => {
+/** The next release repeats nearly all samples of 8a3fc914. */
+const CHECKED = RELEASES.flatMap((release): Release[] => (release === '8a3fc914' ? nightlyOnly(release) : [release]))
+
+describe.each(CHECKED)('the documentation of release %s', (release) => {
   const folder = join(folderOf(release), 'samples')
   const samples = SAMPLES.get(release)!
   const programs = samples.filter(({ file }) => file.endsWith('.ts'))
@@ -209,10 +235,11 @@ describe.each(RELEASES)('the documentation of release %s', (release) => {
     expect(samples.length - programs.length).toBeGreaterThan(10)
   })
 
-  it.concurrent('the TypeScript samples type-check', async () => {
-    const files = distinct.map(({ file }) => file)
-    expect(await typeErrors(folder, 'typescript', files)).toEqual([])
-  })
+  if (distinct.length > 0)
+    it.concurrent('the TypeScript samples type-check', async () => {
+      const files = distinct.map(({ file }) => file)
+      expect(await typeErrors(folder, 'typescript', files)).toEqual([])
+    })
 
   it.concurrent('the JavaScript samples and the examples type-check', async () => {
     const files = ['*.js', 'context.d.ts', '../examples/*/src/*.js']
@@ -224,12 +251,11 @@ describe.each(RELEASES)('the documentation of release %s', (release) => {
     expect(unrelated.filter((place) => !errors.some((line) => line.includes(place)))).toEqual([])
   })
 
-  it.concurrent.each(release === RELEASES.at(-1) ? distinct : [distinct[0]!, ...nightlyOnly(...distinct.slice(1))])(
-    '$title runs',
-    async ({ file }) => {
-      const outfile = join(folder, 'bundle', `${file}.mjs`)
-      await build({ ...bundling, entryPoints: [join(folder, file)], outfile })
-      expect(await runNode([outfile], folder).then(() => 'status 0', String)).toBe('status 0')
-    },
-  )
+  it.concurrent.each(
+    release === RELEASES.at(-1) ? distinct : [...distinct.slice(0, 1), ...nightlyOnly(...distinct.slice(1))],
+  )('$title runs', async ({ file }) => {
+    const outfile = join(folder, 'bundle', `${file}.mjs`)
+    await build({ ...bundling, entryPoints: [join(folder, file)], outfile })
+    expect(await runNode([outfile], folder).then(() => 'status 0', String)).toBe('status 0')
+  })
 })

@@ -22,11 +22,12 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   'docs/test/links.test.ts': 'checks the links between the old pages',
   'docs/test/messages.test.ts': 'compares a page with the old sources',
   'docs/test/readme.test.ts': 'compares figures between pages; samples.test.ts runs its samples',
+  'docs/test/shell-blocks.test.ts': 'checks the shell syntax of the old pages',
   'docs/test/troubleshooting.test.ts': 'compares a page with the old sources',
 }
 
 /** Examples that differ from those of the next release only in comments, and are tested there. */
-const REPEATED = /(ac46a89|9c2d927)\/examples\/(?!rooms\/)/
+const REPEATED = /(ac46a89|9c2d927)\/examples\/(?!rooms\/)|8a3fc914\/examples\/(?!rooms\/|socket\.io-chat\/)/
 
 /**
  * Removes the last block of the monitoring test, which compares a page with the old sources. The gate fails on skipped

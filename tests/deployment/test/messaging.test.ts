@@ -17,7 +17,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914')] as const)(
+  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2')] as const)(
     'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -53,8 +53,8 @@ describe.concurrent('messaging between real processes', () => {
     using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
     using recent = await startMessenger('recent', { join: a, release: 'addca39' })
     using later = await startMessenger('later', { join: a, release: 'ac46a89' })
-    using newer = await startMessenger('newer', { join: a, release: '9c2d927' })
-    using latest = await startMessenger('latest', { join: a, release: '8a3fc914' })
+    using newer = await startMessenger('newer', { join: a, release: nightlyOnly('8a3fc914')[0] ?? '9c2d927' })
+    using latest = await startMessenger('latest', { join: a, release: '459834f2' })
     await allSee(8, a, b, old, oldest, recent, later, newer, latest)
     using fresh = await startMessenger('fresh', { join: a })
     const { reached, missed } = await fresh.announce()
@@ -152,7 +152,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89', '9c2d927'), '8a3fc914'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914'), '459834f2'] as const)(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

@@ -17,7 +17,8 @@ it.each<readonly Version[]>([
   ...nightlyOnly(['addca39', 'today', 'addca39', 'today', '46ded5b']),
   ...nightlyOnly(['ac46a89', 'today', 'ac46a89', 'today']),
   ...nightlyOnly(['9c2d927', 'today', '9c2d927', 'today', 'ac46a89']),
-  ['8a3fc914', 'today', '8a3fc914', 'today', '9c2d927'],
+  ...nightlyOnly(['8a3fc914', 'today', '8a3fc914', 'today', '9c2d927']),
+  ['459834f2', 'today', '459834f2', 'today', '8a3fc914'],
 ])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
   const nodes: NodeProcess[] = []
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))))

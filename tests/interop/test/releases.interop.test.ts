@@ -104,10 +104,11 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
       'addca39',
       'ac46a89',
       '9c2d927',
-      '8a3fc914',
+      ...nightlyOnly('8a3fc914'),
+      '459834f2',
     )
     const [old, first, second, ...recent] = ours.all
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1', 'recent-2', 'recent-3', 'recent-4')
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', ...recent.map(({ name }) => name))
     await manyChanges(ours.all)
     await messages(ours.all, 'go-2')
 

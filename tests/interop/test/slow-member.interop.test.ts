@@ -148,7 +148,8 @@ describe.concurrent.each([
   ['of addca39', RELEASED_COMMITS.addca39],
   ['of ac46a89', RELEASED_COMMITS.ac46a89],
   ...nightlyOnly<[string, string]>(['of 9c2d927', RELEASED_COMMITS['9c2d927']]),
-  ['of 8a3fc914', RELEASED_COMMITS['8a3fc914']],
+  ...nightlyOnly<[string, string]>(['of 8a3fc914', RELEASED_COMMITS['8a3fc914']]),
+  ['of 459834f2', RELEASED_COMMITS['459834f2']],
 ])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)

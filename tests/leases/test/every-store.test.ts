@@ -40,8 +40,8 @@ vi.setConfig({ maxConcurrency: 4, testTimeout: 120_000 })
 afterAll(await buildReleased('46ded5b'))
 afterAll(await buildReleased('addca39'))
 afterAll(await buildReleased('ac46a89'))
-afterAll(await buildReleased('9c2d927'))
-afterAll(await buildReleased('8a3fc914'))
+for (const release of nightlyOnly('9c2d927', '8a3fc914')) afterAll(await buildReleased(release))
+afterAll(await buildReleased('459834f2'))
 
 describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
   let backend: Backend
@@ -255,7 +255,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     ).toBeLessThanOrEqual(6 * 6)
   })
 
-  describe.concurrent.each([...nightlyOnly('addca39', 'ac46a89', '9c2d927'), '8a3fc914'] as const)(
+  describe.concurrent.each([...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914'), '459834f2'] as const)(
     'compatibility with the older release %s',
     (release) => {
       it("both versions respect each other's job records and leases, including after a crash", async (test) => {

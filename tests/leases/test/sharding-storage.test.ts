@@ -17,6 +17,7 @@ import pg from 'pg'
 import postgres from 'postgres'
 import { beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { HOST, temporaryFolder } from '../../kit/processes/programs.ts'
 import { importReleased } from '../../kit/releases.ts'
 import { startNetwork } from '../../kit/servers/cut-network.ts'
@@ -24,7 +25,11 @@ import { USER } from '../../kit/servers/postgres.ts'
 import { type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
 
 const current = { postgresStorage, sqliteStorage, shardedState }
-const released = await importReleased<typeof current>('8a3fc914', 'sharding')
+const releases = await Promise.all(
+  ([...nightlyOnly('8a3fc914'), '459834f2'] as const).map(
+    async (release) => [release, await importReleased<typeof current>(release, 'sharding')] as const,
+  ),
+)
 
 interface Client {
   storage<State extends object>(options: StorageOptions<State>, from?: typeof current): StateStorage<State>
@@ -117,8 +122,8 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
 
   it.each([
     ['a row', current, current],
-    ['a row written by 8a3fc914', released, current],
-    ['a row read by 8a3fc914', current, released],
+    ...releases.map(([name, released]) => [`a row written by ${name}`, released, current] as const),
+    ...releases.map(([name, released]) => [`a row read by ${name}`, current, released] as const),
   ])('keeps the types of plain data in %s', async (_row, writer, reader) => {
     const data = {
       texts: ['', '1', "it's \0 🙂", '2020-01-02T03:04:05.006Z'],
@@ -188,21 +193,25 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     }
   })
 
-  it.each([
-    ['this version', current],
-    ['8a3fc914', released],
-  ])('stores exactly the acknowledged deposits beside a durable holder of %s', async (_version, other) => {
-    const options = newTable()
-    const start = async (from: typeof current) =>
-      from.shardedState(await startNode(), 'accounts', { ...connect().storage(options, from), durable: true, methods })
-    const sides = [await start(current), await start(other)]
-    let acknowledged = 0
-    for (let round = 0; round < 5; round++)
-      for (const { status } of await Promise.allSettled(sides.map((side) => side.for('a').deposit(1))))
-        if (status === 'fulfilled') acknowledged++
-    expect(acknowledged).toBeGreaterThanOrEqual(5)
-    expect(await connect().storage(options).load('a')).toMatchObject({ balance: acknowledged })
-  })
+  it.each([['this version', current], ...releases])(
+    'stores exactly the acknowledged deposits beside a durable holder of %s',
+    async (_version, other) => {
+      const options = newTable()
+      const start = async (from: typeof current) =>
+        from.shardedState(await startNode(), 'accounts', {
+          ...connect().storage(options, from),
+          durable: true,
+          methods,
+        })
+      const sides = [await start(current), await start(other)]
+      let acknowledged = 0
+      for (let round = 0; round < 5; round++)
+        for (const { status } of await Promise.allSettled(sides.map((side) => side.for('a').deposit(1))))
+          if (status === 'fulfilled') acknowledged++
+      expect(acknowledged).toBeGreaterThanOrEqual(5)
+      expect(await connect().storage(options).load('a')).toMatchObject({ balance: acknowledged })
+    },
+  )
 })
 
 describe.each(Object.entries(sqliteDrivers))('sqliteStorage on %s', (_name, connect) => {
