@@ -3,12 +3,14 @@ import type { Memberlist } from '@hearsay/membership'
 import type { RequestOptions } from '../calls/call-types.ts'
 import type { Answering, RequestHandler } from '../calls/handlers.ts'
 import { Messaging as MessagingCalls } from '../calls/messaging.ts'
-import type { MessagingOptions, StorePort } from '../calls/options.ts'
+import type { Broadcast, MessagingOptions, StorePort } from '../calls/options.ts'
 import { OutgoingCall } from '../calls/request-tracing.ts'
+import type { RequestOptions as EncodedRequestOptions } from '../calls/requests.ts'
 import { ClockMonitor } from '../clocks/clock-monitor.ts'
 import type { MessagingHost } from '../sessions/host.ts'
-import { decodeBody, encodeBody } from '../wire/bodies.ts'
+import { type Body, decodeBody, encodeBody } from '../wire/bodies.ts'
 import type { RingKey } from '../wire/frames.ts'
+import { assertHost, invalidBroadcast, invalidCall, invalidSignal } from './call-arguments.ts'
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
@@ -23,9 +25,36 @@ export class Messaging extends MessagingCalls {
   #hasStore = false
 
   constructor(host: MessagingHost, options: MessagingOptions = {}) {
+    assertHost(host)
     super(host, options)
     this.#host = host
     this.#hasOnStore = options.onStore !== undefined
+  }
+
+  override send(member: string, body: Body, signal?: AbortSignal): Promise<void> {
+    const error = invalidCall(member, body, signal)
+    return error ? Promise.reject(error) : super.send(member, body, signal)
+  }
+
+  override notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
+    const error = invalidCall(member, body, signal)
+    return error ? Promise.reject(error) : super.notify(member, name, body, signal)
+  }
+
+  override request(member: string, name: string, body: Body, options?: EncodedRequestOptions): Promise<Body> {
+    const error = invalidCall(member, body, options?.signal)
+    return error ? Promise.reject(error) : super.request(member, name, body, options)
+  }
+
+  override broadcast(body: Body, broadcast: Broadcast): void {
+    const error = invalidBroadcast(body, broadcast)
+    if (error) throw error
+    super.broadcast(body, broadcast)
+  }
+
+  override idle(signal: AbortSignal): Promise<void> {
+    const error = invalidSignal(signal)
+    return error ? Promise.reject(error) : super.idle(signal)
   }
 
   /** Registers the handler for a request name. Returns a function that removes it. */
