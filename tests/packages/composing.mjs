@@ -3,8 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { fork } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { root } from '../../scripts/lock.mjs'
 import { withSourceModule } from '../kit/processes/typescript.mjs'
@@ -74,21 +77,56 @@ export async function checkComposing(folder, installInto) {
     writeFileSync(join(home, 'member.mjs'), code)
     typecheckProgram(home, 'member.mjs')
   })
+  installInto(nodeHome, '@hearsay/node')
+  await check('docs/composing.md: the program joins a default node', async () => {
+    const { members, stderr } = await joinNode(home, nodeHome)
+    assert.deepEqual([members, stderr], [['a', 'node'], ''])
+  })
+  await check('docs/composing.md: the program warns of a node with the other transport', async () => {
+    const { members, stderr } = await joinNode(home, nodeHome, 'tcp')
+    assert.deepEqual(members, ['node'])
+    assert.match(stderr, /HEARSAY_SEED_UNREACHABLE.*transport/s)
+  })
   await check(
     'docs/composing.md: three members share a ring with a node and dskit, through a crash, a restart and a leave',
     () => {
       // The program ends in a loop, so the reporter goes before its last line.
       writeFileSync(
         join(home, 'member.mjs'),
-        code.replace(/^for await/m, (loop) => reporter + lastWords + loop),
+        code
+          .replaceAll('udpTcpTransport', 'tcpTransport')
+          .replace(/^for await/m, (loop) => reporter + lastWords + loop),
       )
-      installInto(nodeHome, '@hearsay/node')
       writeFileSync(join(nodeHome, 'member.mjs'), nodeProgram)
       return withSourceModule(join(root, 'tests/kit/go/dskit-peer.ts'), ({ DskitPeer }) =>
         runCluster(home, nodeHome, DskitPeer),
       )
     },
   )
+}
+
+/** Starts the unchanged program with a node as its seed. Returns the node's members and the program's warnings. */
+async function joinNode(home, nodeHome, transport) {
+  const { createNode } = createRequire(join(nodeHome, 'member.mjs'))('@hearsay/node')
+  const node = await createNode({ name: 'node', transport, bindAddress: '127.0.0.1', bindPort: 0 })
+  const env = { ...process.env, NAME: 'a', PORT: '0', SEEDS: node.address }
+  const child = fork('member.mjs', { cwd: home, env, silent: true })
+  const stderr = text(child.stderr)
+  try {
+    await once(child.stdout, 'data', { signal: AbortSignal.timeout(TIMEOUT_MS) })
+    // Process warnings are printed on a later tick, which a graceful stop leaves time for.
+    child.kill('SIGTERM')
+    return {
+      members: node
+        .members()
+        .map(({ name }) => name)
+        .sort(),
+      stderr: await stderr,
+    }
+  } finally {
+    child.kill('SIGKILL')
+    await node.close()
+  }
 }
 
 async function runCluster(home, nodeHome, DskitPeer) {

@@ -59,3 +59,20 @@ it('warns once a minute about two members with the same name', async () => {
   expect(lines).toHaveLength(2)
   expect(lines).toEqual(expect.arrayContaining([told(one.address, other.address), told(other.address, one.address)]))
 })
+
+it('warns once, with the reason, if repeated joins reach no seed', async () => {
+  const { world, network, lines, members } = await logged('a', 'b')
+  const [a, b] = members
+  network.cut(a.address, b.address, 'both')
+  for (let round = 0; round < 2; round++) await world.finish(b.join([a.address, b.address]))
+  const fields = { seed: a.address, reason: expect.stringContaining(a.address), code: 'HEARSAY_SEED_UNREACHABLE' }
+  expect(lines).toEqual([['warn', 'a seed could not be joined', fields]])
+})
+
+it('does not warn about a spare seed, during or after the join that succeeds', async () => {
+  const { world, lines, members } = await logged('a', 'b')
+  const [a, b] = members
+  await world.finish(b.join([a.address, '10.9.9.9:7946']))
+  await world.finish(b.join(['10.9.9.9:7946']))
+  expect(lines).toEqual([])
+})

@@ -1,7 +1,7 @@
 /**
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
-import { droppable } from '@hearsay/runtime'
+import { droppable, ThrottledLogger } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
@@ -33,7 +33,7 @@ import { SeedMemory } from '../seeds/seed-memory.ts'
 import { resolveSeed, SharedLookups } from '../seeds/seeds.ts'
 import { isOfHost, ownEndpoints } from '../status/local-member.ts'
 import { AdvertisedAddress, NameConflictTracker } from './self-diagnostics.ts'
-import { declinedProblem, Isolation } from './split-diagnostics.ts'
+import { declinedProblem, Isolation, warnOfFailedJoin } from './split-diagnostics.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
@@ -68,6 +68,7 @@ export class Memberlist {
   readonly #mergeDecisions: MergeDecisions
   readonly #resolver: SharedLookups
   readonly #seeds: SeedMemory
+  readonly #joinWarnings: ThrottledLogger
   #machine: Machine | undefined
   #driver: MembershipDriver | undefined
   #listening: Listening | undefined
@@ -95,6 +96,7 @@ export class Memberlist {
     const counters = this.#counters
     this.#settings = settings
     this.#isolation = new Isolation(system, settings.logger)
+    this.#joinWarnings = new ThrottledLogger(system, settings.logger)
     this.#nameConflict = new NameConflictTracker(system)
     this.#network = new Network(settings, counters, (input) => {
       if (input.kind === 'stream-request') this.#advertised?.connectedFrom(input.from)
@@ -253,7 +255,7 @@ export class Memberlist {
 
   /** Returns a snapshot of the named member, or `undefined` if it is unknown. */
   member(name: string): Member | undefined {
-    return this.#machine?.member(name)
+    return typeof name === 'string' ? this.#machine?.member(name) : undefined
   }
 
   /** Returns the known problems that keep peers from seeing this member and need an operator's attention. */
@@ -279,7 +281,8 @@ export class Memberlist {
 
   /**
    * Performs one push/pull with every address of every seed. Resolves with the result for each seed, even if the signal
-   * aborts after a seed was joined.
+   * aborts after a seed was joined. A member that has yet to join a cluster logs `HEARSAY_SEED_UNREACHABLE` if all
+   * seeds fail.
    *
    * Seeds are remembered. While a seed is not among the live members, it is resolved and retried: frequently at first,
    * then every `tuning.rejoin.intervalMs`.
@@ -293,13 +296,19 @@ export class Memberlist {
       readonly isAutomatic?: boolean
       /** @internal Set for a background join that merely repeats an earlier one. */
       readonly isRetry?: boolean
+      /** @internal Set if the caller logs the seeds that fail. */
+      readonly isReported?: boolean
       /** @internal Whether the join may end without the addresses that accept no connection. */
       readonly areEnough?: SilentAddresses['areEnough']
     } = {},
   ): Promise<JoinResult> {
-    return this.#call(() => {
+    return this.#call(async () => {
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
-      return this.#join(seedList(seeds), options.signal, purpose, options.areEnough ?? this.#areEnoughSeeds)
+      const { signal, areEnough = this.#areEnoughSeeds } = options
+      const result = await this.#join(seedList(seeds), signal, purpose, areEnough)
+      const isReported = options.isReported || this.#settings.isPartOfNode
+      if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
+      return result
     })
   }
 
@@ -322,8 +331,8 @@ export class Memberlist {
    * `LEFT` or `CLOSED`.
    */
   exchangeWith(name: string, { signal }: SignalOption = {}): Promise<boolean> {
-    return this.#call(async (machine) => {
-      const member = machine.member(name)
+    return this.#call(async () => {
+      const member = this.member(name)
       const isLive = member?.status === 'alive' || member?.status === 'suspect'
       return isLive && (await this.#contact(member.address, signal)).ok
     })
@@ -459,8 +468,8 @@ export class Memberlist {
    * `NO_ANSWER`.
    */
   ping(name: string, { signal }: SignalOption = {}): Promise<number> {
-    return this.#call(async (machine) => {
-      const address = machine.member(name)?.address
+    return this.#call(async () => {
+      const address = this.member(name)?.address
       if (!address) throw new MemberlistError('UNKNOWN_MEMBER', `no member is named ${name}`)
       const { result, rttMs = 0 } = await this.#calls.ask({ kind: 'ping', node: name, address }, signal)
       if (result !== 'answered') throw new MemberlistError('NO_ANSWER', `${name} did not answer`)

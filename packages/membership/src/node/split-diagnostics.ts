@@ -1,8 +1,9 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
-import type { ProblemLogger } from '@hearsay/runtime'
+import type { ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { detached, pause } from '@hearsay/runtime/internal'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { NodeSystem } from '../io/system.ts'
+import type { JoinResult } from '../seeds/join-seeds.ts'
 import type { DeclinedRejoin } from '../sync/dskit-groups.ts'
 
 /** Time from the failure of the last peer until a member reports that it is cut off. */
@@ -51,5 +52,16 @@ export class Isolation {
     detached(() => this.#ended?.abort())
     this.#ended = undefined
     this.problem = undefined
+  }
+}
+
+/** Reports a join that reached no seed. The member then forms a cluster of its own, in which it owns every key. */
+export function warnOfFailedJoin(logger: ThrottledLogger, { seeds, joinedCount }: JoinResult): void {
+  if (joinedCount > 0) return
+  for (const result of seeds) {
+    // A name conflict has a warning of its own.
+    if (result.ok || result.isSelf || result.nameHolder !== undefined) continue
+    const { seed, reason } = result
+    logger.warn(seed, 'a seed could not be joined', { seed, reason, code: 'HEARSAY_SEED_UNREACHABLE' })
   }
 }
