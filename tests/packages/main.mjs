@@ -32,6 +32,7 @@ import { checkNames, checkTypes, checkUse, writeReadmePrograms } from './strange
 import { install, pack } from './tarballs.mjs'
 import { checkStored, checkTogether, installBundled, installEarlier } from './together.mjs'
 import { checkTracing } from './tracing.mjs'
+import { assertTypesVersions, checkCommonJs, checkTwoVersions } from './type-setups.mjs'
 
 /** Corrects a released sample that expects 200. A PUT that creates a key returns 201 (RFC 9110, 9.3.4). */
 const correctResults = (code) =>
@@ -70,6 +71,9 @@ try {
       release = installEarlier(earlier, work, look)
     })
   await checkTypes(folder)
+  await check('every entry point is in typesVersions', () => packages.forEach(assertTypesVersions))
+  await checkTwoVersions(folder, packages)
+  if (values.full) await checkCommonJs(folder, packages, join(work, 'typescript5'))
   const installInto = await checkAlone(join(work, 'alone'), folder, packages)
   await checkNames(join(work, 'names'), installInto)
   installInto(join(work, 'traced'), '@hearsay/node')

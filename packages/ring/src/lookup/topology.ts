@@ -103,7 +103,7 @@ export class Topology implements OwnedTokens {
     return this.#index
   }
 
-  /** Derives the token index from that of an earlier version, if it had built one. */
+  /** @internal Derives the token index from that of an earlier version, if it had built one. */
   protected succeed(former: Topology, change: TokenChange): void {
     if (former.#index !== undefined) this.#index = reindexTokens(this.tokens, former.#index, change)
   }
