@@ -6,13 +6,14 @@ import { join } from 'node:path'
 import { install } from './install.mjs'
 import { root } from './lock.mjs'
 import { runAttached } from './packages/run.mjs'
+import { sourceFiles } from './source-files.mjs'
 
 await install()
 runAttached('changeset', ['version'])
 const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
 setVersion('package.json', /(?<="version": ")[^"]+/)
-for (const page of ['README.md', 'docs/getting-started.md', 'docs/install.md'])
-  setVersion(page, /\d+\.\d+\.\d+\S*(?=\.tgz)/g)
+for (const page of sourceFiles(root).filter((file) => /(?<!CHANGELOG)\.md$/.test(file)))
+  setVersion(page, /(?<=hearsay-[a-z.-]+)\d+\.\d+\.\d+[\w.-]*(?=\.tgz)/g)
 
 /**
  * @param {string} file
