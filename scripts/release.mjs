@@ -1,8 +1,9 @@
 // Builds a clean checkout, and publishes every package whose version is not in the registry yet. `--dry-run` does
-// everything except publishing, and lists the contents of each package.
+// everything except publishing, and lists the contents of each package. `--registry=URL` overrides npm's registry.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
+import { parseArgs } from 'node:util'
 import { install } from './install.mjs'
 import { root, say } from './lock.mjs'
 import { published } from './packages/published.mjs'
@@ -10,10 +11,14 @@ import { linkToRepository } from './packages/readme.mjs'
 import { repositoryOf } from './packages/repository.mjs'
 import { run, runAttached } from './packages/run.mjs'
 
+const flags = parseFlags()
 // npm consumes the flag in `npm run release --dry-run`, and passes it as a variable.
-const isRehearsal = process.argv.includes('--dry-run') || process.env.npm_config_dry_run === 'true'
+const isRehearsal = flags['dry-run'] || process.env.npm_config_dry_run === 'true'
 
+if (!existsSync(join(root, '.git')))
+  refuse('this folder is not a git repository. Run "git init" and commit every file first.')
 await install()
+const registry = targetRegistry()
 const changed = run('git', ['status', '--porcelain'], root)
 if (changed !== '') refuse(`the checkout has uncommitted changes. Commit or discard them first:\n${changed.trimEnd()}`)
 const pending = pendingChangesets()
@@ -34,8 +39,34 @@ if (repository) {
   restoreOnExit(folders.flatMap((folder) => [join(folder, 'package.json'), join(folder, 'README.md')]))
   for (const folder of folders) nameRepository(folder)
 }
-if (isRehearsal) runAttached('pnpm', ['--recursive', 'publish', '--dry-run', '--no-git-checks', '--access=public'])
-else runAttached('changeset', ['publish'])
+const publish = isRehearsal
+  ? ['pnpm', '--recursive', 'publish', '--dry-run', '--no-git-checks', '--access=public']
+  : ['changeset', 'publish']
+say(`${isRehearsal ? 'rehearsing a release' : 'publishing'} to ${new URL(registry).origin} …`)
+// Changesets ignores the registry of an .npmrc, and would use the public one. `npm exec` passes it as a variable.
+runAttached('npm', ['exec', '--yes=false', `--registry=${registry}`, '--', ...publish])
+
+/** Refuses unknown arguments, because a mistyped `--dry-run` would publish for good. */
+function parseFlags() {
+  try {
+    return parseArgs({ options: { 'dry-run': { type: 'boolean' }, registry: { type: 'string' } } }).values
+  } catch (error) {
+    refuse(`${error.message}. The options are --dry-run and --registry=URL.`)
+  }
+}
+
+/** @returns {string} */
+function targetRegistry() {
+  const setting = (key) => run('npm', ['config', 'get', key], root).trim()
+  const requested = flags.registry ?? process.env.npm_config_registry
+  if (requested !== undefined && !(/^https?:/.test(requested) && URL.canParse(requested)))
+    refuse(`the registry "${requested}" is not a URL. Write it like http://localhost:4873.`)
+  const scoped = setting('@hearsay:registry')
+  if (scoped === 'undefined') return requested ?? setting('registry')
+  if (requested && new URL(requested).origin !== new URL(scoped).origin)
+    refuse(`npm would publish to ${scoped} instead of ${requested}. Remove "@hearsay:registry" from your .npmrc.`)
+  return scoped
+}
 
 /** @returns {string[]} */
 function pendingChangesets() {

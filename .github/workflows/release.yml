@@ -1,34 +1,44 @@
-# Keeps a pull request open that turns the changesets into versions and changelogs. When that is merged, the packages are published with
-# provenance: the registry shows which commit and which run of this file they are from. This workflow is a trusted publisher of each package, so that
-# there is no token to keep. The first release needs one: see CONTRIBUTING.md.
+# Keeps a pull request open that turns the changesets into versions and changelogs. When that is merged, the packages
+# are published with provenance. This workflow is a trusted publisher of each package, so it needs no npm token. The
+# first release is by hand: see CONTRIBUTING.md.
 name: Release
 on:
   push: { branches: [main] }
 concurrency: release
 permissions:
-  contents: write
-  pull-requests: write
-  id-token: write
+  contents: read
 jobs:
-  release:
+  test:
     if: github.repository_owner != '' && !github.event.repository.fork
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-        with: { fetch-depth: 0 }
       # Its cache would need pnpm, which is not installed yet.
       - uses: actions/setup-node@v5
         with: { node-version: 24, package-manager-cache: false }
-      - run: npm install --global npm@11 $(node -p "require('./package.json').packageManager")
+      # Also installs the dependencies.
+      - run: npm test
+      - run: npm run lint
+      - run: npm run typecheck
+  release:
+    needs: test
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      pull-requests: write
+      id-token: write
+    steps:
+      # Fetches every branch, so that the packed branches continue from their last commits.
+      - uses: actions/checkout@v5
+        with: { fetch-depth: 0 }
+      - uses: actions/setup-node@v5
+        with: { node-version: 24, package-manager-cache: false }
+      - run: npm install --global npm@11 "$(node -p "require('./package.json').packageManager")"
       - run: pnpm install --frozen-lockfile
       # What a git URL with #packed installs: docs/install.md.
       - run: pnpm run pack --branch packed && git push origin 'refs/heads/packed*:refs/heads/packed*'
-      - uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
-      # Without changesets, the next step publishes, so the gate must pass first. It needs root.
-      - if: hashFiles('.changeset/*.md', '!.changeset/README.md') == ''
-        run: sudo env "PATH=$PATH" bash .ci/run && sudo chown -hR "$USER" .
       - uses: changesets/action@v1
         with:
           version: pnpm run version-packages
@@ -36,6 +46,4 @@ jobs:
           title: "Release"
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-          # Without this secret the action publishes as a trusted publisher.
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
           NPM_CONFIG_PROVENANCE: "true"

@@ -15,10 +15,12 @@ const work = mkdtempSync(join(tmpdir(), 'hearsay-readme-'))
 const [clone, project] = [join(work, 'a clone'), join(work, 'my-service')]
 run('git', ['clone', '--quiet', root, clone], root)
 const blocks = readFileSync(join(clone, 'README.md'), 'utf8').matchAll(/^```\w+\n(.*?)^```$/gms)
-const [first, install, server, startA, startB, printed, ...untested] = Array.from(blocks, ([, code]) => code)
+const [first, install, server, startA, startB, printed, publish, ...untested] = Array.from(blocks, ([, code]) => code)
 
 await check('the README has no command that is not tested', () => {
   assert.deepEqual(first.trim().split('\n'), ['npm run demo -- --once', 'npm run demo', 'npm test'])
+  // release.mjs runs this block.
+  assert.match(publish, /^npm run release$/m)
   assert.deepEqual(untested, [])
 })
 await check('docs/getting-started.md installs in the same way', () =>

@@ -20,6 +20,7 @@ export async function withRegistry(folder, use) {
   const config = {
     listen: url,
     storage: join(folder, 'storage'),
+    auth: { htpasswd: { file: join(folder, 'htpasswd') } },
     web: { enable: false },
     uplinks: { configured: { url: run('npm', ['config', 'get', 'registry'], folder).trim(), timeout: '120s' } },
     packages: {

@@ -1,5 +1,5 @@
-// Follows the release steps of CONTRIBUTING.md in a clone of HEAD, against a registry on loopback, and uses what they
-// publish. Ends with "N passed, N failed".
+// Follows the README's release steps as an ordinary user, in a new repository made from an archive of HEAD, against a
+// registry on loopback. Then uses what they publish, and the packed tarballs. Ends with "N passed, N failed".
 //
 //   node tests/packages/release.mjs
 //   node tests/packages/release.mjs --manual      also runs the manual's commands that install from the registry;
@@ -10,15 +10,23 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from '../kit/reports/check.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 import { confinedTo, emptyProject, withRegistry } from './registry.mjs'
+import { createPublisher, withOneTimePasswords } from './release-publisher.mjs'
 import { writeReadmePrograms } from './stranger.mjs'
 
-const CORE_PACKAGES = ['wire', 'transport', 'membership', 'kv', 'ring'].map((name) => `@hearsay/${name}`)
+/** The core packages, and what the first sample of each README prints. */
+const FIRST_OUTPUTS = {
+  '@hearsay/wire': /^{ type: 'ack', seqNo: 42, payload: null }\n$/,
+  '@hearsay/transport': /^3 bytes from 10\.0\.0\.1:7946\necho: hello\n$/,
+  '@hearsay/membership': /\[ 'alice is alive', 'bob is alive' \]/,
+  '@hearsay/kv': /^on\n$/,
+  '@hearsay/ring': /^(worker-\d) \1\ntrue\n$/,
+}
+const RELEASE_LIMIT_MS = 600_000
 
 /**
  * Replicates a value between two members. Its type comes from @hearsay/kv, and has to work with the store
@@ -42,76 +50,118 @@ await one.leave()
 
 const { values } = parseArgs({ options: { manual: { type: 'boolean' } } })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-release-'))
-const clone = join(work, 'clone')
-const read = (file) => readFileSync(join(clone, file), 'utf8')
+const checkout = join(work, 'home', 'hearsay')
+const read = (file) => readFileSync(join(checkout, file), 'utf8')
 // Without keep-alive: while `run` blocks this process, it cannot notice that the registry closed an idle connection.
 const get = (url) => fetch(url, { headers: { connection: 'close' } })
-const changesets = () => readdirSync(join(clone, '.changeset')).filter((file) => /(?<!README)\.md$/.test(file))
+const changesets = () => readdirSync(join(checkout, '.changeset')).filter((file) => /(?<!README)\.md$/.test(file))
 
 await check('a release to a registry on loopback', () =>
   withRegistry(join(work, 'registry'), async (url) => {
-    const identity = ['--config=user.name=test', '--config=user.email=test@localhost']
-    run('git', ['clone', '--quiet', '--no-tags', ...identity, root, clone], work)
-    run('git', ['remote', 'remove', 'origin'], clone)
     const env = await confinedTo(url, join(work, 'npm'))
-    for (const manager of ['npm', 'pnpm'])
-      for (const key of ['registry', '@hearsay:registry'])
-        assert.equal(run(manager, ['config', 'get', key], clone, env).trim(), url)
-
-    await release(url, env)
-    await check('every package is published and tagged with the version in the manual', () => assertVersions(url))
-    for (const name of CORE_PACKAGES)
-      await check(`${name} installs alone, and its README's samples run`, () => useAlone(name, env))
+    const shell = createPublisher(work, checkout, env)
+    await release(url, shell)
+    await check('every package is published and tagged with the version in the manual', () =>
+      assertVersions(url, shell),
+    )
+    await check('npm run pack', () => shell('npm run pack'))
+    for (const name of Object.keys(FIRST_OUTPUTS)) {
+      await check(`${name}: the README's samples run from the registry`, () => useFromRegistry(name, env))
+      await check(`${name}: the README's first sample runs from tarballs`, () =>
+        runFirstSample(name, /^npm install .*\.tgz$/m, { ...env, npm_config_offline: 'true' }),
+      )
+    }
     await check('@hearsay/node, @hearsay/kv and the commands work together', () => useTogether(env))
     if (values.manual) await checkManual(env)
+    await rehearseNextRelease(url, shell)
   }),
 )
 rmSync(work, { recursive: true, force: true })
 finish()
 
-/**
- * @param {string} url
- * @param {NodeJS.ProcessEnv} env
- */
-async function release(url, env) {
-  // `run` would put this checkout's tools on the PATH, which a fresh clone does not have.
-  const shell = (script) => run('sh', ['-ec', script], clone, { ...env, PATH: process.env.PATH, GITHUB_REPOSITORY: '' })
-  await check('a checkout with uncommitted changes is refused', () =>
-    assert.throws(() => shell('touch stray && npm run release'), /uncommitted changes.*\n\?\? stray/),
-  )
-  rmSync(join(clone, 'stray'))
-  if (!existsSync(join(clone, 'apps/node/CHANGELOG.md')))
-    await check('the first release has one changeset', () => assert.deepEqual(changesets(), ['first-release.md']))
-  if (changesets().length === 0)
-    writeFileSync(join(clone, '.changeset/next.md'), "---\n'@hearsay/node': patch\n---\n\nThe next release.\n")
+/** @typedef {import('./release-publisher.mjs').Shell} Shell */
 
-  shell('git add --all && git commit --quiet --allow-empty --message Changeset')
-  await check('a checkout with pending changesets is refused', () =>
-    assert.throws(() => shell('npm run release'), /changesets are pending.*version-packages/),
-  )
-  await check('a dry run lists every package, publishes none, and reports the missing remote', async () => {
-    const output = shell('npm run release -- --dry-run 2>&1')
-    assert.match(output, /warning: no git remote/)
-    for (const { name } of published(clone)) {
-      assert.ok(output.includes(`+ ${name}@`), `${name} is not listed in:\n${output}`)
-      assert.equal((await get(`${url}${name}`)).status, 404)
-    }
-  })
-
-  const [, steps] = /^### Releasing by hand$.*?^```sh\n(.*?)^```$/ms.exec(read('CONTRIBUTING.md'))
-  // The steps only read the remote's URL.
-  shell('git remote add origin git@github.com:example/hearsay.git')
-  shell(steps)
-  await check('the release leaves the checkout clean', () => assert.equal(shell('git status --porcelain'), ''))
+function addChangeset() {
+  writeFileSync(join(checkout, '.changeset/next.md'), "---\n'@hearsay/node': patch\n---\n\nThe next release.\n")
 }
 
-/** @param {string} url */
-async function assertVersions(url) {
+/**
+ * @param {string} url
+ * @param {Shell} shell
+ */
+async function release(url, shell) {
+  const refuses = (what, script, message) => check(`${what} is refused`, () => assert.rejects(shell(script), message))
+  await refuses('a folder without a repository', 'npm run release', /not a git repository.*git init/)
+  if (!existsSync(join(checkout, 'apps/node/CHANGELOG.md')))
+    await check('the first release has one changeset', () => assert.deepEqual(changesets(), ['first-release.md']))
+  if (changesets().length === 0) addChangeset()
+  await shell('git init --quiet && git add --all && git commit --quiet --message Import')
+  // The steps only read the remote's URL.
+  await shell('git remote add origin git@github.com:example/hearsay.git')
+
+  const [, steps] = /^## Publishing$.*?^```sh\n(.*?)^```$/ms.exec(read('README.md'))
+  await check("the README's commands publish within ten minutes, with a one-time password", () =>
+    withOneTimePasswords(url, async (registry) => {
+      const started = performance.now()
+      const output = await shell(steps.replace(/^npm (login|run release)$/gm, `$& --registry=${registry}`))
+      assert.match(output, /Enter OTP/)
+      const elapsed = performance.now() - started
+      assert.ok(elapsed < RELEASE_LIMIT_MS, `they took ${Math.round(elapsed / 1000)} s`)
+    }),
+  )
+  await check('the release leaves the checkout clean', async () =>
+    assert.equal(await shell('git status --porcelain'), ''),
+  )
+
+  await refuses('a mistyped flag', 'npm run release -- --dryrun', /The options are --dry-run/)
+  await refuses('a registry that is no URL', 'npm run release -- --registry=localhost:4873', /is not a URL/)
+  await refuses(
+    "a registry that the scope's registry overrides",
+    `echo @hearsay:registry=${url} > .npmrc && npm run release --registry=${url.replace('http', 'https')}`,
+    /Remove "@hearsay:registry"/,
+  )
+  await refuses('an uncommitted change', 'rm .npmrc && touch stray && npm run release', /uncommitted.*\n\?\? stray/)
+  rmSync(join(checkout, 'stray'))
+}
+
+/**
+ * @param {string} url
+ * @param {Shell} shell
+ */
+async function rehearseNextRelease(url, shell) {
+  addChangeset()
+  await shell('git remote remove origin && git add --all && git commit --quiet --message Changeset')
+  await check('a checkout with pending changesets is refused', () =>
+    assert.rejects(shell('npm run release'), /changesets are pending.*version-packages/),
+  )
+  await shell('npm run version-packages && git add --all && git commit --quiet --message Release')
+  await check('the next version reaches every page', () => assertManualVersion(shell))
+  await check('a dry run lists every package, publishes none, and reports the missing remote', async () => {
+    const output = await shell('npm run release -- --dry-run')
+    assert.match(output, /warning: no git remote/)
+    assert.ok(output.includes(`a release to ${new URL(url).origin}`), "the registry of the user's .npmrc is not used")
+    for (const { name, version } of published(checkout)) {
+      assert.ok(output.includes(`+ ${name}@${version}`), `${name} is not listed in:\n${output}`)
+      assert.equal((await get(`${url}${name}/${version}`)).status, 404)
+    }
+  })
+}
+
+/** @param {Shell} shell */
+async function assertManualVersion(shell) {
+  const stated = await shell("git grep -hoE '[0-9]+[.][0-9]+[.][0-9]+[.]tgz' -- '*.md' | sort -u")
+  assert.equal(stated, `${JSON.parse(read('package.json')).version}.tgz\n`)
+}
+
+/**
+ * @param {string} url
+ * @param {Shell} shell
+ */
+async function assertVersions(url, shell) {
   const { version } = JSON.parse(read('package.json'))
-  const stated = run('git', ['grep', '-hoE', '[0-9]+\\.[0-9]+\\.[0-9]+\\.tgz', '--', '*.md'], clone)
-  assert.deepEqual(new Set(stated.trim().split('\n')), new Set([`${version}.tgz`]))
-  const tags = run('git', ['tag', '--points-at=HEAD'], clone).split('\n')
-  for (const { name } of published(clone)) {
+  await assertManualVersion(shell)
+  const tags = (await shell('git --no-pager tag --points-at=HEAD')).split('\n')
+  for (const { name } of published(checkout)) {
     const manifest = await (await get(`${url}${name}/latest`)).json()
     assert.equal(`${manifest.name}@${manifest.version}`, `${name}@${version}`)
     assert.equal(manifest.repository?.url, 'git+https://github.com/example/hearsay.git')
@@ -120,18 +170,33 @@ async function assertVersions(url) {
 }
 
 /**
+ * Runs a README's install command and its first sample, uncompiled, in an empty folder. Returns the folder.
+ *
+ * @param {string} name
+ * @param {RegExp} install Finds the command.
+ * @param {NodeJS.ProcessEnv} env
+ */
+function runFirstSample(name, install, env) {
+  const readme = read(`${name.replace('@hearsay', 'packages')}/README.md`)
+  const project = mkdtempSync(join(work, 'empty-'))
+  run('sh', ['-ec', install.exec(readme)[0].replaceAll('/path/to/hearsay', checkout)], project, env)
+  writeFileSync(join(project, 'main.mjs'), /^```[jt]s\n(.*?)^```$/ms.exec(readme)[1])
+  assert.match(run(process.execPath, ['main.mjs'], project), FIRST_OUTPUTS[name])
+  return project
+}
+
+/**
  * @param {string} name
  * @param {NodeJS.ProcessEnv} env
  */
-function useAlone(name, env) {
-  const project = emptyProject(join(work, name))
-  run('npm', ['install', name], project, env)
+function useFromRegistry(name, env) {
+  const project = runFirstSample(name, /^npm install @hearsay.*/m, env)
   const readme = readFileSync(join(project, 'node_modules', name, 'README.md'), 'utf8')
   assert.match(readme, /\]\(https:\/\/github\.com\/example\/hearsay\/blob\/[0-9a-f]{40}\/docs\//)
   assert.doesNotMatch(readme, /\]\(\.\.?\//)
   const programs = writeReadmePrograms(project, [{ name, folder: join(project, 'node_modules', name) }])
   assert.ok(programs.length > 0, 'the published README has no sample')
-  for (const each of programs) {
+  for (const each of programs.slice(1)) {
     run('esbuild', [`${each}.mts`, `--outfile=${each}.mjs`, '--target=node20'], project)
     run(process.execPath, [`${each}.mjs`], project)
   }
