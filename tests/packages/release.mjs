@@ -113,6 +113,10 @@ async function release(url, shell) {
     assert.equal(await shell('git status --porcelain'), ''),
   )
 
+  await check("the release commit passes the workflow's format check", () =>
+    shell('node_modules/.bin/biome check $(git diff --name-only --diff-filter=d HEAD~)'),
+  )
+
   await refuses('a mistyped flag', 'npm run release -- --dryrun', /The options are --dry-run/)
   await refuses('a registry that is no URL', 'npm run release -- --registry=localhost:4873', /is not a URL/)
   await refuses(
