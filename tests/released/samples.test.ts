@@ -147,7 +147,6 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'docs-getting-started.md-2.js(7,',
     'socket.io-chat/src/server.js(17,',
     'socket.io-chat/src/server.js(18,',
-    'README.md-1.js(23,',
     'README.md-1.js(24,',
     'packages-lease-README.md-5.js(4,',
     'packages-lease-README.md-6.js(6,',
