@@ -121,7 +121,7 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
   })
 
   it.each([
-    ['a row', current, current],
+    ['a row', current, current] as const,
     ...releases.map(([name, released]) => [`a row written by ${name}`, released, current] as const),
     ...releases.map(([name, released]) => [`a row read by ${name}`, current, released] as const),
   ])('keeps the types of plain data in %s', async (_row, writer, reader) => {
@@ -193,7 +193,7 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     }
   })
 
-  it.each([['this version', current], ...releases])(
+  it.each([['this version', current] as const, ...releases])(
     'stores exactly the acknowledged deposits beside a durable holder of %s',
     async (_version, other) => {
       const options = newTable()
