@@ -6,17 +6,30 @@ permissions: { contents: read }
 jobs:
   gate:
     runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      # The suites create namespaces, wait for orphaned processes to be reaped, and listen on ::1.
+      options: --privileged --init --shm-size 1g --sysctl net.ipv6.conf.all.disable_ipv6=0
+    env: { DEBIAN_FRONTEND: noninteractive, LANG: C.UTF-8 }
     timeout-minutes: 60
     steps:
+      # Without git, the checkout would have no history. The suites install their own servers.
+      - name: Install system packages
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git netbase procps
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 }
+      # The folder belongs to the host's user, so git would refuse it.
+      - run: chown root:root .
       # Its cache would need pnpm, which is not installed yet.
       - uses: actions/setup-node@v5
         with: { node-version: 24, package-manager-cache: false }
       - uses: actions/setup-go@v6
         with: { go-version: stable, cache: false }
-      # Root makes the networks of the suites about faults, and installs what is missing. sudo has a PATH of its own, without Node and Go.
-      - run: sudo env "PATH=$PATH" bash .ci/run
+      - uses: mamba-org/setup-micromamba@v2
+        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false }
+      - run: bash .ci/run
   # The README's two commands, in each system's own shell and in a path with a space.
   readme:
     strategy:
