@@ -36,7 +36,7 @@ export function programOf(name: string, { debian = [], conda = [] }: Source): st
     requirePrograms({ [name]: debian.join(' ') })
     return find()
   }
-  const command = `micromamba $(test -e ${programs}conda-meta && echo install || echo create) -y -q -p ${programs} -c conda-forge ${conda.join(' ')}`
+  const command = `micromamba $(test -e ${programs}conda-meta && echo install || echo create) -y -p ${programs} -c conda-forge ${conda.join(' ')}`
   console.error(`installing ${name} with: ${command}`)
   mkdirSync(programs, { recursive: true })
   // Only one test file installs at a time, so the next may find the program already installed.
