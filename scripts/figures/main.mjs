@@ -4,12 +4,12 @@
 //   npm run figures -- cost simulated     parts and groups, in this order
 //   npm run figures -- --list [NAMES]     prints the parts, and runs nothing
 
-import { spawnSync } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { aligned } from '../../tests/bench/src/table.mjs'
 import { root } from '../lock.mjs'
 import { run, runAttached } from '../packages/run.mjs'
+import { measure } from './measure.mjs'
 import { groupsOf, parts } from './parts.mjs'
 
 const isListing = process.argv.includes('--list')
@@ -19,7 +19,11 @@ const selected = [...new Set(names.flatMap(partsNamed))]
 
 if (isListing) print(selected.map((part) => [part.name, groupsOf(part).join(', '), part.command.join(' ')]))
 else {
-  print(selected.map(renew))
+  const results = []
+  for (const part of selected) results.push(await renew(part))
+  console.log()
+  for (const { name, missed } of results) for (const line of missed) console.log(`${name}: ${line}`)
+  print(results.map(({ name, minutes, result }) => [name, `${minutes.toFixed(1)} min`, result]))
   runAttached(process.execPath, ['scripts/generate/quotes.mjs'])
 }
 
@@ -32,27 +36,26 @@ function partsNamed(name) {
 }
 
 /**
- * Runs one part, and returns its row of the summary. A failure sets the exit status, and lets the other parts run.
+ * Runs one part, and returns its result and missed aims. A failure sets the exit status, and lets the other parts run.
  *
  * @param {import('./parts.mjs').Part} part
  */
-function renew({ name, folder, command, env, missesBands }) {
+async function renew({ name, folder, command, env, missesBands }) {
   console.log(`figures: measuring ${name} …`)
   const page = join(root, 'docs', 'measurements', folder, `${name}.md`)
   const modifiedAt = () => statSync(page, { throwIfNoEntry: false })?.mtimeMs
   const before = modifiedAt()
   const started = performance.now()
-  const { status } = spawnSync(process.execPath, ['scripts/run.mjs', ...command], {
+  const { status, missed } = await measure(['scripts/run.mjs', ...command], {
     cwd: root,
     env: { ...process.env, ...env },
-    stdio: 'inherit',
   })
   const isWritten = modifiedAt() !== before
   if (isWritten) run('biome', ['format', '--write', '--no-errors-on-unmatched', page], root)
   const hasPassed = isWritten && (status === 0 || (missesBands && status === 1))
   if (!hasPassed) process.exitCode = 1
   const result = hasPassed ? 'renewed' : isWritten ? 'renewed, but FAILED a check' : 'FAILED, not renewed'
-  return [name, `${((performance.now() - started) / 60_000).toFixed(1)} min`, result]
+  return { name, minutes: (performance.now() - started) / 60_000, result, missed }
 }
 
 /** @param {string[][]} rows */

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { missedAims } from '../../tests/bench/src/guards.mjs'
+import { measure } from '../figures/measure.mjs'
 import { parts } from '../figures/parts.mjs'
 import { readCell } from '../figures/tables.mjs'
 import { root } from '../lock.mjs'
@@ -15,6 +17,14 @@ it('a figure is read by section, row and column, without its ratio', () => {
 it('a missing or ambiguous figure is an error', () => {
   expect(() => readCell(page, { row: ['p99'], column: 'theirs' })).toThrow('0 cells match')
   expect(() => readCell(page, { row: ['p99'], column: 'ours' })).toThrow('2 cells match')
+})
+
+it.each([0, 1])('the missed aims of a part that exits with %i are collected from both streams', async (status) => {
+  const [bench] = missedAims([{ what: 'writes', ratio: 1.1, aim: { most: 1 } }])
+  const experiment = 'E1: ours, joins: 3, target 2: missed'
+  const script = `console.error('${bench}'); console.log('done\\n${experiment}'); process.exitCode = ${status}`
+  const result = await measure(['-e', script])
+  expect([result.status, result.missed.sort()]).toEqual([status, [experiment, bench]])
 })
 
 it('every part names an existing page', () => {

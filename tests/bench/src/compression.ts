@@ -18,6 +18,7 @@ const alives = () => encodePacket(aliveParts(16), { compression: 'none', checksu
 interface Compressor {
   readonly group: string
   readonly target: number | undefined
+  readonly guard?: number
   readonly library: Item['library']
   compress(plain: Uint8Array): Uint8Array
   expand(compact: Uint8Array): Uint8Array
@@ -34,15 +35,20 @@ const lzw: Compressor = {
 const snappy: Compressor = {
   group: 'snappy',
   target: 2,
+  guard: 5,
   library: 'snappy',
   compress: compressSnappy,
   expand: (compact) => uncompressSnappy(compact, MAX_DECOMPRESSED_BYTES),
 }
 
-function pair({ group, target, library, compress, expand }: Compressor, of: string, make: () => Uint8Array): Item[] {
+function pair(
+  { group, target, guard, library, compress, expand }: Compressor,
+  of: string,
+  make: () => Uint8Array,
+): Item[] {
   const plain = lazily(make)
   const compact = lazily(() => compress(plain()))
-  const shared = { group, target, library } as const
+  const shared = { group, target, guard, library } as const
   const name = of.replaceAll(' ', '-')
   return [
     {

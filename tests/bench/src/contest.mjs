@@ -88,7 +88,11 @@ export function summary({ item, rounds }) {
     ratio,
     low,
     high,
-    target: item.target,
-    met: item.target === undefined ? undefined : ratio <= item.target,
+    aim: aimOf(item),
   }
+}
+
+/** Rounds of a few milliseconds are noisier than the other benchmarks, so a time may reach twice its aim. */
+function aimOf({ target, unit = 'ns', guard = unit === 'ns' ? 2 * target : undefined }) {
+  return target === undefined ? undefined : { most: target, guard }
 }

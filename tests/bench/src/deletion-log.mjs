@@ -28,7 +28,7 @@ export async function deletionLogCost() {
   async function turn(what, member) {
     const turnMs = await member.ask('turn')
     console.log(`longest turn, ${what}: ${turnMs} ms`)
-    rows.push({ what, ours: Number(turnMs), aim: { most: MAX_TURN_MS } })
+    rows.push({ what, unit: 'ms', ours: Number(turnMs), aim: { most: MAX_TURN_MS } })
   }
   async function heartbeats(what, member) {
     await member.ask('ring')
@@ -37,7 +37,7 @@ export async function deletionLogCost() {
     console.log(`bytes per heartbeat, ${what}: ${Math.round(bytes)}`)
   }
   try {
-    console.log(`A log of ${FULL} records. Turns are in processor time; the target is at most ${MAX_TURN_MS} ms`)
+    console.log(`A log of ${FULL} records. Turns are in processor time; the aim is at most ${MAX_TURN_MS} ms`)
     await spawn().ask(`prepare ${join(folder, 'full')} ${FULL - 1}`)
     const empty = await start('empty')
     await turn('start without a log', empty)

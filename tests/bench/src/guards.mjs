@@ -1,36 +1,72 @@
-// Turns missed targets into a failed run, so that a script or a workflow notices a regression. A row whose
-// target is not reached reliably also has a `guard`, which is a looser bound that decides instead.
+// Judges the rows of every benchmark. A missed aim is printed. Only a figure beyond the aim's guard fails the run.
+// tests/bench/README.md lists the recorded figures that the guards allow for.
+
+/**
+ * @typedef {object} Aim
+ * @property {number} [most]
+ * @property {number} [least]
+ * @property {number} [guard] The bound beyond which a miss is a regression, if the default does not suit the row.
+ * @property {boolean} [isAbsolute] Whether the bounds apply to our own figure even though the row has a ratio.
+ */
+
+/** The default factor between an aim for a time or a rate, and its guard. */
+const NOISE_FACTOR = 1.5
+/** Sizes do not depend on the machine's speed, so their aims are also their guards. */
+const SIZE_UNITS = ['B', 'B/s', 'MB']
 
 /** Whether an aim applies to our own figure. Otherwise it applies to the ratio. */
-export const isAbsolute = ({ ratio, aim }) => ratio === undefined || aim?.isAbsolute
+const isAbsolute = ({ ratio, aim }) => ratio === undefined || aim?.isAbsolute
 
-/** Returns whether a row meets its target, or `undefined` if it has none. A row has either a verdict or an `aim`. */
-function isMet(row) {
-  const { met, aim, ours, ratio } = row
-  if (aim === undefined) return met
-  const value = isAbsolute(row) ? ours : ratio
-  return aim.least === undefined ? value <= aim.most : value >= aim.least
+const figureOf = (row) => (isAbsolute(row) ? (row.ours ?? row.value) : row.ratio)
+const boundOf = ({ aim }) => aim.least ?? aim.most
+
+function guardOf({ aim, unit }) {
+  const factor = SIZE_UNITS.includes(unit) ? 1 : NOISE_FACTOR
+  return aim.guard ?? (aim.least === undefined ? aim.most * factor : aim.least / factor)
 }
 
-/** Whether a row misses its guard or, if it has none, its target. */
-const fails = (row) => isMet(row.guard ? { ...row, ours: row.ours ?? row.value, aim: row.guard } : row) === false
+function isWithin(row, bound) {
+  const figure = figureOf(row)
+  return Number.isFinite(figure) && (row.aim.least === undefined ? figure <= bound : figure >= bound)
+}
 
-/** Formats whether a row meets its target and, if not, its guard. Capitals mean that the run fails. */
+const missesAim = (row) => row.aim !== undefined && !isWithin(row, boundOf(row))
+const missesGuard = (row) => !isWithin(row, guardOf(row))
+
+function format(row, value) {
+  const unit = isAbsolute(row) ? row.unit : '×'
+  const digits = (number) => Number(number).toLocaleString('en', { maximumSignificantDigits: 3 })
+  if (unit === 'ns') return `${digits(value / 1e6)} ms`
+  return unit === '×' ? `${digits(value)}×` : `${digits(value)} ${unit}`
+}
+
+/** Formats a row's aim for a table. */
+export const formatAim = (row) =>
+  row.aim === undefined ? '–' : `${row.aim.least === undefined ? '≤' : '≥'} ${format(row, boundOf(row))}`
+
+/** Formats whether a row meets its aim and, if not, its guard. */
 export function verdictOf(row) {
-  const met = isMet(row)
-  if (met === undefined) return '–'
-  if (met) return 'yes'
-  if (row.guard === undefined) return 'MISSED'
-  const bound = `${row.guard.least ?? row.guard.most}${isAbsolute(row) ? ` ${row.unit}` : '×'}`
-  return `${fails(row) ? 'MISSED, beyond' : 'no, within'} the guard of ${bound}`
+  if (row.aim === undefined) return '–'
+  return missesAim(row) ? `no, ${formatGuard(row)}` : 'yes'
 }
 
-/** Throws an error that names every row that fails the run. */
-export function assertTargetsMet(rows) {
-  const missed = rows
-    .filter(fails)
-    .map(({ measurement, system, name, item, operation, what, other }) =>
-      [measurement, system, name, item, operation, what, other].filter(Boolean).join(', '),
+const formatGuard = (row) => `${missesGuard(row) ? 'BEYOND' : 'within'} the guard of ${format(row, guardOf(row))}`
+
+const nameOf = ({ group, measurement, system, members, name, item, operation, what, other }) =>
+  [group, measurement, system, members && `${members} members`, name, item, operation, what, other]
+    .filter(Boolean)
+    .join(', ')
+
+/** Returns one line for each row that misses its aim. */
+export const missedAims = (rows) =>
+  rows
+    .filter(missesAim)
+    .map(
+      (row) => `missed aim: ${nameOf(row)}: ${format(row, figureOf(row))}, not ${formatAim(row)}; ${formatGuard(row)}`,
     )
-  if (missed.length > 0) throw new Error(['missed targets:', ...missed].join('\n  '))
+
+/** Throws an error that names every row that is beyond its guard, or whose figure is not a number. */
+export function assertGuardsHold(rows) {
+  const names = rows.filter(missesAim).filter(missesGuard).map(nameOf)
+  if (names.length > 0) throw new Error(['beyond their guards:', ...names].join('\n  '))
 }

@@ -6,8 +6,10 @@ export interface Item {
   /** The item's group, such as `encoding`. `groups` in main.mjs defines the order. */
   readonly group: string
   readonly name: string
-  /** The highest acceptable ratio of our time to Go's, or `undefined` if there is no target. */
+  /** The aim for the ratio of our time to Go's, or `undefined` if there is none. */
   readonly target: number | undefined
+  /** The ratio beyond which the run fails. Defaults to twice the aim. */
+  readonly guard?: number | undefined
   /** The Go library to compare with. */
   readonly library: 'memberlist' | 'snappy' | 'dskit'
   /** The operation that the Go side runs. `subject` names its message or input. */

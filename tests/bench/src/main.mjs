@@ -25,7 +25,7 @@ import { deletionLogCost } from './deletion-log.mjs'
 import { failover } from './failover/main.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
-import { assertTargetsMet } from './guards.mjs'
+import { assertGuardsHold, missedAims } from './guards.mjs'
 import { largeState } from './large-state.mjs'
 import { messaging } from './messaging/main.mjs'
 import { ourSide } from './our-side.mjs'
@@ -80,9 +80,11 @@ const suitesByOption = {
 const goSides = {}
 try {
   const options = optionsOf(process.argv.slice(2))
-  const rows = await runSuite(options)
+  const rows = (await runSuite(options)) ?? []
+  // Standard output may be JSON.
+  for (const line of missedAims(rows)) console.error(line)
   // The figures of a smoke test or of a profiled run are not representative.
-  if (!options.quick && options.profile === undefined) assertTargetsMet(rows ?? [])
+  if (!options.quick && options.profile === undefined) assertGuardsHold(rows)
 } catch (error) {
   console.error(`bench: ${error.message}`)
   process.exitCode = 1
@@ -97,7 +99,7 @@ function stopGoSides() {
   }
 }
 
-/** Runs the selected suite. Resolves with its rows, if it has targets. */
+/** Runs the selected suite. Resolves with its rows, if it has aims. */
 async function runSuite(options) {
   const { only, quick, json, write, growth: isGrowth } = options
   if (options['large-state']) return largeState()

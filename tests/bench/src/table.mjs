@@ -1,16 +1,18 @@
 // Formats result rows for a terminal and for Markdown pages.
 
-const cellsOf = ({ group, item, unit, goNs, hearsayNs, ratio, low, high, target, met }) => [
-  group,
-  item,
-  amount(goNs, unit),
-  amount(hearsayNs, unit),
-  ratio.toFixed(3),
-  `${low.toFixed(3)} – ${high.toFixed(3)}`,
-  target === undefined ? '–' : `${Number(target.toFixed(2))}`,
-  met === undefined ? '–' : met ? 'yes' : 'MISSED',
+import { formatAim, verdictOf } from './guards.mjs'
+
+const cellsOf = (row) => [
+  row.group,
+  row.item,
+  amount(row.goNs, row.unit),
+  amount(row.hearsayNs, row.unit),
+  row.ratio.toFixed(3),
+  `${row.low.toFixed(3)} – ${row.high.toFixed(3)}`,
+  formatAim(row),
+  verdictOf(row),
 ]
-const headings = (interval) => ['group', 'item', 'Go', 'hearsay', 'ratio', interval, 'target', 'met?']
+const headings = (interval) => ['group', 'item', 'Go', 'hearsay', 'ratio', interval, 'aim', 'met?']
 
 /** Formats a value with its unit. Durations are scaled and shown with three digits. */
 export function amount(ns, of) {

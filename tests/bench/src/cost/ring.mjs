@@ -85,7 +85,7 @@ async function lookupRows(instances, ours, dskit, { warmUpRounds, rounds }) {
   await takeTurns(sides, warmUpRounds, measure)
   const found = await takeTurns(sides, rounds, measure)
   const ring = `${shown(instances)} instances × 512 tokens`
-  const beside = { other: 'dskit', aim: { most: 1 } }
+  const beside = { other: 'dskit', aim: { most: 1, guard: 1 } }
   return [
     compare({ ...beside, what: `10,000 lookups, ${ring}`, unit: 'ns' }, found.ours, found.dskit),
     { ...beside, what: `memory of ${ring}`, unit: 'MB', ours: ourMb, theirs: theirMb, ratio: ourMb / theirMb },

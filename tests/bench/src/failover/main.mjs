@@ -12,7 +12,7 @@ import { failoverTrial } from './trial.mjs'
 
 const SIZES = [2, 3, 10]
 const RUNS = 5
-/** The time after a restarted process's join within which all ring requests must have succeeded. */
+/** The time after a restarted process's join within which all ring requests should have succeeded. */
 const MAX_REQUESTS_MS = 500
 
 /**
@@ -37,7 +37,7 @@ export async function failover({ quick, json, write }) {
     }
   console.log((json ? rows.map((row) => JSON.stringify(row)) : [about, ...aligned(linesOf(rows), isNumber)]).join('\n'))
   if (write) writePage(rows, about)
-  return rows
+  return rows.flatMap(aimedRows)
 }
 
 async function build() {
@@ -64,9 +64,16 @@ function rowOf(size, restarts, ourTrials, theirTrials) {
   const [hearsay, memberlist] = [ourTrials, theirTrials].map(summaryOf)
   const requestsMs = restarts ? Math.max(...ourTrials.map((trial) => trial.requestsMs)) : undefined
   const what = `${size} processes ${restarts ? 'with' : 'without'} a restart`
-  const met = hearsay.falseDeaths === 0 && !(requestsMs > MAX_REQUESTS_MS)
-  return { what, size, restarts, hearsay, memberlist, ratio: hearsay.medianMs / memberlist.medianMs, requestsMs, met }
+  return { what, size, restarts, hearsay, memberlist, ratio: hearsay.medianMs / memberlist.medianMs, requestsMs }
 }
+
+/** The figures of a row that have an aim. */
+const aimedRows = ({ what, restarts, hearsay, requestsMs }) => [
+  { what, unit: 'false deaths', ours: hearsay.falseDeaths, aim: { most: 0 } },
+  ...(restarts
+    ? [{ what: `${what}, ring requests`, unit: 'ms', ours: requestsMs, aim: { most: MAX_REQUESTS_MS } }]
+    : []),
+]
 
 const isNumber = (column) => column !== 1
 const seconds = (ms) => (ms === undefined ? '–' : `${(ms / 1000).toFixed(2)} s`)

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isAbsolute, verdictOf } from '../guards.mjs'
+import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'messaging-speed.md')
@@ -11,9 +11,8 @@ const headings = ['what', 'beside', 'theirs', 'hearsay', 'ratio', '95 % interval
 export const isNumber = (column) => column > 1
 
 function cellsOf(row) {
-  const { what, other, unit, theirs, ours, ratio, interval, aim } = row
+  const { what, other, unit, theirs, ours, ratio, interval } = row
   const digits = (value) => value.toFixed(2)
-  const wanted = aim && (isAbsolute(row) ? size(aim.least ?? aim.most, unit) : `${aim.least ?? aim.most}`)
   return [
     what,
     other ?? '–',
@@ -21,7 +20,7 @@ function cellsOf(row) {
     size(ours, unit),
     ratio === undefined ? '–' : digits(ratio),
     interval === undefined ? '–' : interval.map(digits).join(' – '),
-    aim === undefined ? '–' : `${aim.least === undefined ? '≤' : '≥'} ${wanted}`,
+    formatAim(row),
     verdictOf(row),
   ]
 }

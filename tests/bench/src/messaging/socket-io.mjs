@@ -42,7 +42,7 @@ export async function socketIo({ rounds, quick }) {
     const other = 'Redis adapter'
     return [
       compare(
-        { what: 'broadcast of Socket.IO to clients of 2 servers', other, unit: '/s', aim: { least: 2 } },
+        { what: 'broadcast of Socket.IO to clients of 2 servers', other, unit: '/s', aim: { least: 2, guard: 2 } },
         inBursts.hearsay,
         inBursts.redis,
       ),

@@ -3,6 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 
 /**
  * Starts a child, pinned to `core` if given. `ask(line)` resolves with the response, and `stop()` when the process has
@@ -31,6 +32,7 @@ export function startChild(file, args, { env = {}, core } = {}) {
 
 /** Starts a process in a network namespace that has nothing but a loopback device. */
 export function startInOwnNetwork(file, args) {
+  requirePrograms({ ip: 'iproute2' })
   const flags = process.getuid() === 0 ? ['--net'] : ['--net', '--map-root-user']
   return startChild('unshare', [...flags, 'sh', '-c', 'ip link set lo up && exec "$0" "$@"', file, ...args])
 }

@@ -21,7 +21,7 @@ const SYSTEMS = ['dskit', 'gossip', 'direct']
 const WRITES = 48
 /** Gossip rounds until a change has reached every member, and each has sent it as often as it will. */
 const DRAIN_ROUNDS = 5
-/** The highest acceptable ratio of the median of `gossip` to dskit's. */
+/** The aim for the ratio of the median of `gossip` to dskit's. */
 const MAX_RATIO = 1.25
 
 /** Measures every setting with every system, and prints or writes the figures. */
@@ -37,8 +37,8 @@ export async function gossipSettings({ quick, json, write }) {
       dskit ??= medianMs
       const ratio = medianMs / dskit
       const what = `${setting.intervalMs} ms × ${setting.nodes}`
-      const met = system === 'gossip' ? ratio <= MAX_RATIO : undefined
-      rows.push({ ...setting, system, what, medianMs, maxMs, sentBytes, ratio, met })
+      const aim = system === 'gossip' ? { most: MAX_RATIO } : undefined
+      rows.push({ ...setting, system, what, medianMs, maxMs, sentBytes, ratio, aim })
     }
   }
   console.log((json ? rows.map((row) => JSON.stringify(row)) : [about, ...aligned(linesOf(rows), isNumber)]).join('\n'))

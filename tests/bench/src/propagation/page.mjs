@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { verdictOf } from '../guards.mjs'
+import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'propagation.md')
@@ -26,27 +26,22 @@ function format(value, unit) {
 
 const formatRatio = (ratio) => `${ratio.toFixed(ratio < 0.2 ? 3 : 2)}×`
 
-function formatTarget({ maxRatio, max, min }, unit) {
-  if (maxRatio !== undefined) return `≤ ${maxRatio}×`
-  return max === undefined ? `≥ ${format(min, unit)}` : `≤ ${format(max, unit)}`
-}
-
 const about = ({ node, go, dskit, cpu, memoryGiB, load, commit }) =>
   `${commit === undefined ? '' : `hearsay at ${commit}, `}Node ${node}, ${go}, dskit ${dskit}; ${cpu}, ${memoryGiB} GiB of memory; ` +
   `load average ${load.toFixed(1)} before the run.`
 
-/** Prints the table, with targets. */
+/** Prints the table, with aims. */
 export function print(rows, environment) {
   const headings = ['measurement', 'system', 'what', 'members', 'value', '÷ dskit', 'aim', 'met?']
-  const lines = rows.map(({ measurement, system, what, members, value, unit, ratio, target, met, guard }) => [
-    measurement,
-    system,
-    what,
-    `${members ?? '–'}`,
-    format(value, unit),
-    ratio === undefined ? '–' : formatRatio(ratio),
-    target === undefined ? '–' : formatTarget(target, unit),
-    verdictOf({ value, unit, ratio, met, guard }),
+  const lines = rows.map((row) => [
+    row.measurement,
+    row.system,
+    row.what,
+    `${row.members ?? '–'}`,
+    format(row.value, row.unit),
+    row.ratio === undefined ? '–' : formatRatio(row.ratio),
+    formatAim(row),
+    verdictOf(row),
   ])
   console.log(`${about(environment)}\n`)
   for (const line of aligned([headings, ...lines], (column) => column > 2)) console.log(line)
@@ -65,7 +60,7 @@ function pivot(rows, measurement, columnOf) {
   return markdown([['measure', ...columns], ...lines], (column) => column > 0)
 }
 
-/** Writes the page, without targets. */
+/** Writes the page, without aims. */
 export function writePage(rows, environment) {
   const bySystem = ({ system }) => systemTitles[system]
   const parts = [

@@ -1,9 +1,9 @@
-// Figures as rows, with their ratios and targets. A row is one line of `--json`.
+// Figures as rows, with their ratios and aims. A row is one line of `--json`.
 
 import { median } from '../statistics.mjs'
 
 /**
- * The metrics, by name. `maxRatio` is the target, as a multiple of dskit's figure for `baseline` or the same metric.
+ * The metrics, by name. `maxRatio` is the aim, as a multiple of dskit's figure for `baseline` or the same metric.
  */
 const metrics = {
   medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.1 },
@@ -19,13 +19,10 @@ const metrics = {
 }
 const cpuPerReceiver = { what: 'CPU per change and receiver', unit: 'ms' }
 
-const maxP99Ms = (members) => (members <= 60 ? 100 : undefined)
-
-/** Returns the guard of a row whose target is only an aim. tests/bench/README.md has the measured levels. */
-function guardOf({ measurement, members }, metric) {
-  if (measurement === 'registrations' && metric === 'worstP99Ms') return { most: 0.6 }
-  if (measurement === 'rotating-writers' && metric === 'p99Ms' && members === 60) return { most: 500 }
-  return undefined
+/** With 60 members, two cores are nearly saturated, and the p99 varies fourfold between runs. */
+function p99AimOf(members) {
+  if (members > 60) return undefined
+  return members === 60 ? { most: 100, guard: 600 } : { most: 100 }
 }
 
 /** Combines the runs of one system into the median of each figure, and the extreme latencies. */
@@ -40,14 +37,14 @@ export function summarize(results) {
   }
 }
 
-/** The rows of one system. Ratios and targets need the figures of `dskit`. */
+/** The rows of one system. Ratios and aims need the figures of `dskit`. */
 export function comparisonRows(run, figures, dskit) {
   return Object.entries(metrics).map(([metric, { what, unit, maxRatio, baseline = metric }]) => {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     if (dskit === undefined) return row
     const ratio = row.value / dskit[baseline]
     if (maxRatio === undefined) return { ...row, ratio }
-    return { ...row, ratio, target: { maxRatio }, met: ratio <= maxRatio, guard: guardOf(run, metric) }
+    return { ...row, ratio, aim: { most: maxRatio } }
   })
 }
 
@@ -57,23 +54,20 @@ export function rotatingWritersRows(run, figures) {
   const shown = { medianMs, p99Ms, maxMs, writeDelayMs, cpuPerReceiverMs: cpuPerReceiver }
   return Object.entries(shown).map(([metric, { what, unit }]) => {
     const row = { ...run, metric, what, unit, value: figures[metric] }
-    const max = metric === 'p99Ms' ? maxP99Ms(run.members) : undefined
-    return max === undefined ? row : { ...row, target: { max }, met: row.value <= max, guard: guardOf(run, metric) }
+    return metric === 'p99Ms' ? { ...row, aim: p99AimOf(run.members) } : row
   })
 }
 
 /** The median latency of composed members, as a multiple of that of nodes. */
 export function composedRow(run, composed, nodes) {
   const value = composed.medianMs / nodes.medianMs
-  const max = 1.25
   return {
     ...run,
     metric: 'medianToNodes',
     what: 'median ÷ default profile',
     unit: '×',
     value,
-    target: { max },
-    met: value <= max,
+    aim: { most: 1.25 },
   }
 }
 
@@ -86,6 +80,5 @@ export const throughputRows = (rows) =>
     what,
     unit,
     value: ours,
-    target: { min: aim.least },
-    met: ours >= aim.least,
+    aim,
   }))

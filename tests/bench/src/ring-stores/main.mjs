@@ -4,6 +4,7 @@
 
 import { join } from 'node:path'
 import { withSourceModule } from '../../../kit/processes/typescript.mjs'
+import { formatAim, verdictOf } from '../guards.mjs'
 import { ourSide, startOurs } from '../our-side.mjs'
 import { median } from '../statistics.mjs'
 import { aligned } from '../table.mjs'
@@ -15,15 +16,18 @@ export async function ringStores({ json }) {
   )
   const rows = samples.map(({ item, dskit, hearsay, resolution = 0 }) => {
     const [theirs, ours] = [median(dskit), median(hearsay)]
-    const verdict = Math.abs(ours - theirs) <= resolution ? `equal (±${resolution})` : ours < theirs ? 'yes' : 'MISSED'
-    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, verdict, met: verdict !== 'MISSED' }
+    const most = 1 + resolution / theirs
+    // Only counts have a resolution, and they have no other noise.
+    const aim = resolution > 0 ? { most, guard: most } : { most }
+    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, aim }
   })
-  const cells = rows.map(({ item, dskit, hearsay, ratio, verdict }) => [
-    item,
-    ...[dskit, hearsay, ratio].map((value) => value.toFixed(2)),
-    verdict,
+  const cells = rows.map((row) => [
+    row.item,
+    ...[row.dskit, row.hearsay, row.ratio].map((value) => value.toFixed(2)),
+    formatAim(row),
+    verdictOf(row),
   ])
-  const table = aligned([['median of', 'dskit', 'hearsay', 'ratio', 'no worse?'], ...cells], (column) => column > 0)
+  const table = aligned([['median of', 'dskit', 'hearsay', 'ratio', 'aim', 'met?'], ...cells], (column) => column > 0)
   console.log((json ? rows.map((row) => JSON.stringify(row)) : table).join('\n'))
   return rows
 }

@@ -65,6 +65,7 @@ interface Made {
 interface Row {
   readonly what: string
   readonly target: number
+  readonly guard?: number
   readonly operation: string
   run(material: Material): Made
   /** Prepares exactly `count` inputs. Leftovers would add garbage collection load to whatever is timed next. */
@@ -94,7 +95,13 @@ function rows(): Row[] {
   const newer = spares(allLater)
   let known: { readonly ring: RingDesc; readonly topology: Topology } | undefined
   return [
-    { what: 'decoded', target: 1, operation: 'ring-decode', run: ({ value }) => asRing(ringDesc.decode(value)) },
+    {
+      what: 'decoded',
+      target: 1,
+      guard: 3,
+      operation: 'ring-decode',
+      run: ({ value }) => asRing(ringDesc.decode(value)),
+    },
     {
       what: 'encoded the first time',
       target: 1.3,
@@ -142,12 +149,13 @@ export function descItemsOf(shape: Shape): Item[] {
   const { instances, tokens } = shape
   const material = lazily(() => materialOf(shape))
   const subject = `desc-${instances}-${tokens}`
-  return rows().map(({ what, target, operation, run, renew }): Item => {
+  return rows().map(({ what, target, guard, operation, run, renew }): Item => {
     const renewal = renew && { every: SPARES, renew: (count: number) => renew(material(), count) }
     return {
       group: 'ring-values',
       name: `ring of ${instances.toLocaleString('en')} × ${tokens}, ${what}`,
       target,
+      guard,
       library: 'dskit',
       operation,
       subject,

@@ -13,11 +13,11 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'scaling')
 
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const FLAGS = ['--expose-gc', '--no-memory-reducer']
-const RULE = { maxRatio: 3 }
+const RULE = { most: 3 }
 const pacedFigures = {
-  cpu: { title: 'CPU', unit: 'ns/s', target: RULE },
-  disk: { title: 'written', unit: 'B/s', target: RULE },
-  turn: { title: 'longest turn', unit: 'ns', target: { max: 50e6 } },
+  cpu: { title: 'CPU', unit: 'ns/s', aim: RULE },
+  disk: { title: 'written', unit: 'B/s', aim: RULE },
+  turn: { title: 'longest turn', unit: 'ns', aim: { most: 50e6, isAbsolute: true } },
 }
 
 /**
@@ -42,7 +42,9 @@ export async function scaling({ only, quick, json, write, profile }) {
   const found = []
   for (const batch of batches) found.push(...(await measureBatch(batch, times, profile)))
 
-  const rows = wanted.flatMap(({ name }) => found.filter((row) => row.name === name)).map((row) => judge(row, quick))
+  const rows = wanted
+    .flatMap(({ name }) => found.filter((row) => row.name === name))
+    .map((row) => withRatio(row, quick))
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else print(rows, environment)
   if (write) writePage(rows, environment)
@@ -94,7 +96,7 @@ async function repeatedRows(sides, titles, { warmUpMs, roundMs, rounds }) {
   for (const [index, operation] of titles.entries()) {
     await askBoth(sides, `repeat ${index} ${warmUpMs}`)
     const found = await takeTurns(sides, rounds, async (side) => Number(await side.ask(`repeat ${index} ${roundMs}`)))
-    rows.push({ operation, unit: 'ns', target: RULE, small: median(found[0]), large: median(found[1]) })
+    rows.push({ operation, unit: 'ns', aim: RULE, small: median(found[0]), large: median(found[1]) })
   }
   return rows
 }
@@ -107,15 +109,12 @@ async function pacedRows(sides, operation, figures, { settleS, windowS }) {
     turn: Math.max(side.turn, settling[at].turn),
   }))
   return figures.map((figure) => {
-    const { title, unit, target } = pacedFigures[figure]
-    return { operation: `${operation}: ${title}`, unit, target, small: small[figure], large: large[figure] }
+    const { title, unit, aim } = pacedFigures[figure]
+    return { operation: `${operation}: ${title}`, unit, aim, small: small[figure], large: large[figure] }
   })
 }
 
-/** Adds the ratio, and whether the target is met. Targets apply only to the full sizes. */
-function judge(row, quick) {
-  const { small, large, target } = row
-  const ratio = large / small
-  const met = target.max === undefined ? ratio <= target.maxRatio : large <= target.max
-  return { ...row, ratio, met: quick ? undefined : met }
+/** Adds the figures that an aim can apply to. Aims apply only to the full sizes. */
+function withRatio(row, quick) {
+  return { ...row, ours: row.large, ratio: row.large / row.small, aim: quick ? undefined : row.aim }
 }

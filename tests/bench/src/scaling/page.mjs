@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { formatAim, verdictOf } from '../guards.mjs'
 import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'scaling.md')
@@ -11,8 +12,8 @@ const isNumber = (column) => column > 2
 const about = ({ node, cpu, load }) => `Node ${node}; ${cpu}, with a load of ${load.toFixed(1)} before.`
 
 const linesOf = (rows) => [
-  ['name', 'collection', 'operation', 'sizes', 'small', 'large', 'ratio', 'target', 'met?'],
-  ...rows.map(({ name, items, operation, sizes, unit, small, large, ratio, target, met }) => [
+  ['name', 'collection', 'operation', 'sizes', 'small', 'large', 'ratio', 'aim', 'met?'],
+  ...rows.map(({ name, items, operation, sizes, unit, small, large, ratio, ours, aim }) => [
     name,
     items,
     operation,
@@ -20,17 +21,17 @@ const linesOf = (rows) => [
     format(small, unit),
     format(large, unit),
     Number.isFinite(ratio) ? ratio.toFixed(2) : '–',
-    target.max === undefined ? `≤ ${target.maxRatio}×` : `≤ ${format(target.max, unit)}`,
-    met === undefined ? '–' : met ? 'yes' : 'MISSED',
+    formatAim({ unit, ratio, aim }),
+    verdictOf({ unit, ours, ratio, aim }),
   ]),
 ]
 
-/** Prints the table, with targets. */
+/** Prints the table, with aims. */
 export function print(rows, environment) {
   console.log([about(environment), '', ...aligned(linesOf(rows), isNumber)].join('\n'))
 }
 
-/** Writes the page, without targets. */
+/** Writes the page, without aims. */
 export function writePage(rows, environment) {
   const parts = [
     '# Cost as collections grow',

@@ -213,10 +213,9 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
       }
       const what = isReadyMade ? 'postgresStorage, durable calls' : 'durable calls'
       const rows = [
-        ...(await measure(`${what} to one key`, 1, { aim: { least: 5 } })),
+        ...(await measure(`${what} to one key`, 1, { aim: { least: 5, guard: 5 } })),
         ...(await measure(`${what} to ${count(durableKeys)} keys`, durableKeys, {
           aim: { least: 1 },
-          guard: { least: 0.8 },
         })),
       ]
       // The calls must be in the table, not only in the memory of the hosts.
