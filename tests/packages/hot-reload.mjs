@@ -1,22 +1,23 @@
-// Runs the hot reload recipe of docs/install.md under the development servers of Vite and Next.js.
+// Runs the hot reload recipe of docs/frameworks.md under the development servers of Vite and Next.js.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '../../scripts/free-port.mjs'
-import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check } from '../kit/reports/check.mjs'
-import { firstResponse } from './next.mjs'
+import { sample } from './framework-samples.mjs'
+import { firstResponse } from './shutdown.mjs'
 
 const RELOAD_TIMEOUT_MS = 60_000
 
-const route = `import { node } from '../cluster.js'
+const route = `import { getNode } from '../cluster.js'
 
 export async function GET() {
+  const node = await getNode()
   const greeting = await node.request(node.name, 'greet', 'you')
   await node.topic('news').publish('news after ' + greeting)
   return new Response(greeting)
@@ -41,7 +42,6 @@ export async function checkHotReload(folder) {
   for (const [name, command] of Object.entries(servers))
     await check(`the hot reload recipe works with ${name}`, () => {
       if (name === 'Vite') run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', 'vite@8'], folder)
-      rmSync(join(folder, 'instrumentation.js'), { force: true })
       writeFileSync(join(folder, 'app/route.js'), route)
       writeFileSync(join(folder, 'vite.config.mjs'), viteConfig)
       return reloadTwice(folder, command)
@@ -53,20 +53,16 @@ export async function checkHotReload(folder) {
  * @param {string[]} command
  */
 async function reloadTwice(folder, command) {
-  const [recipe] = /^\/\/ cluster\.js$.*?(?=^```)/ms.exec(readFileSync(join(root, 'docs/install.md'), 'utf8'))
-  const onLoopback = recipe.replace(
-    'createNode()',
-    `createNode({ bindAddress: '127.0.0.1', bindPort: ${await freePort()} })`,
-  )
+  const recipe = sample('cluster.js')
   const port = await freePort()
-  const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1' }
+  const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', GOSSIP_PORT: String(await freePort()) }
   const server = spawn(process.execPath, [...command, '127.0.0.1', '--port', String(port)], { cwd: folder, env })
   const ended = once(server, 'close')
   let output = ''
   for (const stream of [server.stdout, server.stderr]) stream.on('data', (chunk) => (output += chunk))
   try {
     for (const word of ['hello', 'welcome', 'goodbye']) {
-      writeFileSync(join(folder, 'cluster.js'), onLoopback.replace('hello', word))
+      writeFileSync(join(folder, 'cluster.js'), recipe.replace('hello', word))
       const untilMs = Date.now() + RELOAD_TIMEOUT_MS
       do {
         assert.ok(Date.now() < untilMs, `the handler was not replaced:\n${output}`)

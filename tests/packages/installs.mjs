@@ -1,7 +1,7 @@
 // Tests the installation methods of docs/install.md: each package manager, from a temporary git repository and from
-// tarballs, and each runtime and test runner that the page names. These tools are downloaded from the registry. The npm
-// commands are read from the manual and run with the supported npm versions; release.mjs runs those that need a
-// registry. Ends with "N passed, N failed".
+// tarballs, and each runtime, framework and test runner that the manual names. These tools are downloaded from the
+// registry. The npm commands are read from the manual and run with the supported npm versions; release.mjs runs those
+// that need a registry. Ends with "N passed, N failed".
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -16,9 +16,10 @@ import { NEWEST_NODE, nodeBinary } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from '../kit/reports/check.mjs'
+import { checkFrameworks, FRAMEWORK_PACKAGES } from './frameworks.mjs'
 import { checkHotReload } from './hot-reload.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
-import { checkNext } from './next.mjs'
+import { checkNext, NEXT_PACKAGES } from './next.mjs'
 import { checkTracing } from './tracing.mjs'
 
 /** The branches to install besides those in the manual. All branches are written in the same way. */
@@ -134,14 +135,15 @@ try {
     run(join(user, 'node_modules', '.bin', 'hearsayd'), ['-version'], user)
   })
   await checkManual(sources, user)
-  await check('a Next.js production build shares a node between its bundles', () =>
-    checkNext(
-      project('next'),
-      readdirSync(packed)
-        .filter((name) => /hearsay-(kv|node)-/.test(name))
-        .map((name) => join(packed, name)),
-    ),
-  )
+  await check('fetch the frameworks', () => {
+    const ours = readdirSync(packed)
+      .filter((name) => /hearsay-(admin|kv|lease|node|sharding|socket\.io-adapter)-/.test(name))
+      .map((name) => join(packed, name))
+    npmInstall(project('frameworks'), [...FRAMEWORK_PACKAGES, ...ours])
+    npmInstall(project('next'), [...NEXT_PACKAGES, ...ours])
+  })
+  await checkFrameworks(join(work, 'frameworks'))
+  await checkNext(join(work, 'next'))
   await checkHotReload(join(work, 'next'))
   await check('npm pack in the folder of a package', () => {
     const source = join(checkout, 'apps', 'node')

@@ -1,82 +1,104 @@
-// A Next.js production build, with the node created in instrumentation.js and used in a route. The two are bundled
-// separately, and the route takes its value type from the tarball of @hearsay/kv, so the server holds several copies of
-// our classes.
+// Production builds of the Next.js samples of docs/frameworks.md. Instrumentation and routes are bundled separately,
+// and one route takes its value type from the tarball of @hearsay/kv, so the server holds several copies of our
+// classes.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../../scripts/free-port.mjs'
+import { createServer } from 'node:net'
 import { run } from '../../scripts/packages/run.mjs'
+import { check } from '../kit/reports/check.mjs'
+import { replaced, sample, samples, writeFiles } from './framework-samples.mjs'
+import { assertLeaves, RESPOND } from './shutdown.mjs'
 
-const instrumentation = `export async function register() {
-  if (process.env.NEXT_RUNTIME === 'nodejs') {
-    const { createNode, KvError } = await import('@hearsay/node')
-    globalThis.hearsay = { node: await createNode({ bindAddress: '127.0.0.1', bindPort: 0 }), KvError }
-  }
-}
-`
+/** The packages that {@link checkNext} needs besides ours. */
+export const NEXT_PACKAGES = ['next@16.5.3', 'react@19', 'react-dom@19']
 
-const route = `import { KvError, orSet } from '@hearsay/kv'
+const NEXT = 'node_modules/next/dist/bin/next'
+const START = [NEXT, 'start', '--hostname', '127.0.0.1']
+const STANDALONE = ['.next/standalone/server.js']
+const env = { NEXT_TELEMETRY_DISABLED: '1', HOSTNAME: '127.0.0.1' }
 
-export const dynamic = 'force-dynamic'
+const copiesRoute = `import { KvError, orSet } from '@hearsay/kv'
 
 export async function GET() {
-  const { node } = globalThis.hearsay
+  const { node } = globalThis.cluster
   await node.kv.update('s', orSet, (set) => set.add('x'))
   const error = await node.kv.update('', orSet, (set) => set.add('x')).catch((error) => error)
   return Response.json({
-    isSecondCopy: KvError !== globalThis.hearsay.KvError,
+    isSecondCopy: error.constructor !== KvError,
     hasElement: node.kv.get('s', orSet).has('x'),
     isKvError: error instanceof KvError,
   })
 }
 `
 
-const START_TIMEOUT_MS = 60_000
+// Closing the connection spares Next.js the wait for its keep-alive timeout, which would race with the deadline.
+const delayedRoute = `${RESPOND}
 
-/**
- * Builds, starts and queries the application in the empty project `folder`. `tarballs` are those of the node and kv
- * packages.
- */
-export async function checkNext(folder, tarballs) {
-  const env = { NEXT_TELEMETRY_DISABLED: '1' }
-  const packages = ['next@16.5.3', 'react@19', 'react-dom@19', ...tarballs]
-  run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', ...packages], folder)
-  mkdirSync(join(folder, 'app'))
-  writeFileSync(join(folder, 'instrumentation.js'), instrumentation)
-  writeFileSync(join(folder, 'app', 'route.js'), route)
-  const next = join(folder, 'node_modules/next/dist/bin/next')
-  run(process.execPath, [next, 'build'], folder, env)
+export async function POST(request, { params }) {
+  const { route, key } = await params
+  return new Response(await respond(globalThis.cluster.visits, route, key), { headers: { connection: 'close' } })
+}
+`
 
-  const port = await freePort()
-  const server = spawn(process.execPath, [next, 'start', '--hostname', '127.0.0.1', '--port', String(port)], {
-    cwd: folder,
-    env: { ...process.env, ...env },
-    stdio: ['ignore', 'ignore', 'inherit'],
+const greetingPage = `import { connection } from 'next/server'
+import { getNode } from '../../cluster.js'
+
+export default async function Page() {
+  await connection()
+  const node = await getNode()
+  return node.request(node.name, 'greet', 'page')
+}
+`
+
+/** @param {string} folder A project with {@link NEXT_PACKAGES} and our node, kv and sharding packages. */
+export async function checkNext(folder) {
+  await check('next build starts no node', () =>
+    build(folder, 'standalone', {
+      ...samples('instrumentation.js', 'start-node.js', 'app/visits/[page]/route.js'),
+      'app/route.js': copiesRoute,
+      'app/[route]/[key]/route.js': delayedRoute,
+    }),
+  )
+  await check('a standalone Next.js server shares a node between its bundles, and leaves on SIGTERM', () =>
+    assertLeaves(folder, STANDALONE, { env, status: 143, whileServing: assertCopiesInteroperate }),
+  )
+  await check('a standalone Next.js server leaves on SIGTERM although a request is stuck', () =>
+    assertLeaves(folder, STANDALONE, { env, hasStuckRequest: true }),
+  )
+
+  await check('next build starts no node with the hot reload recipe', () => {
+    const start = replaced(sample('start-node.js'), /createNode\(\{.*?\}\)/s, 'getNode()')
+    return build(folder, undefined, {
+      ...samples('cluster.js'),
+      'start-node.js': replaced(start, `{ createNode } from '@hearsay/node'`, `{ getNode } from './cluster.js'`),
+      'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
+      'app/greeting/page.js': greetingPage,
+    })
   })
-  const ended = once(server, 'exit')
+  for (const [signal, status] of Object.entries({ SIGTERM: 143, SIGINT: 130 }))
+    await check(`next start finishes a request and leaves on ${signal}`, () =>
+      assertLeaves(folder, START, { env, signal, status, whileServing: assertGreets }),
+    )
+}
+
+/** Builds with three workers while the node's port is taken, so that the build fails if even one starts a node. */
+async function build(folder, output, files) {
+  const config = `export default ${JSON.stringify({ output, experimental: { cpus: 3 } })}`
+  writeFiles(folder, { ...files, 'next.config.mjs': config })
+  const occupant = createServer().listen(0, '127.0.0.1')
+  await once(occupant, 'listening')
   try {
-    const response = await firstResponse(`http://127.0.0.1:${port}/`)
-    assert.equal(response.status, 200)
-    assert.deepEqual(await response.json(), { isSecondCopy: true, hasElement: true, isKvError: true })
+    run(process.execPath, [NEXT, 'build'], folder, { ...env, GOSSIP_PORT: String(occupant.address().port) })
   } finally {
-    server.kill('SIGKILL')
-    await ended
+    occupant.close()
   }
 }
 
-/** Connections are refused until the server listens. */
-export async function firstResponse(url) {
-  const signal = AbortSignal.timeout(START_TIMEOUT_MS)
-  for (;;) {
-    try {
-      return await fetch(url, { signal })
-    } catch (error) {
-      if (error.cause?.code !== 'ECONNREFUSED') throw error
-      await sleep(200)
-    }
-  }
+async function assertCopiesInteroperate(url) {
+  assert.deepEqual(await (await fetch(url)).json(), { isSecondCopy: true, hasElement: true, isKvError: true })
+}
+
+async function assertGreets(url) {
+  assert.match(await (await fetch(`${url}/greeting`)).text(), /hello page/)
 }

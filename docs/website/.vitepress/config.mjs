@@ -17,6 +17,7 @@ const page = (text, link) => ({ text, link: `/${link}` })
 const manual = [
   page('Getting started', 'getting-started'),
   page('Install', 'install'),
+  page('Frameworks and test runners', 'frameworks'),
   page('Which call do I use?', 'which-call'),
   page('Recipes', 'recipes'),
   page('Members', 'members'),

@@ -1,0 +1,131 @@
+// Runs the manual's servers for Express, Fastify, Hono, Socket.IO and NestJS, and its Jest configuration. The tests add
+// only the routes that shutdown.mjs needs.
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { nodeBinary } from '../../scripts/node-binary.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { check } from '../kit/reports/check.mjs'
+import { codeBlock, LOOPBACK_OPTIONS, replaced, sample, samples, writeFiles } from './framework-samples.mjs'
+import { assertLeaves, RESPOND } from './shutdown.mjs'
+
+/** The packages that {@link checkFrameworks} needs besides ours. */
+export const FRAMEWORK_PACKAGES = [
+  ...['express@5', 'fastify@5', 'hono@4', '@hono/node-server@2', 'socket.io@4'],
+  ...['common', 'core', 'platform-express', 'testing'].map((name) => `@nestjs/${name}@11`),
+  ...['typescript@5', 'jest@30', 'ts-jest@29', '@types/jest@30', '@types/node@22'],
+]
+
+const helpers = `import { shardedState } from '@hearsay/sharding'
+const hostVisits = (node) =>
+  shardedState(node, 'visits', { load: () => ({ count: 0 }), methods: { add: (page) => ++page.count } })
+${RESPOND}`
+
+const withVisits = (code) => `${helpers}\nconst visits = await hostVisits(node)\n${code}`
+
+const handlers = {
+  Express: 'async ({ params }, response) => response.send(await respond(visits, params.route, params.key))',
+  Fastify: '({ params }) => respond(visits, params.route, params.key)',
+  Hono: `async (c) => c.text(await respond(visits, c.req.param('route'), c.req.param('key')))`,
+}
+
+const appModule = `import { Controller, Inject, Module, Param, Post } from '@nestjs/common'
+import { ClusterModule, NODE } from './cluster.module'
+${helpers}
+
+@Controller()
+export class AppController {
+  constructor(@Inject('visits') private readonly visits) {}
+
+  @Post(':route/:key')
+  post(@Param('route') route: string, @Param('key') key: string) {
+    return respond(this.visits, route, key)
+  }
+}
+
+@Module({
+  imports: [ClusterModule],
+  controllers: [AppController],
+  providers: [{ provide: 'visits', inject: [NODE], useFactory: hostVisits }],
+})
+export class AppModule {}
+`
+
+const spec = `import '@hearsay/admin'
+import '@hearsay/lease'
+import '@hearsay/socket.io-adapter'
+import { Test } from '@nestjs/testing'
+import { AppController, AppModule } from './app.module'
+
+test('the application counts visits', async () => {
+  const module = await Test.createTestingModule({ imports: [AppModule] }).compile()
+  const app = await module.createNestApplication().init()
+  const visit = () => app.get(AppController).post('visits', 'home')
+  expect(await Promise.all([visit(), visit()])).toEqual(['1', '2'])
+  await app.close()
+}, 30_000)
+`
+
+/** The settings of a new NestJS 11 project that affect how modules are compiled. */
+const compilerOptions = {
+  module: 'nodenext',
+  moduleResolution: 'nodenext',
+  resolvePackageJsonExports: true,
+  target: 'es2023',
+  esModuleInterop: true,
+  isolatedModules: true,
+  experimentalDecorators: true,
+  emitDecoratorMetadata: true,
+  strictNullChecks: true,
+  skipLibCheck: true,
+  outDir: 'dist',
+}
+
+/** @param {string} folder A project with {@link FRAMEWORK_PACKAGES} and the packages that `spec` imports. */
+export async function checkFrameworks(folder) {
+  await check('the NestJS application compiles', () => {
+    writeFiles(folder, {
+      ...samples('cluster.module.ts', 'main.ts', 'jest.config.js'),
+      'app.module.ts': appModule,
+      'app.spec.ts': spec,
+      'tsconfig.json': JSON.stringify({ compilerOptions, files: ['main.ts'] }),
+    })
+    run(process.execPath, ['node_modules/typescript/bin/tsc'], folder)
+  })
+
+  const checkLeaves = (name, writeServer, options) =>
+    check(`${name} finishes a request and leaves on SIGTERM, although another request is stuck`, () =>
+      assertLeaves(folder, [writeServer(folder, name)], { hasStuckRequest: true, ...options }),
+    )
+  // These run concurrently, because each mostly waits for its deadline.
+  await Promise.all(Object.keys(handlers).map((name) => checkLeaves(name, writeWithRoutes)))
+  await Promise.all([
+    // This sample gives requests only one second.
+    checkLeaves('Socket.IO', writeSocketIo, { slowMs: 500, env: { CLUSTER_KEY: randomBytes(32).toString('base64') } }),
+    checkLeaves('NestJS', () => 'dist/main.js', { status: null }),
+  ])
+
+  for (const version of ['22', '24'])
+    await check(`Jest tests the NestJS application on Node.js ${version}, and finds no open handle`, () => {
+      const jest = ['node_modules/jest/bin/jest.js', '--detectOpenHandles', '--json', '--cacheDirectory=.jest']
+      const { numPassedTests, openHandles } = JSON.parse(run(nodeBinary(version), jest, folder))
+      assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: 1, openHandles: [] })
+    })
+}
+
+function writeWithRoutes(folder, name) {
+  const file = `${name.toLowerCase()}.mjs`
+  const routes = withVisits(`app.post('/:route/:key', ${handlers[name]})`)
+  writeFiles(folder, { [file]: replaced(sample(file), '// Add your routes here.', routes) })
+  return file
+}
+
+function writeSocketIo(folder) {
+  const listener = `async ({ url }, response) => response.end(await respond(visits, ...url.split('/').slice(1)))`
+  let code = codeBlock('packages/socket.io-adapter/README.md', 'import { createServer }')
+  code = replaced(code, /join: \[.*\]/, LOOPBACK_OPTIONS)
+  code = replaced(code, 'listen(3000)', `listen(process.env.PORT, '127.0.0.1')`)
+  code = replaced(code, 'const httpServer = createServer()', withVisits(`const httpServer = createServer(${listener})`))
+  writeFiles(folder, { 'socket-io.mjs': code })
+  return 'socket-io.mjs'
+}
