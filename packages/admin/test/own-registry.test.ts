@@ -107,11 +107,10 @@ describe.each([
     expect(await registry.metrics()).toContain(`\n${COUNTER} `)
   })
 
-  it('aggregates to the sum of counters, but not of cluster sizes', async () => {
+  it('aggregates to the sum over the workers', async () => {
     const worker = JSON.parse(JSON.stringify(await registryOf(format).getMetricsAsJSON()))
     const text = await AggregatorRegistry.aggregate([worker, worker, worker]).metrics()
     expect(text).toMatch(/^memberlist_client_watch_prefix_dropped_notifications\S* 6$/m)
-    expect(samplesOf(text)).toContain('hearsay_members{state="alive"} 1')
-    expect(samplesOf(text)).toContain('loki_build_info{version="hearsay"} 1')
+    expect(samplesOf(text)).toContain('hearsay_members{state="alive"} 3')
   })
 })

@@ -1,5 +1,5 @@
 /** Metrics of persistent connections, and of the application messages and requests that they carry. */
-import { byLabel, counter, type Definition, eachOf, gauge, nonAdditiveGauge } from './definition.ts'
+import { byLabel, counter, type Definition, eachOf, gauge } from './definition.ts'
 
 /** The connection metrics. They have no samples on nodes of earlier releases, which lack persistent connections. */
 export const connectionMetrics: readonly Definition[] = [
@@ -38,15 +38,13 @@ export const connectionMetrics: readonly Definition[] = [
     ({ messaging }) => messaging?.topicGaps,
   ),
   gauge('hearsay_topic_subscriptions', 'Subscriptions of this member', ({ messaging }) => messaging?.subscriptions),
-  nonAdditiveGauge(
+  gauge(
     'hearsay_clock_skew_seconds',
     'How far a clock is ahead of the majority, or without one, of this member; only for members that disagree',
     ({ messaging }) => messaging?.clockSkewsMs && eachOf('member', messaging.clockSkewsMs, (ms) => ms / 1000),
   ),
-  nonAdditiveGauge(
-    'hearsay_link_broken',
-    '1 for each live member that this one cannot connect to directly',
-    ({ messaging }) => messaging?.brokenLinks?.map(({ member }) => [{ member }, 1] as const),
+  gauge('hearsay_link_broken', '1 for each live member that this one cannot connect to directly', ({ messaging }) =>
+    messaging?.brokenLinks?.map(({ member }) => [{ member }, 1] as const),
   ),
   gauge(
     'hearsay_relayed_connections',

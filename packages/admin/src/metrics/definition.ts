@@ -23,18 +23,11 @@ export interface Definition {
   readonly name: string
   readonly help: string
   readonly type: 'counter' | 'gauge' | 'histogram'
-  /** How an `AggregatorRegistry` combines the values of several workers. The default is their sum. */
-  readonly aggregator?: 'max'
   readonly read: Read
 }
 
 export const counter = (name: string, help: string, read: Read): Definition => ({ name, help, type: 'counter', read })
 export const gauge = (name: string, help: string, read: Read): Definition => ({ name, help, type: 'gauge', read })
-/** A gauge whose sum over several members has no meaning, such as the size of the cluster. */
-export const nonAdditiveGauge = (name: string, help: string, read: Read): Definition => ({
-  ...gauge(name, help, read),
-  aggregator: 'max',
-})
 export const histogram = (name: string, help: string, read: Read): Definition => ({
   name,
   help,

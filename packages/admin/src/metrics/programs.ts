@@ -2,7 +2,7 @@
  * Exports metrics under the names that Mimir, Loki or Tempo use, so that their dashboards and alerts include a hearsay
  * member.
  */
-import { type Definition, nonAdditiveGauge, type Sample } from './definition.ts'
+import { type Definition, gauge, type Sample } from './definition.ts'
 
 /** Each program's name prefix for `memberlist_*` metrics, and its prefix for all other metrics. */
 const prefixes = {
@@ -43,7 +43,7 @@ export function definitionsOf(program: MetricsProgram, definitions: readonly Def
     return [{ ...definition, name: others + name, read: samples }]
   })
   // The dashboards list only the clusters that export `build_info`.
-  return [...shared, nonAdditiveGauge(`${others}build_info`, 'Always 1', () => [[{ version: 'hearsay' }, 1]])]
+  return [...shared, gauge(`${others}build_info`, 'Always 1', () => [[{ version: 'hearsay' }, 1]])]
 }
 
 const labelled = (samples: Iterable<Sample>, nameOf: (name: string | undefined) => string | undefined): Sample[] =>

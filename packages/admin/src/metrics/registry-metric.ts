@@ -13,7 +13,8 @@ export interface MetricValue {
  * because `Registry.merge` shares one metric between registries whose formats can differ.
  */
 export function registryMetric(definition: Definition, values: () => readonly MetricValue[]): object {
-  const { name, help, type, aggregator = 'sum' } = definition
+  const { name, help, type } = definition
+  const aggregator = 'sum'
   let openMetricsFamily: string | undefined
   return {
     help,

@@ -12,7 +12,6 @@ import {
   gauge,
   histogram,
   histogramSamples,
-  nonAdditiveGauge,
   type Read,
   type Sample,
 } from './definition.ts'
@@ -83,22 +82,22 @@ const ofPartitions =
 const partitionStates = { Pending: 1, Active: 2, Inactive: 3 }
 
 export const ringMetrics: readonly Definition[] = [
-  nonAdditiveGauge(
+  gauge(
     'ring_members',
     'Instances of a ring by state; those whose heartbeat is too old are Unhealthy',
     ofRings((view) => byState(view, length)),
   ),
-  nonAdditiveGauge(
+  gauge(
     'ring_oldest_member_timestamp',
     'The oldest heartbeat of a ring by state, in Unix seconds; 0 if there is none',
     ofRings((view) => byState(view, oldest)),
   ),
-  nonAdditiveGauge(
+  gauge(
     'ring_tokens_total',
     'Tokens of a ring',
     ofRings((view) => [[{}, view.tokenCount]]),
   ),
-  nonAdditiveGauge(
+  gauge(
     'ring_zone_members',
     'Instances of a ring by zone and state, where there are zones',
     ofRings((view) =>
@@ -129,7 +128,7 @@ export const ringMetrics: readonly Definition[] = [
     'Tokens that this node should own in a ring',
     ofParticipation(({ tokensToOwn }) => tokensToOwn),
   ),
-  nonAdditiveGauge(
+  gauge(
     'lifecycler_read_only',
     '1 when this node is read-only in a ring',
     ofParticipation(({ isReadOnly }) => Number(isReadOnly)),
@@ -162,7 +161,7 @@ export const ringMetrics: readonly Definition[] = [
       otherPartitionsFailures,
     ]),
   ),
-  nonAdditiveGauge('partition_ring_partitions', 'Partitions of a partition ring by state', ({ node }) =>
+  gauge('partition_ring_partitions', 'Partitions of a partition ring by state', ({ node }) =>
     partitionRingKeys(node.kv).flatMap((key): Sample[] => {
       const ring = node.kv.entry(key)?.state as PartitionRingDesc | undefined
       const states = Array.from(ring?.partitions.values() ?? [], ({ state }) => state)
