@@ -204,6 +204,8 @@ async function checkManual(sources, packedUser) {
       const isNewest = npm === npms.at(-1)
       // Installs from git are slow, so only the oldest and the newest npm run them.
       if (install.source === 'git' && !isNewest && npm !== npms[0]) continue
+      // The tarball commands differ only in their packages, so the versions of npm take turns.
+      if (install.source === 'tarball' && npm !== npms[index % npms.length]) continue
       const isMeasured = isNewest && install === installs.find(isFromSources)
       const script = install.script
         .replaceAll('git+https://github.com/OWNER/hearsay.git', sources)
