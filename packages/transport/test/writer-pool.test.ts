@@ -56,6 +56,13 @@ describe('WriterPool', () => {
     expect(log.at(-1)).toBe('250 no-writer alive')
   })
 
+  it('with a separate limit for dials, writes to a live peer while more dials than writers are blocked', async () => {
+    const writers = pool({ maxConcurrentDials: 5 })
+    for (const to of [...dead, 'alive', 'other']) writers.send(to, one)
+    await clock.advance(10)
+    expect(log.slice(dead.size)).toEqual(['0 dial alive', '1 dial other', '5 done alive', '6 done other'])
+  })
+
   it('allows one dial at a time per peer, leaving writers free for other peers', async () => {
     const writers = pool()
     for (const to of ['dead-1', 'dead-1', 'dead-1', 'alive']) writers.send(to, one)

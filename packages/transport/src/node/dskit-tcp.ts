@@ -35,7 +35,8 @@ export interface TcpOptions extends BindOptions {
    */
   readonly maxConcurrentWrites?: number | undefined
   /**
-   * Maximum number of probe packets being dialled or written concurrently. Probes have their own writers. Default 16.
+   * Maximum number of probe packets being dialled or written concurrently. Probes have their own writers. Default 16,
+   * not counting up to 256 dials in flight, so that unreachable members cannot delay the probes of the others.
    */
   readonly maxConcurrentProbeWrites?: number | undefined
   /** How long a packet waits for a writer before it is dropped. Default 250 ms. */
@@ -82,6 +83,10 @@ const optionChecks: Checks<TcpOptions> = {
   closeLingerMs: checkedLater,
 }
 
+/**
+ * Dials in flight for probe packets. A search for a relay dials up to 128 members, most of which may be unreachable.
+ */
+const MAX_PROBE_DIALS = 256
 /** Maximum number of packets queued for a writer in one lane. */
 const MAX_WAITING_PACKETS = 1024
 /** Maximum total size of the packets queued for a writer in one lane. */
@@ -158,7 +163,10 @@ class DskitTcpTransport extends SocketTransport {
     })
     this.#writers = {
       gossip: this.#writerPool(options.maxConcurrentWrites ?? 3),
-      probe: this.#writerPool(options.maxConcurrentProbeWrites ?? 16),
+      probe:
+        options.maxConcurrentProbeWrites === undefined
+          ? this.#writerPool(16, MAX_PROBE_DIALS)
+          : this.#writerPool(options.maxConcurrentProbeWrites),
     }
   }
 
@@ -248,11 +256,12 @@ class DskitTcpTransport extends SocketTransport {
     this.metrics.packets_sent_bytes_total += sizeBytes
   }
 
-  #writerPool(maxConcurrentWrites: number): WriterPool {
+  #writerPool(maxConcurrentWrites: number, maxConcurrentDials?: number): WriterPool {
     const options = this.#options
     const { metrics, counters } = this
     const limits = {
       maxConcurrentWrites,
+      maxConcurrentDials,
       acquireWriterTimeoutMs: options.acquireWriterTimeoutMs ?? 250,
       maxWaitingPackets: MAX_WAITING_PACKETS,
       maxWaitingBytes: MAX_WAITING_BYTES,

@@ -5,6 +5,8 @@ import type { Address, TransportDropReason } from '../transport.ts'
 export interface WriterPoolLimits {
   /** Maximum number of packets being dialled or written concurrently. At least 1. */
   readonly maxConcurrentWrites: number
+  /** If set, dials have this limit of their own, and occupy a writer only once they have connected. */
+  readonly maxConcurrentDials?: number | undefined
   /** How long a packet may wait for a writer before it is dropped as `no-writer`. */
   readonly acquireWriterTimeoutMs: number
   /** Maximum number of queued packets. Further ones are dropped as `queue-full`. */
@@ -53,7 +55,7 @@ export class WriterPool {
   constructor(limits: WriterPoolLimits, system: WriterPoolSystem) {
     this.#limits = { ...limits, maxConcurrentWrites: Math.max(1, limits.maxConcurrentWrites) }
     this.#system = system
-    this.#maxSlowDials = Math.max(1, Math.floor(this.#limits.maxConcurrentWrites / 2))
+    this.#maxSlowDials = Math.max(1, Math.floor((limits.maxConcurrentDials ?? limits.maxConcurrentWrites) / 2))
   }
 
   /** Starts writing a packet, or queues or drops it if no writer is available. Never throws. */
@@ -86,12 +88,14 @@ export class WriterPool {
     this.#notifyIfIdle()
   }
 
+  get #hasCapacity(): boolean {
+    const { maxConcurrentWrites, maxConcurrentDials } = this.#limits
+    if (maxConcurrentDials === undefined) return this.#writing < maxConcurrentWrites
+    return this.#dialling.size < maxConcurrentDials && this.#writing - this.#dialling.size < maxConcurrentWrites
+  }
+
   #mayStart(to: Address): boolean {
-    return (
-      this.#writing < this.#limits.maxConcurrentWrites &&
-      !this.#dialling.has(to) &&
-      (this.#slowDials < this.#maxSlowDials || !this.#isSlow(to))
-    )
+    return this.#hasCapacity && !this.#dialling.has(to) && (this.#slowDials < this.#maxSlowDials || !this.#isSlow(to))
   }
 
   #start(packet: WaitingPacket): void {
@@ -124,7 +128,7 @@ export class WriterPool {
 
   /** Starts waiting packets as long as there are free writers. */
   #pump(): void {
-    for (let i = 0; i < this.#waiting.length && this.#writing < this.#limits.maxConcurrentWrites; ) {
+    for (let i = 0; i < this.#waiting.length && this.#hasCapacity; ) {
       const packet = this.#waiting[i]!
       if (this.#mayStart(packet.to)) {
         this.#waiting.splice(i, 1)
