@@ -87,6 +87,11 @@ export interface Policy {
    */
   readonly verifiedDeaths?: boolean
   /**
+   * Asks up to 128 hearsay members to ping a target before a probe raises or confirms a suspicion, and prefers the one
+   * that reached it in later probes.
+   */
+  readonly relaySearch?: boolean
+  /**
    * @internal Starts no gossip round early, and piggybacks no store change on probes, so that the gossip interval and
    * fan-out alone set the pace. It is not a correction, and neither policy has it.
    */
@@ -116,6 +121,7 @@ export const improved: Policy = {
   checkedProbes: true,
   guardedGossip: true,
   verifiedDeaths: true,
+  relaySearch: true,
 }
 
 /** Behaves like memberlist v0.7.0: all corrections are disabled. */

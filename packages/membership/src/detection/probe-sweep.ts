@@ -12,6 +12,7 @@ import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
+import { indirectPing, MAX_SEARCHED_RELAYS, type RelayRoutes } from './relay-routes.ts'
 
 /** Members probed concurrently when a mass failure is suspected. In a larger cluster, a random subset is probed. */
 export const MAX_SWEEP_TARGETS = 128
@@ -56,14 +57,16 @@ export class ProbeSweeps {
   readonly #context: Context
   readonly #changes: StatusChanges
   readonly #localMember: LocalMember
+  readonly #routes: RelayRoutes
   #sweep: Sweep | undefined
   /** The endpoints whose suspicions the latest sweep has shortened. */
   #accused: ReadonlySet<string> | undefined
 
-  constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
+  constructor(context: Context, changes: StatusChanges, localMember: LocalMember, routes: RelayRoutes) {
     this.#context = context
     this.#changes = changes
     this.#localMember = localMember
+    this.#routes = routes
   }
 
   /** Starts a sweep for members whose process has exited. The resulting suspicions end at their minimum timeout. */
@@ -92,11 +95,17 @@ export class ProbeSweeps {
     if (this.#context.suspicions.restoreShortened(now)) this.findCrashed(now)
   }
 
-  /** Handles an ack. Returns true if it belongs to the sweep. */
-  acked(seqNo: number): boolean {
+  /**
+   * Handles an ack. Returns true if it belongs to the sweep. A target that answers only through a relay shows that
+   * links have failed rather than members, so the others are left to the regular failure detector.
+   */
+  acked(seqNo: number, from: string): boolean {
     const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo)
-    if (target) target.outcome = 'answered'
-    return target !== undefined
+    if (!target) return false
+    const isRelayed = target.relays.length > 0 && target.outcome !== 'answered' && from !== target.endpoint
+    target.outcome = 'answered'
+    if (isRelayed && this.#context.policy.relaySearch) this.stop()
+    return true
   }
 
   /** Handles a nack. Returns true if it belongs to the sweep. */
@@ -140,6 +149,7 @@ export class ProbeSweeps {
       sweep.phase = 'indirect'
       this.#continueAt(now + intervalMs)
       this.#sendIndirectPings(sweep, missing)
+      this.#searchRelays(missing)
     }
   }
 
@@ -198,16 +208,29 @@ export class ProbeSweeps {
       relays.push(...pickPeers(table, indirectChecks - relays.length, isOther, random))
     let turn = 0
     for (const target of missing) {
-      const peer = this.#peerOf(target)
-      const ping = this.#context.ping(target.name, target.seqNo)
-      const where = { target: table.address(peer).slice(), port: table.port(peer) }
+      const request = indirectPing(this.#context, this.#peerOf(target), target.seqNo)
       for (let count = Math.min(indirectChecks, relays.length); count > 0; count--) {
         const relay = relays[turn++ % relays.length]!
         const nack = (table.versions(relay)?.protocolMax ?? 0) >= 4
         target.relays.push(table.name(relay))
-        out.send(table.endpoint(relay), [{ ...ping, ...where, type: 'indirect-ping', nack }], 'probe')
+        out.send(table.endpoint(relay), [{ ...request, nack }], 'probe')
       }
     }
+  }
+
+  /** Asks every other hearsay member to ping a few of the missing ones, in case it is the only route to them. */
+  #searchRelays(missing: readonly Target[]): void {
+    const { table, tuning, out, random } = this.#context
+    const peers = missing.map((target) => this.#peerOf(target))
+    const requests = missing.map(({ seqNo }, index) => indirectPing(this.#context, peers[index]!, seqNo))
+    const isRelay = (peer: PeerIndex): boolean => this.#routes.isCandidate(peer) && !peers.includes(peer)
+    let turn = 0
+    for (const relay of pickPeers(table, MAX_SEARCHED_RELAYS, isRelay, random))
+      for (let count = Math.min(tuning.probe.indirectChecks, missing.length); count > 0; count--) {
+        const index = turn++ % missing.length
+        const isAsked = missing[index]!.relays.includes(table.name(relay))
+        if (!isAsked) out.send(table.endpoint(relay), [requests[index]!], 'probe')
+      }
   }
 
   #judge({ targets, startedAtMs, suspectsSilent }: Sweep, missing: readonly Target[], now: number): void {

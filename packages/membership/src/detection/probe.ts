@@ -1,6 +1,6 @@
 /**
- * The failure detector. It probes one member at a time: with a direct ping, then through other members and over a
- * stream. A member that does not respond in time becomes suspect.
+ * The failure detector. It probes one member at a time: with a direct ping, then through a few members and over a
+ * stream, and last through all members. A member that does not respond in time becomes suspect.
  */
 
 import type { Bytes } from '@hearsay/wire'
@@ -10,10 +10,12 @@ import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
 import { lacksConfirmers } from '../status/suspect-checks.ts'
+import { isRedundant } from '../status/suspicion.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import { snapshot } from '../table/member-table.ts'
 import { ProbeTargets } from './probe-schedule.ts'
 import { ENOUGH_WITNESSES, type ProbeSweeps } from './probe-sweep.ts'
+import { indirectPing, type RelayRoutes } from './relay-routes.ts'
 
 /** Allowance for the network delay of a nack, as a fraction of the probe timeout, on top of two probe timeouts. */
 const NACK_GRACE = 0.2
@@ -42,6 +44,9 @@ interface Probe extends ExpectedNacks {
   readonly directUntilMs: number
   readonly deadlineMs: number
   phase: 'direct' | 'indirect'
+  /** When relays are asked next. */
+  relayAtMs: number
+  /** The first relays. Those of a search send no nacks, and are not listed. */
   relays: readonly string[]
   /** The ID of the fallback stream ping, and whether the target acknowledged it. */
   exchange: number | undefined
@@ -60,6 +65,7 @@ export class FailureDetector {
   readonly #changes: StatusChanges
   readonly #localMember: LocalMember
   readonly #sweeps: ProbeSweeps
+  readonly #routes: RelayRoutes
   readonly #targets: ProbeTargets
   readonly #settlements: Settlement[] = []
   /** Members that answered their latest successful probe only through a relay or on a stream. */
@@ -69,11 +75,18 @@ export class FailureDetector {
   #tickMissed = false
   #lagMs = 0
 
-  constructor(context: Context, changes: StatusChanges, localMember: LocalMember, sweeps: ProbeSweeps) {
+  constructor(
+    context: Context,
+    changes: StatusChanges,
+    localMember: LocalMember,
+    sweeps: ProbeSweeps,
+    routes: RelayRoutes,
+  ) {
     this.#context = context
     this.#changes = changes
     this.#localMember = localMember
     this.#sweeps = sweeps
+    this.#routes = routes
     this.#targets = new ProbeTargets(context)
   }
 
@@ -110,28 +123,22 @@ export class FailureDetector {
     if (this.#tickAt !== NEVER && this.#targets.addUrgent(index) && !this.#probe) this.#begin(now, false)
   }
 
-  /** Handles the timeout of the direct ping by sending indirect pings and a fallback ping over a stream. */
+  /** Handles the timeout of the direct ping by asking a few relays, and their timeout by searching for another. */
   goIndirect(now: number): void {
     const probe = this.#probe
     if (!probe) return
-    probe.phase = 'indirect'
-    this.#plan()
-    const { table, tuning, out, policy } = this.#context
+    const { table, policy } = this.#context
     const target = this.#targetOf(probe)
+    const isFirst = probe.phase === 'direct'
+    probe.phase = 'indirect'
+    probe.relayAtMs = NEVER
     // Go relays piggyback gossip on their pings, and gossip must not go to the address of a member that is no longer
     // live.
-    if (target < 0 || (policy.guardedGossip && !isLive(table, target))) return
-    this.#sendIndirectPings(probe, target)
-    if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
-    probe.exchange = this.#context.nextExchange()
-    out.push({
-      kind: 'open-stream',
-      exchange: probe.exchange,
-      to: table.endpoint(target),
-      message: this.#context.ping(probe.name, probe.seqNo),
-      expectReply: true,
-      timeoutMs: Math.max(1, probe.deadlineMs - now),
-    })
+    if (target >= 0 && (!policy.guardedGossip || isLive(table, target))) {
+      if (isFirst) this.#askFirstRelays(probe, target, now)
+      else if (this.#wouldAccuse(probe, target)) this.#routes.search(target, probe.seqNo)
+    }
+    this.#plan()
   }
 
   /** Handles an ack. Returns true if it acknowledges the current probe, directly or through a relay. */
@@ -205,9 +212,8 @@ export class FailureDetector {
       return this.#finish(-1, now)
     }
     if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)
-    // An ack may have been missed while the event loop was blocked, so raise the health score instead of suspecting the
-    // target.
-    if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
+    // The fault may be local, so raise the health score instead of suspecting the target.
+    if (this.#hasLagged) {
       // A name or address conflict triggers only one early probe. Repeat it, or a dead member would get the maximum
       // suspicion timeout.
       const target = probe.isDecisive ? this.#targetOf(probe) : -1
@@ -253,6 +259,7 @@ export class FailureDetector {
     const name = table.name(index)
     const incarnation = table.incarnation(index)
     const seqNo = this.#context.nextSeqNo()
+    const directUntilMs = now + health.probeTimeoutMs(tuning.probe.timeoutMs)
     this.#lagMs = 0
     this.#probe = {
       seqNo,
@@ -261,7 +268,8 @@ export class FailureDetector {
       incarnation,
       isDecisive,
       startedAtMs: now,
-      directUntilMs: now + health.probeTimeoutMs(tuning.probe.timeoutMs),
+      directUntilMs,
+      relayAtMs: directUntilMs,
       deadlineMs: now + health.scale(tuning.probe.intervalMs), // mutant: probe-window
       phase: 'direct',
       relays: [],
@@ -292,22 +300,44 @@ export class FailureDetector {
     )
   }
 
-  #sendIndirectPings(probe: Probe, target: PeerIndex): void {
-    const { table, tuning, out, random } = this.#context
-    const isRelay = (peer: PeerIndex): boolean => isAlivePeer(table, peer) && peer !== target
-    const relays = pickPeers(table, tuning.probe.indirectChecks, isRelay, random)
+  /** Sends indirect pings, and a fallback ping over a stream. */
+  #askFirstRelays(probe: Probe, target: PeerIndex, now: number): void {
+    const { table, tuning, out, random, policy } = this.#context
+    const known = this.#routes.known(target, now)
+    const isOther = (peer: PeerIndex): boolean => isAlivePeer(table, peer) && peer !== target && !known.includes(peer)
+    const relays = [...known, ...pickPeers(table, tuning.probe.indirectChecks - known.length, isOther, random)]
     probe.relays = relays.map((relay) => table.name(relay))
-    const ping = this.#context.ping(probe.name, probe.seqNo)
-    const address = table.address(target).slice()
+    if (policy.relaySearch && relays.length > 0)
+      probe.relayAtMs = this.#routes.searchAtMs(target, now, probe.deadlineMs)
+    const request = indirectPing(this.#context, target, probe.seqNo)
     for (const relay of relays) {
       const nack = (table.versions(relay)?.protocolMax ?? 0) >= 4
       if (nack) probe.expectedNacks++
-      out.sendWithBroadcasts(
-        table.endpoint(relay),
-        { ...ping, type: 'indirect-ping', target: address, port: table.port(target), nack },
-        'probe',
-      )
+      out.sendWithBroadcasts(table.endpoint(relay), { ...request, nack }, 'probe')
     }
+    if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
+    probe.exchange = this.#context.nextExchange()
+    out.push({
+      kind: 'open-stream',
+      exchange: probe.exchange,
+      to: table.endpoint(target),
+      message: this.#context.ping(probe.name, probe.seqNo),
+      expectReply: true,
+      timeoutMs: Math.max(1, probe.deadlineMs - now),
+    })
+  }
+
+  /** Whether the probe would raise or confirm a suspicion if it ended now. Only such a probe is worth a search. */
+  #wouldAccuse(probe: Probe, target: PeerIndex): boolean {
+    const { suspicions, self } = this.#context
+    const suspicion = suspicions.get(target)
+    return !probe.streamContact && !this.#hasLagged && !(suspicion && isRedundant(suspicion, self.name))
+  }
+
+  /** Whether an ack of the current probe may have been missed while the event loop was blocked. */
+  get #hasLagged(): boolean {
+    const { policy, tuning } = this.#context
+    return policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2
   }
 
   /** Ends the current probe. Its stream stays open: the target would count one that ends early as an error. */
@@ -329,9 +359,9 @@ export class FailureDetector {
   #plan(): void {
     const { deadlines } = this.#context
     const probe = this.#probe
-    const isDirect = probe !== undefined && probe.phase === 'direct' && probe.directUntilMs < probe.deadlineMs
-    deadlines.set(deadlineOrder['probe-direct'], isDirect ? probe.directUntilMs : NEVER)
-    deadlines.set(deadlineOrder['probe-deadline'], probe !== undefined && !isDirect ? probe.deadlineMs : NEVER)
+    const asksRelays = probe !== undefined && probe.relayAtMs < probe.deadlineMs
+    deadlines.set(deadlineOrder['probe-direct'], asksRelays ? probe.relayAtMs : NEVER)
+    deadlines.set(deadlineOrder['probe-deadline'], probe !== undefined && !asksRelays ? probe.deadlineMs : NEVER)
     deadlines.set(deadlineOrder['nack-settle'], this.#settlements[0]?.at ?? NEVER)
   }
 

@@ -10,6 +10,7 @@ import { MissedRefutations } from '../detection/missed-refutations.ts'
 import { answerPing, Relays } from '../detection/ping-replies.ts'
 import { FailureDetector } from '../detection/probe.ts'
 import { ProbeSweeps } from '../detection/probe-sweep.ts'
+import { RelayRoutes } from '../detection/relay-routes.ts'
 import type { QueueDepth } from '../dissemination/broadcast-queue.ts'
 import { join } from '../joining/join.ts'
 import { MissingSeeds } from '../joining/missing-seeds.ts'
@@ -49,6 +50,7 @@ export class Machine {
   /** The sequence number of the next probe of a suspect. It counts down, away from those of other pings. */
   #suspectSeqNo: number
   readonly #relays: Relays
+  readonly #routes: RelayRoutes
   readonly #sweeps: ProbeSweeps
   readonly #pushPulls: PushPulls
   readonly #inquiries: Inquiries
@@ -87,8 +89,9 @@ export class Machine {
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
       mayJoin: hooks?.alive,
     })
-    this.#sweeps = new ProbeSweeps(context, this.#changes, this.#localMember)
-    this.#detector = new FailureDetector(context, this.#changes, this.#localMember, this.#sweeps)
+    this.#routes = new RelayRoutes(context)
+    this.#sweeps = new ProbeSweeps(context, this.#changes, this.#localMember, this.#routes)
+    this.#detector = new FailureDetector(context, this.#changes, this.#localMember, this.#sweeps, this.#routes)
     this.#suspectSeqNo = context.nextSeqNo()
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
@@ -417,6 +420,7 @@ export class Machine {
     const peer = probeSuspect(this.#context, seqNo, now)
     if (peer === undefined) return
     this.#missedRefutations.probed(seqNo, table.name(peer), now)
+    this.#routes.probeSuspect(peer, seqNo, now)
     if (!policy.verifiedDeaths) return
     if (this.#detector.hasBrokenLinks) askForRefutation(this.#context, peer)
     if (!tuning.probe.streamFallback) return
@@ -475,10 +479,11 @@ export class Machine {
         return origin === undefined ? out.ignored('source-address', from) : this.#relays.start(message, origin, now)
       }
       case 'ack':
+        this.#routes.acked(message.seqNo, from, now)
         if (
           !this.#detector.acked(message.seqNo, message.payload, now) &&
           !this.#relays.acked(message.seqNo) &&
-          !this.#sweeps.acked(message.seqNo) &&
+          !this.#sweeps.acked(message.seqNo, from) &&
           !this.#changes.keepAddress(message.seqNo) &&
           !this.#previousAddress.acked(message.seqNo) &&
           !this.#successions.acked(message.seqNo, now) &&

@@ -34,19 +34,20 @@ export function probeSuspect(context: Context, seqNo: number, now: number): Peer
   return peer
 }
 
+/** Builds the message that repeats a suspicion. It names the first accuser, so that it is no confirmation. */
+export const repeatedSuspicion = ({ suspicions, table }: Context, peer: PeerIndex): Suspect => ({
+  type: 'suspect',
+  incarnation: table.incarnation(peer),
+  node: table.name(peer),
+  from: suspicions.get(peer)!.accuser,
+})
+
 /**
- * Broken links cause a stream of false suspicions, and gossip occasionally fails to deliver a refutation. This repeats
- * a suspicion to a few members, which reply if they know that it was refuted. It names the first accuser, so that it is
- * no confirmation.
+ * While links are broken, gossip occasionally fails to deliver a refutation. This repeats a suspicion to a few members,
+ * which reply if they know that it was refuted.
  */
-export function askForRefutation({ suspicions, table, tuning, random, out }: Context, peer: PeerIndex): void {
-  const { accuser } = suspicions.get(peer)!
-  const message: Suspect = {
-    type: 'suspect',
-    incarnation: table.incarnation(peer),
-    node: table.name(peer),
-    from: accuser,
-  }
+export function askForRefutation(context: Context, peer: PeerIndex): void {
+  const { table, tuning, random, out } = context
   for (const other of pickPeers(table, tuning.probe.indirectChecks, (each) => isAlivePeer(table, each), random))
-    out.send(table.endpoint(other), [message], 'gossip')
+    out.send(table.endpoint(other), [repeatedSuspicion(context, peer)], 'gossip')
 }
