@@ -21,6 +21,7 @@ const summaries: Readonly<Record<string, string>> = {
   nodes: 'whole nodes through deploys, crashes, pauses and jumps of the clock',
   delivery: 'the messaging of whole nodes under broken links, partitions, pauses and slow listeners',
   outages: 'whole nodes while the proxy or network of one member fails, behind a load balancer, and on slow links',
+  zones: 'whole nodes while two zones have lost their link, and a third reaches both',
   sharding: 'sharded state through simultaneous joins and leaves, crashes, pauses and partitions',
   durability: 'what sharded state loses at each level of durability, with a database that fails and commits late',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
