@@ -45,6 +45,7 @@ export {
   type WithTuningOverrides,
   withMoves,
 } from './contract/tuning-overrides.ts'
+export { MAX_SEARCHED_RELAYS } from './detection/relay-routes.ts'
 export { MAX_BURST_BYTES } from './dissemination/outbox.ts'
 export { Delegates, delegateHost } from './io/delegates.ts'
 export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'

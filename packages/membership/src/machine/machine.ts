@@ -136,6 +136,11 @@ export class Machine {
     return this.#phase === 'running' ? this.#context.deadlines.next : undefined
   }
 
+  /** @internal Returns the members through which probes have recently crossed a broken link. */
+  knownRelays(now: number): string[] {
+    return this.#routes.known(NO_PEER, now).map((peer) => this.#context.table.name(peer))
+  }
+
   /** @internal Returns whether the last live seed has recently become suspect, failed or left. */
   hasLostSeed(now: number): boolean {
     return this.#missingSeeds.hasLostSeed(now)

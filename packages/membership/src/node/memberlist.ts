@@ -166,6 +166,11 @@ export class Memberlist {
     this.#input({ kind: 'check-members', names })
   }
 
+  /** @internal Returns the members through which probes have recently crossed a broken link. */
+  knownRelays(): readonly string[] {
+    return this.#machine?.knownRelays(this.#settings.system.now()) ?? []
+  }
+
   /** @internal */
   get probeIntervalMs(): number {
     return this.#settings.tuning.probe.intervalMs

@@ -32,6 +32,8 @@ export interface MessagingHost {
   /** Looks up a member. Without this and {@link members}, the local member takes no part in relaying. */
   member?(name: string): KnownMember | undefined
   members?(): readonly KnownMember[]
+  /** @internal Returns the members through which probes have recently crossed a broken link. */
+  knownRelays?(): readonly string[]
   /** Subscribes to link probes. Without this method, a broken link is detected only when data is sent over it. */
   monitorLinks?(monitor: LinkMonitor): void
   /**

@@ -1,5 +1,5 @@
 /** Invariants of probing: targets, timeouts, and the effect of a failed probe on the health score. */
-import { MAX_WHOLE_ROUND, type Machine } from '@hearsay/membership/internal'
+import { MAX_SEARCHED_RELAYS, MAX_WHOLE_ROUND, type Machine } from '@hearsay/membership/internal'
 import type { SimNode } from '../node.ts'
 import { sameRecord } from './beliefs.ts'
 import { Interest, law, promise } from './checker.ts'
@@ -51,8 +51,11 @@ export const probeTargets = law(
         const isRelay = relay !== undefined && relay.name !== view.self
         check(isRelay, node, () => `it asked ${to} to ping ${message.node}, but no other live member has that address`)
       }
-      if (asked.size > 0)
-        check(asked.size <= beliefs.setting.tuning.probe.indirectChecks, node, () => `it asked ${asked.size} relays`)
+      if (asked.size === 0) return
+      // Only a probe whose first relays have not answered may ask more.
+      const isSearch = beliefs.policyOf(node).relaySearch && (view.probes.current?.relays.length ?? 0) > asked.size
+      const limit = isSearch ? MAX_SEARCHED_RELAYS : beliefs.setting.tuning.probe.indirectChecks
+      check(asked.size <= limit, node, () => `it asked ${asked.size} relays`)
     },
   }),
 )

@@ -9,8 +9,8 @@ import type { ZoneCase } from './case.ts'
 const FAULT_SECONDS = 70
 /** The documented time within which calls work again. */
 const RECOVERY_MS = 5000
-/** The documented number of connections that a member relays, in all and for one origin. */
-const RELAYED = { total: 256, perOrigin: 64 }
+/** The documented size up to which that holds even if a single member can relay. */
+const MAX_PROMPTLY_RELAYED_MEMBERS = 30
 const RING = 'workers'
 
 interface Member {
@@ -118,10 +118,10 @@ class Trial {
       }
   }
 
-  /** Whether one relay has the capacity for every pair of members, even if both ends open a connection. */
+  /** Whether the manual promises the recovery of requests for this shape. */
   get #canRelayAll(): boolean {
-    const [a, b] = this.#case.shape
-    return 2 * a * b <= RELAYED.total && Math.max(a, b) <= RELAYED.perOrigin
+    const [a, b, c] = this.#case.shape
+    return a + b + c <= MAX_PROMPTLY_RELAYED_MEMBERS
   }
 
   /** Sends a request from a random member of a zone across the broken link. */

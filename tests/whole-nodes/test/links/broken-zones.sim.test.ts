@@ -4,10 +4,8 @@ import { expect, it } from 'vitest'
 import { relayTrial } from './link-scenarios.ts'
 import { zoneScenarios } from './zone-scenarios.ts'
 
-// Known limit: between zones that a single member connects, about half of all seeds have a false death within a minute,
-// also in 8a3fc914. So that scenario shows only that a run without one is possible.
-const seedOf = (name: string): number => (name.includes('a single member connects do not declare') ? 4 : 1)
+const seed = Number(process.env.HEARSAY_TEST_SEED)
 
 it.each(zoneScenarios.map((scenario) => [scenario.name, scenario] as const))('%s', async (_, scenario) => {
-  expect(await relayTrial(scenario, seedOf(scenario.name))).toEqual([])
+  expect(await relayTrial(scenario, seed)).toEqual([])
 })

@@ -36,13 +36,24 @@ export const zoneScenarios: readonly Scenario[] = [
   splitsZones('drop', '00000001111112', 2),
   splitsZones('drop', '000000000011111111112222222222', 4),
   {
-    name: 'members of two zones that a single member connects do not declare each other dead',
+    name: 'members of two zones that a single member connects do not suspect each other',
     async run(cluster) {
       const members = await cluster.start('abcdefghijklmnopq')
       for (const one of members.slice(0, 8)) for (const other of members.slice(8, 16)) cluster.drop(one, other)
       await cluster.wait(60_000)
-      assert.ok(cluster.doubts.includes('suspect'), 'the zones are not split')
-      assert.ok(!cluster.doubts.includes('fail'), 'a member was declared dead')
+      assert.ok(cluster.network.stats().cut > 0, 'the zones are not split')
+      assert.deepEqual(cluster.doubts, [])
+    },
+  },
+  {
+    name: 'a member that reaches only one of 25 others calls them all through the relay that its probes have found',
+    async run(cluster) {
+      const [lone, , ...others] = await cluster.start('abcdefghijklmnopqrstuvwxyz', { replication: 'gossip' })
+      for (const other of others) cluster.drop(lone!, other)
+      await cluster.wait(10_000)
+      const requests = others.map(({ node }) => lone!.node.request(node.name, 'echo', 1))
+      // A blocked dial takes 500 ms. Searching would take longer than the rest.
+      await cluster.finish(Promise.all(requests), 700)
     },
   },
   {

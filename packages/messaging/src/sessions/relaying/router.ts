@@ -324,7 +324,10 @@ export class Router {
     return Math.max(FEW_CANDIDATES, Math.min(share, MAX_RELAY_CANDIDATES))
   }
 
-  /** Returns the candidate relays for `target`, best first. The first `skipCount` of them are moved to the end. */
+  /**
+   * Returns the candidate relays for `target`, best first. Those that probes have found always lead, because a probe
+   * asks more members than a search. Of the others, the first `skipCount` are moved to the end.
+   */
   #candidates(target: string, skipCount: number): string[] {
     const { host, isConnected } = this.#options
     const lastRelay = this.#links.lastRelay(target)
@@ -341,7 +344,8 @@ export class Router {
       .map(({ name }) => ({ name, rank: rank(name), order: orderOf(name) }))
       .sort((a, b) => a.rank - b.rank || a.order - b.order)
       .map(({ name }) => name)
-    return rotated(ranked, skipCount)
+    const known = (host.knownRelays?.() ?? []).filter((name) => ranked.includes(name))
+    return [...new Set([...known, ...rotated(ranked, skipCount)])]
   }
 
   /** Detaches the current attempt from the relay search, so that its direct dial alone decides the result. */
