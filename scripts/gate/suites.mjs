@@ -118,6 +118,7 @@ const nightly = [
       'nodes',
       'delivery',
       'outages',
+      'zones',
       'sharding',
       'durability',
       'clocks',

@@ -187,7 +187,7 @@ describe('a push/pull state', () => {
     expect(joinedCount).toBe(0)
     expect(JSON.stringify(seeds)).toMatch(/the limit is 20971520/)
     expect(drops(c)['own-state-too-large']).toBe(1)
-    expect(warnings).toEqual([expect.stringMatching(/local state exceeds the size/)])
+    expect(warnings).toEqual([expect.stringMatching(/local state exceeds the size/), 'a seed could not be joined'])
   })
 })
 

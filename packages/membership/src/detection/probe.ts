@@ -136,7 +136,7 @@ export class FailureDetector {
     // live.
     if (target >= 0 && (!policy.guardedGossip || isLive(table, target))) {
       if (isFirst) this.#askFirstRelays(probe, target, now)
-      else if (this.#wouldAccuse(probe, target)) this.#routes.search(target, probe.seqNo)
+      else if (this.#wouldAccuse(probe, target)) this.#routes.search(target, probe.seqNo, now)
     }
     this.#plan()
   }

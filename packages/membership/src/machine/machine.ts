@@ -498,7 +498,11 @@ export class Machine {
           out.ignored('ack-unknown', from)
         return
       case 'nack':
-        if (!this.#detector.nacked(message.seqNo, from) && !this.#sweeps.nacked(message.seqNo))
+        if (
+          !this.#detector.nacked(message.seqNo, from) &&
+          !this.#sweeps.nacked(message.seqNo) &&
+          this.#missedRefutations.suspectOf(message.seqNo, now) === undefined
+        )
           out.ignored('nack-unknown', from)
         return
       case 'alive':

@@ -17,6 +17,7 @@ import { run as routine } from '../routine/command.ts'
 import { run as sharding } from '../sharding/command.ts'
 import { run as swarm } from '../swarm/command.ts'
 import { run as ticks } from '../ticks/command.ts'
+import { run as zones } from '../zones/command.ts'
 import { failedSeeds } from './failed-seeds.ts'
 
 const usage = `npm run simulate -- sample [options]
@@ -37,6 +38,7 @@ const commands = {
   sharding,
   swarm,
   ticks,
+  zones,
 }
 
 /**
