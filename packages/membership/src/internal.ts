@@ -64,6 +64,7 @@ export {
   TaggedMembers,
   tagsInMeta,
 } from './node/member-tags.ts'
+export { failedSeedWarning } from './node/split-diagnostics.ts'
 export { isAlone, whileOthersListen } from './node/while-others-listen.ts'
 export { checkZone, zonePlace } from './node/zone-options.ts'
 export { noAnswer } from './seeds/join-seeds.ts'

@@ -1,5 +1,5 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
-import type { ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import type { ProblemFields, ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { detached, pause } from '@hearsay/runtime/internal'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { NodeSystem } from '../io/system.ts'
@@ -55,13 +55,17 @@ export class Isolation {
   }
 }
 
+export const failedSeedWarning = (seed: string, reason: string | undefined): [string, ProblemFields] => [
+  'a seed could not be joined',
+  { seed, reason, code: 'HEARSAY_SEED_UNREACHABLE' },
+]
+
 /** Reports a join that reached no seed. The member then forms a cluster of its own, in which it owns every key. */
 export function warnOfFailedJoin(logger: ThrottledLogger, { seeds, joinedCount }: JoinResult): void {
   if (joinedCount > 0) return
   for (const result of seeds) {
     // A name conflict has a warning of its own.
     if (result.ok || result.isSelf || result.nameHolder !== undefined) continue
-    const { seed, reason } = result
-    logger.warn(seed, 'a seed could not be joined', { seed, reason, code: 'HEARSAY_SEED_UNREACHABLE' })
+    logger.warn(result.seed, ...failedSeedWarning(result.seed, result.reason))
   }
 }
