@@ -29,6 +29,16 @@ const handlers = {
   Hono: `async (c) => c.text(await respond(visits, c.req.param('route'), c.req.param('key')))`,
 }
 
+/** Like a WebSocket, an upgraded connection is out of reach of `closeAllConnections()`. */
+const holdUpgraded = `server.on('upgrade', () => {})
+const { request } = await import('node:http')
+request({ host: '127.0.0.1', port: process.env.PORT, headers: { connection: 'upgrade', upgrade: 'test' } }).end()`
+
+/** A plugin that fails the process if it is closed while the node could still save. */
+const databasePlugin = `app.register(async (scope) => scope.addHook('onClose', async () => {
+  if (node.member(node.name)?.status === 'alive') process.exitCode = 3
+}))`
+
 const appModule = `import { Controller, Inject, Module, Param, Post } from '@nestjs/common'
 import { ClusterModule, NODE } from './cluster.module'
 ${helpers}
@@ -54,7 +64,9 @@ export class AppModule {}
 const spec = `import '@hearsay/admin'
 import '@hearsay/lease'
 import '@hearsay/socket.io-adapter'
+import { createNode, memoryNetwork } from '@hearsay/node'
 import { Test } from '@nestjs/testing'
+import { NODE } from './cluster.module'
 import { AppController, AppModule } from './app.module'
 
 test('the application counts visits', async () => {
@@ -63,6 +75,12 @@ test('the application counts visits', async () => {
   const visit = () => app.get(AppController).post('visits', 'home')
   expect(await Promise.all([visit(), visit()])).toEqual(['1', '2'])
   await app.close()
+}, 30_000)
+
+test('the node can be replaced by one without a port', async () => {
+  ${codeBlock('docs/frameworks.md', 'const module = await Test')}
+  expect(module.get(NODE).address).toBe('10.0.0.1:7946')
+  await module.close()
 }, 30_000)
 `
 
@@ -109,14 +127,15 @@ export async function checkFrameworks(folder) {
     await check(`Jest tests the NestJS application on Node.js ${version}, and finds no open handle`, () => {
       const jest = ['node_modules/jest/bin/jest.js', '--detectOpenHandles', '--json', '--cacheDirectory=.jest']
       const { numPassedTests, openHandles } = JSON.parse(run(nodeBinary(version), jest, folder))
-      assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: 1, openHandles: [] })
+      assert.deepEqual({ numPassedTests, openHandles }, { numPassedTests: 2, openHandles: [] })
     })
 }
 
 function writeWithRoutes(folder, name) {
   const file = `${name.toLowerCase()}.mjs`
   const routes = withVisits(`app.post('/:route/:key', ${handlers[name]})`)
-  writeFiles(folder, { [file]: replaced(sample(file), '// Add your routes here.', routes) })
+  const [plugin, ending] = name === 'Fastify' ? [databasePlugin, ''] : ['', holdUpgraded]
+  writeFiles(folder, { [file]: replaced(sample(file), '// Add your routes here.', `${routes}\n${plugin}`) + ending })
   return file
 }
 
