@@ -24,6 +24,8 @@ export interface Batch {
    * gossip.
    */
   readonly isRouted: boolean
+  /** See `PairsMessage.isCatchUp`. */
+  readonly isCatchUp?: boolean | undefined
   /**
    * Whether a member that did not acknowledge may be reached indirectly, through a peer outside the batch's name range.
    */
@@ -174,7 +176,7 @@ export class BroadcastTree {
 
   #deliver(broadcast: Broadcast, member: string, options: DeliveryOptions): boolean {
     const { range, relayHops, onOverdue } = options
-    const { pairs, isRouted, onReceipt } = broadcast.batch
+    const { pairs, isRouted, isCatchUp, onReceipt } = broadcast.batch
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
     if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % (FIRST_REPAIR_RECEIPT - 1)) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
@@ -187,7 +189,7 @@ export class BroadcastTree {
       isAwaited = false
     }
     const isSent = this.#links.send(member, {
-      payload: encodeBatch(pairs, { isWhole: false, isRouted, receipt, range }),
+      payload: encodeBatch(pairs, { isWhole: false, isRouted, isCatchUp, receipt, range }),
       receipt,
       relayHops,
       onOverdue: (isAcknowledged) => {

@@ -29,7 +29,7 @@ const STALL_CONFIRMATION_MS = 2000
 const REPAIR_GAP_MS = 500
 /**
  * Maximum size of the recent changes sent to a newly connected successor. It gets most of them in the join's push/pull
- * too, and gossips and forwards those that are new to it, so a burst would cross its link several times.
+ * too, so a burst would cross its link twice.
  */
 const MAX_CATCH_UP_BYTES = 32 * 1024
 
@@ -76,6 +76,8 @@ export class Dissemination {
   /** The last change of each key in `#outgoing`. */
   readonly #lastOutgoing = new Map<string, Outgoing>()
   #unrouted: KvBroadcast[] = []
+  /** Changes that arrived only with a catch-up. */
+  readonly #missed: KvBroadcast[] = []
   #requests: ConfirmationRequest[] = []
   /** Number of local changes so far. `#batchedCount` is how many of them have been put into batches. */
   #localCount = 0
@@ -107,7 +109,11 @@ export class Dissemination {
   }
 
   /** Sends or forwards a change that was new to this store, by the route that suits its source. */
-  disseminate({ key, names, version, class: broadcastClass, payload, part }: KvBroadcast, source: ChangeSource): void {
+  disseminate(
+    { key, names, version, class: broadcastClass, payload, part }: KvBroadcast,
+    source: ChangeSource,
+    isDisseminated = false,
+  ): void {
     // Only the next batch needs the decoded change. Retaining its objects for gossip would dominate the cost of garbage
     // collection.
     const change = { key, names, version, class: broadcastClass, payload }
@@ -119,6 +125,8 @@ export class Dissemination {
       // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of
       // them.
       scheduleAntiEntropy()
+      // Anti-entropy covers neither oversized values nor Go members, so gossip remains their safeguard.
+      if (isDisseminated && !isOversized && !this.#links.hasGossipOnlyMember) return
       if (isOversized || !(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
     } else if (isOversized) gossip(change)
     else if (source === 'unrouted') {
@@ -129,6 +137,11 @@ export class Dissemination {
       this.#flushSoon()
     } else {
       if (source === 'local') this.#broadcast(change, part) // mutant: broadcast-local
+      if (isDisseminated) {
+        // The successor may be new too, and have had its own catch-up already.
+        this.#missed.push(change)
+        this.#flushSoon()
+      }
       // mutant: also-gossip
       if (this.#links.hasGossipOnlyMember) gossip(change)
       else this.#recent.add(change, system.now())
@@ -196,7 +209,8 @@ export class Dissemination {
       return sizeBytes > MAX_CATCH_UP_BYTES
     })
     if (lastOmitted >= 0) this.#options.scheduleAntiEntropy()
-    this.#sendUnrouted(recent.slice(lastOmitted + 1), [member]) // mutant: catch-up
+    // Sent as routed, because the other members have these changes, and the successor would gossip them again.
+    this.#forward(recent.slice(lastOmitted + 1), [member], true) // mutant: catch-up
   }
 
   /**
@@ -289,7 +303,8 @@ export class Dissemination {
     this.#cancelFlush = undefined
     this.#flushedAt = this.#options.system.now()
     this.#sendLocal(outgoing, requests)
-    if (unrouted.length > 0) this.#sendUnrouted(unrouted, this.#successors())
+    if (unrouted.length > 0) this.#forward(unrouted, this.#successors(), false)
+    if (this.#missed.length > 0) this.#forward(this.#missed.splice(0), this.#successors(), true)
     this.#sendRequests(requests)
   }
 
@@ -330,12 +345,12 @@ export class Dissemination {
     }
   }
 
-  #sendUnrouted(changes: readonly KvBroadcast[], members: readonly string[]): void {
+  #forward(changes: readonly KvBroadcast[], members: readonly string[], isCatchUp: boolean): void {
     if (members.length === 0) return
-    // Do not coalesce by key: the receiver gossips these changes, and other members recognise a change by its bytes.
+    // Do not coalesce by key: the receiver may gossip these changes, and other members recognise a change by its bytes.
     const separate = changes.map(({ key, payload }) => ({ key, payload }))
     for (const { pairs } of packBatches(separate, this.#options.system.wallNow()))
-      this.#tree.sendTo({ pairs, isRouted: false, onUnreached: this.#fallback(pairs) }, members)
+      this.#tree.sendTo({ pairs, isRouted: isCatchUp, isCatchUp, onUnreached: this.#fallback(pairs) }, members)
   }
 
   #sendRequests(requests: readonly ConfirmationRequest[]): void {

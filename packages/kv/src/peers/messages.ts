@@ -48,6 +48,8 @@ export interface PairsMessage {
    * Whether a broadcast tree delivers these changes to every other member, so that the receiver need not gossip them.
    */
   readonly isRouted: boolean
+  /** Set for routed changes that a new member may have missed. It passes those that it did miss to its successor. */
+  readonly isCatchUp?: boolean | undefined
   /** The range of member names to which the receiver must relay the batch. */
   readonly range?: NameRange | undefined
   /** The id of the receipt to send once all pairs are merged, or 0 if no receipt is requested. */
@@ -137,6 +139,8 @@ export type StoreMessage =
 /** The flags of a {@link PairsMessage}. */
 const WHOLE = 1
 const ROUTED = 2
+/** An older release ignores this flag, and only merges the pairs. */
+const CATCH_UP = 16
 /**
  * Flag that marks the name list as the two bounds of a name range, each prefixed with NUL. An older release finds no
  * members with those names, so it only merges the pairs and replies with a plain receipt.
@@ -151,9 +155,9 @@ const LEAVING = 8
 /** Encodes a {@link PairsMessage}. `pairs` has the layout of a full state. */
 export function encodeBatch(
   pairs: Uint8Array,
-  { isWhole, isRouted, receipt, range }: Pick<PairsMessage, 'isWhole' | 'isRouted' | 'receipt' | 'range'>,
+  { isWhole, isRouted, isCatchUp, receipt, range }: Omit<PairsMessage, 'kind' | 'pairs' | 'passTo'>,
 ): Uint8Array {
-  const flags = (isWhole ? WHOLE : 0) | (isRouted ? ROUTED : 0) | (range ? RANGE : 0)
+  const flags = (isWhole ? WHOLE : 0) | (isRouted ? ROUTED : 0) | (range ? RANGE : 0) | (isCatchUp ? CATCH_UP : 0)
   return writeBatch(flags, receipt, range ? [range.from, range.to] : [], pairs)
 }
 
@@ -285,7 +289,8 @@ function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const passTo = hasRange ? [] : Array.from({ length: count }, () => reader.text(reader.u16()))
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
-  return { kind: 'pairs', isWhole, isRouted, receipt, range, passTo, pairs: reader.rest() }
+  const isCatchUp = (flags & CATCH_UP) !== 0 || undefined
+  return { kind: 'pairs', isWhole, isRouted, isCatchUp, receipt, range, passTo, pairs: reader.rest() }
 }
 
 function readBound(reader: ByteReader): string {

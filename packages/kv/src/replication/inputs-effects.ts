@@ -31,6 +31,8 @@ export interface RemotePair {
   readonly channel: PairChannel
   /** Default: `unrouted`. */
   readonly source?: ChangeSource | undefined
+  /** Whether the established members have the pair already: it is from a first join's state, or from a catch-up. */
+  readonly isDisseminated?: boolean | undefined
   /** The sender's process (`Propagations.processOf`), if the pair is known to come from its own state. */
   readonly member?: string | undefined
   /** The broadcast that the pair was decoded from. */
@@ -150,7 +152,12 @@ export type KvEffect =
   | { readonly kind: 'edit-discarded'; readonly key: string }
   /** A peer's deletion has removed a later write of this member, to a custom type without `writtenAfter`. */
   | { readonly kind: 'write-removed'; readonly key: string }
-  | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
+  | {
+      readonly kind: 'broadcast'
+      readonly item: KvBroadcast
+      readonly source: ChangeSource
+      readonly isDisseminated?: boolean | undefined
+    }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
   /** The result of a pair; the last effect of a `remote-pair`. */
   | {

@@ -151,7 +151,12 @@ export class Receiver {
   }
 
   /** Handles a full state. `state` is borrowed. `onKeys` is called with its keys if it was decoded without error. */
-  fullState(state: Uint8Array, member?: string, onKeys?: (keys: ReadonlySet<string>) => void): void {
+  fullState(
+    state: Uint8Array,
+    member?: string,
+    onKeys?: (keys: ReadonlySet<string>) => void,
+    isDisseminated?: boolean,
+  ): void {
     this.#counters.statePushes++
     this.#counters.statePushesBytes += state.length
     const sizeBytes = state.length
@@ -185,7 +190,8 @@ export class Receiver {
         }
         if (pair.remembered) return
         if (onKeys) keys.add(pair.key)
-        if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, message: reader.message, arrivals }))
+        const { message } = reader
+        if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, message, arrivals, isDisseminated }))
           this.#counters.statePairsSkipped++
       },
       onEnd: () => {
@@ -243,8 +249,14 @@ export class Receiver {
     {
       source,
       member,
+      isDisseminated,
       onMerged,
-    }: { source: ChangeSource; member: string; onMerged?: ((refused: readonly number[]) => void) | undefined },
+    }: {
+      source: ChangeSource
+      member: string
+      isDisseminated?: boolean | undefined
+      onMerged?: ((refused: readonly number[]) => void) | undefined
+    },
   ): void {
     const sizeBytes = state.length
     if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) return void this.#counters.peerMessagesDropped++
@@ -269,7 +281,16 @@ export class Receiver {
           done()
         }
         const channel = source === 'repair' ? 'full-state' : 'broadcast'
-        const item = { pair, channel, source, member, message: reader.message, arrivals, onDone } as const
+        const item = {
+          pair,
+          channel,
+          source,
+          member,
+          message: reader.message,
+          arrivals,
+          onDone,
+          isDisseminated,
+        } as const
         if (!this.#queue(item)) onDone(false)
       },
       onEnd: () => {

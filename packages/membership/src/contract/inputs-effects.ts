@@ -125,6 +125,8 @@ export type Command =
   | { readonly kind: 'push-pull'; readonly count: number }
   /** Starts a push/pull with a member, if it is alive or suspect. `isIdentified` is ignored. */
   | { readonly kind: 'exchange'; readonly node: string; readonly isIdentified?: boolean }
+  /** Send the local member's status to an address that a join has skipped. */
+  | { readonly kind: 'introduce'; readonly to: string }
   | { readonly kind: 'update-meta'; readonly request: RequestId; readonly meta: Uint8Array; readonly timeoutMs: number }
   | { readonly kind: 'broadcast'; readonly item: Broadcast }
   /** Send a message to a member: in a packet, or reliably on a stream. */

@@ -1,13 +1,13 @@
 /** Joins a cluster through push/pulls with given addresses. */
 
 import type { PushPull } from '@hearsay/wire'
-import { startedAtMs } from '../contract/clock-incarnation.ts'
 import type { RequestId, SeedOutcome } from '../contract/inputs-effects.ts'
 import { indices, NO_PEER, type PeerIndex } from '../contract/members.ts'
 import { JOIN_CONCURRENCY } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
 import type { PreviousAddress } from '../status/previous-address.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
+import { isOfSameWave } from '../sync/same-wave.ts'
 
 /**
  * Contacts each address once, a few at a time, and settles the request when all are done. `approve` decides
@@ -123,8 +123,6 @@ function contact(
   exchange(confirmedJoin, onEnd)
 }
 
-/** A member that started at most this long before the local one may belong to the same wave of new replicas. */
-const SAME_WAVE_MS = 30_000
 /** Connections per known member, after which a random load balancer has missed a further one in 1 of 1,000 joins. */
 const SAMPLES_PER_MEMBER = 8
 const MAX_BACKEND_SAMPLES = 48
@@ -134,8 +132,7 @@ const MAX_BACKEND_SAMPLES = 48
  * as new as this one. They could otherwise form a cluster of their own beside the existing one.
  */
 function sampleBackends({ table, policy }: Context, pushPulls: PushPulls, to: string, done: () => void): void {
-  const startOf = (peer: PeerIndex): number => startedAtMs(table.incarnation(peer)) ?? Number.NEGATIVE_INFINITY
-  const isNew = (peer: PeerIndex): boolean => startOf(peer) > startOf(table.selfIndex) - SAME_WAVE_MS
+  const isNew = (peer: PeerIndex): boolean => isOfSameWave(table, peer)
   if (!policy.catchUp || table.findEndpoint(to) !== NO_PEER || !Array.from(indices(table)).every(isNew)) return done()
   let inFlight = Math.min(MAX_BACKEND_SAMPLES, SAMPLES_PER_MEMBER * table.liveCount)
   const onEnd = (): void => {

@@ -328,6 +328,8 @@ export class Machine {
         return this.#pushPulls.syncWith(input.count)
       case 'exchange':
         return this.#pushPulls.exchangeWith(input.node)
+      case 'introduce':
+        return this.#context.out.send(input.to, [this.#localMember.statement()], 'gossip')
       case 'update-meta':
         return this.#commands.updateMeta(input.request, input.meta, input.timeoutMs, now)
       case 'broadcast':

@@ -6,7 +6,7 @@ import { pause } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
-import { clockIncarnation } from '../contract/clock-incarnation.ts'
+import { clockIncarnation, startedAtMs } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
 import { isLive, isLivePeer, type Member, type MemberEvent, NO_PEER } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'
@@ -26,7 +26,7 @@ import { Network } from '../io/network.ts'
 import { checkOptions, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
 import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
-import { type JoinResult, joinSeeds, type SilentAddresses } from '../seeds/join-seeds.ts'
+import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from '../seeds/join-seeds.ts'
 import { joinAny } from '../seeds/last-join.ts'
 import { PortRangeJoiner } from '../seeds/port-range.ts'
 import { SeedMemory } from '../seeds/seed-memory.ts'
@@ -301,6 +301,8 @@ export class Memberlist {
       readonly isAutomatic?: boolean
       /** @internal Set for a background join that merely repeats an earlier one. */
       readonly isRetry?: boolean
+      /** @internal Set for a node's first join, which skips known members once `areEnough` holds. */
+      readonly isStartup?: boolean
       /** @internal Set if the caller logs the seeds that fail. */
       readonly isReported?: boolean
       /** @internal Whether the join may end without the addresses that accept no connection. */
@@ -310,7 +312,7 @@ export class Memberlist {
     return this.#call(async () => {
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
-      const result = await this.#join(seedList(seeds), signal, purpose, areEnough)
+      const result = await this.#join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
       const isReported = options.isReported || this.#settings.isPartOfNode
       if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
       return result
@@ -665,6 +667,7 @@ export class Memberlist {
     signal: AbortSignal | undefined,
     purpose: JoinPurpose | undefined,
     areEnough?: SilentAddresses['areEnough'],
+    isStartup = false,
   ): Promise<JoinResult> {
     const isDialling = (address: string): boolean => this.#network.streams.isDialling(address)
     this.#seeds.remember(seeds)
@@ -675,8 +678,25 @@ export class Memberlist {
       contact: (address: string) => this.#contact(address, signal, purpose),
       isTransferringState: (address: string) => this.#network.streams.isTransferringState(address),
       silent: areEnough && { timers: this.#settings.system, isDialling, areEnough },
+      known: isStartup && areEnough ? this.#knownMembers(areEnough) : undefined,
     }
     return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
+  }
+
+  #knownMembers(areEnough: SilentAddresses['areEnough']): KnownMembers {
+    const memberAt = (address: string): Member | undefined => {
+      const name = this.#livePeerAt(address)
+      return name === undefined ? undefined : this.member(name)
+    }
+    return {
+      maySkip: (address, outcomes) =>
+        !this.#isOwnEndpoint(address) &&
+        memberAt(address)?.status === 'alive' &&
+        areEnough(outcomes) &&
+        !this.#listeners.delegates.needsState(),
+      introduce: (to) => this.#input({ kind: 'introduce', to }),
+      startedAtMs: (address) => startedAtMs(memberAt(address)?.incarnation ?? 0),
+    }
   }
 
   async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {

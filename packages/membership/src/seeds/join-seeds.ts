@@ -58,6 +58,17 @@ export interface JoiningHost {
   isTransferringState?(address: string): boolean
   /** If set, addresses that accept no connection, such as those of deleted hosts, do not hold up the join. */
   readonly silent?: SilentAddresses | undefined
+  /** Set at startup, where a join with more than {@link JOIN_CONCURRENCY} addresses skips those of known members. */
+  readonly known?: KnownMembers | undefined
+}
+
+export interface KnownMembers {
+  /** Whether an address is that of an alive member, and needs no push/pull after these outcomes. */
+  maySkip(address: string, outcomes: readonly SeedOutcome[]): boolean
+  /** Sends the local member's alive message to an address. */
+  introduce(address: string): void
+  /** When the member at an address started. Go members do not reveal that. */
+  startedAtMs(address: string): number | undefined
 }
 
 export interface SilentAddresses {
@@ -71,6 +82,8 @@ export interface SilentAddresses {
 const DIAL_HEAD_START_MS = 250
 /** How long a join that has reached enough members waits for further dials. It outlasts one retransmitted SYN. */
 const DIAL_GRACE_MS = 1500
+
+const UNKNOWN_START = Number.POSITIVE_INFINITY
 
 /** A seed, every address that it has resolved to during the join, and the reason if the latest lookup found none. */
 interface FoundSeed {
@@ -108,8 +121,9 @@ export async function joinSeeds(
   }
   do await Promise.all([...found.values()].map(trySeed))
   while (contacts.nextBatch() && !signal?.aborted)
-  failAllIfNameInUse(contacts.outcomes)
-  const results = seeds.map((seed) => resultOf(found.get(seed)!, contacts.outcomes))
+  if (contacts.skipped.size > 0) await contacts.reachOldest()
+  failAllIfNameInUse(contacts)
+  const results = seeds.map((seed) => resultOf(found.get(seed)!, contacts))
   const joinedCount = results.filter((result) => result.ok).length
   const isAnswered = contacts.outcomes.size > 0 || [...found.values()].some(({ reason }) => reason !== undefined)
   if (!isAnswered && signal?.aborted) throw aborted()
@@ -121,10 +135,12 @@ export async function joinSeeds(
 /**
  * Marks every address as failed if one of them reports a name conflict, since the others just have not detected it yet.
  */
-function failAllIfNameInUse(outcomes: Map<string, SeedOutcome>): void {
+function failAllIfNameInUse({ outcomes, skipped }: Contacts): void {
   const inUse = [...outcomes.values()].find((outcome) => !outcome.ok && outcome.nameHolder !== undefined)
   if (!inUse) return
   for (const [address, { ok }] of outcomes) if (ok) outcomes.set(address, { ...inUse, address })
+  for (const address of skipped) outcomes.set(address, { ...inUse, address })
+  skipped.clear()
 }
 
 /** The failure reason for a seed that did not respond before the timeout. */
@@ -134,10 +150,11 @@ export const noAnswer = (seed: string): string =>
 const stillTransferring = (address: string): string =>
   `${address} answered, but the state is still being transferred; raise joinTimeoutMs to wait for it`
 
-function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<string, SeedOutcome>): JoinedSeed {
+function resultOf({ seed, addresses, reason }: FoundSeed, { outcomes, skipped }: Contacts): JoinedSeed {
   const answers = [...addresses].flatMap((address) => outcomes.get(address) ?? [])
   const joined = answers.filter((answer) => answer.ok)
-  if (joined.length > 0) {
+  // A skipped address belongs to the cluster that was joined, but is not listed as reached.
+  if (joined.length > 0 || [...addresses].some((address) => skipped.has(address))) {
     const confirmed = joined.some((answer) => answer.confirmed)
     return { seed, ok: true, addresses: joined.map(({ address }) => address), confirmed }
   }
@@ -175,6 +192,8 @@ function portHint(seed: string): string {
 class Contacts {
   /** The outcome for each address. Addresses that had not responded when the join was aborted may have no entry. */
   readonly outcomes = new Map<string, SeedOutcome>()
+  /** The addresses of known members that got no push/pull. They have no outcome. */
+  readonly skipped = new Set<string>()
   readonly #host: JoiningHost
   readonly #signal: AbortSignal | undefined
   readonly #made = new Map<string, Promise<void>>()
@@ -195,7 +214,7 @@ class Contacts {
         this.#isCut = true
         return
       }
-      this.#made.set(address, this.#contact(address))
+      this.#made.set(address, this.#contact(address, this.#made.size >= JOIN_CONCURRENCY))
     }
     return this.#made.get(address)
   }
@@ -208,7 +227,39 @@ class Contacts {
     return isCut
   }
 
-  async #contact(address: string): Promise<void> {
+  /**
+   * Contacts the oldest of the skipped members, and one of unknown age unless such a member was reached. The others
+   * may all be starting too, and list the cluster without having its state yet. The exchange also gives the alive
+   * messages time to arrive before the application starts.
+   */
+  async reachOldest(): Promise<void> {
+    const startOf = (address: string): number => this.#host.known?.startedAtMs(address) ?? UNKNOWN_START
+    // The batches grow, so that a zone of unreachable members does not cost a timeout for each.
+    for (let count = 1; !this.#signal?.aborted; count *= JOIN_CONCURRENCY) {
+      const reached = [...this.outcomes.values()].flatMap(({ ok, address }) => (ok ? startOf(address) : []))
+      const oldestMs = count === 1 ? UNKNOWN_START : Math.min(...reached)
+      const older = [...this.skipped].filter((each) => startOf(each) < oldestMs).sort((a, b) => startOf(a) - startOf(b))
+      const unknown = [...this.skipped].filter((each) => startOf(each) === UNKNOWN_START)
+      const next = [...older.slice(0, count), ...unknown.slice(0, reached.includes(UNKNOWN_START) ? 0 : count)]
+      if (next.length === 0) return
+      for (const address of next) this.skipped.delete(address)
+      await Promise.all(next.map((address) => this.#contact(address, false)))
+    }
+  }
+
+  /** Skips the address of a known member once another one has accepted the local member. Returns whether it did. */
+  #skipIfKnown(address: string): boolean {
+    const { known } = this.#host
+    if (!known) return false
+    const outcomes = [...this.outcomes.values()]
+    if (!outcomes.some((each) => each.ok && each.confirmed) || !known.maySkip(address, outcomes)) return false
+    this.skipped.add(address)
+    // Gossip takes several rounds and may miss a member, whose broadcasts would omit this one meanwhile.
+    known.introduce(address)
+    return true
+  }
+
+  async #contact(address: string, isOptional: boolean): Promise<void> {
     if (this.#running === JOIN_CONCURRENCY) await new Promise<void>((free) => this.#waiting.push(free))
     else this.#running++
     let holdsSlot = true
@@ -221,7 +272,7 @@ class Contacts {
     }
     const ended = new AbortController()
     try {
-      if (this.#signal?.aborted) return
+      if (this.#signal?.aborted || (isOptional && this.#skipIfKnown(address))) return
       const { silent } = this.#host
       const contact = this.#host.contact(address)
       const skipped = silent && this.#skipIfSilent(address, silent, freeSlot, ended.signal)

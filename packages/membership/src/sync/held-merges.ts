@@ -14,6 +14,8 @@ export interface HeldMerge {
   readonly from: string
   /** Whether the state is the reply to a locally initiated push/pull. If so, `from` is a member's endpoint. */
   readonly isAnswer: boolean
+  /** The peer's first answer in this join, from before it had merged the local member list. */
+  readonly seen?: PushPull | undefined
   readonly onEnd: ((end: ExchangeEnd) => void) | undefined
 }
 

@@ -5,8 +5,8 @@ import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { nightlyOnly, runs } from '../../../../vitest.runs.ts'
+import { ByteCounter } from '../../../kit/simulation/byte-counter.ts'
 import { Cluster } from '../../../kit/simulation/cluster.ts'
-import { ByteCounter } from './byte-counter.ts'
 
 const RECEIVERS = 2
 const user = (index: number) => ({ key: `user-${100_000 + index}`, meta: { name: `User ${index}`, status: 'online' } })

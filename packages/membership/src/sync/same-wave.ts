@@ -1,0 +1,13 @@
+/** Tells the replicas that start together with the local member from established members. */
+import { startedAtMs } from '../contract/clock-incarnation.ts'
+import type { PeerIndex } from '../contract/members.ts'
+import type { Context } from '../status/context.ts'
+
+/** A member that started at most this long before the local one may belong to the same wave of new replicas. */
+const SAME_WAVE_MS = 30_000
+
+/** Returns false for a Go member, whose age is unknown. */
+export function isOfSameWave(table: Context['table'], peer: PeerIndex): boolean {
+  const startOf = (each: PeerIndex): number => startedAtMs(table.incarnation(each)) ?? Number.NEGATIVE_INFINITY
+  return startOf(peer) > startOf(table.selfIndex) - SAME_WAVE_MS
+}

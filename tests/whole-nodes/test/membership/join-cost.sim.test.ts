@@ -1,0 +1,138 @@
+// Goal: a start is cheap in a large cluster, and the shortcuts lose nothing. Method: whole nodes on virtual time.
+import { type NodeOptions, register } from '@hearsay/node'
+import { expect, it } from 'vitest'
+import { isFull, nightlyOnly } from '../../../../vitest.runs.ts'
+import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
+
+const addressesOf = (members: readonly Member[]) => members.map(({ node }) => node.address)
+const pushPullsOf = ({ node }: Member) => node.metrics().membership.pushPullsInitiated
+const write = ({ node }: Member, key: string) => node.kv.update(key, register, (state) => state.set('value'))
+const lacking = (members: readonly Member[], key: string) =>
+  members.flatMap(({ node }) => (node.kv.keys().includes(key) ? [] : node.name))
+
+/** Starts members that have the key `prefix`. */
+async function group(cluster: Cluster, prefix: string, count: number, options?: NodeOptions): Promise<Member[]> {
+  const members: Member[] = []
+  for (const index of upTo(count)) members.push(await cluster.start(`${prefix}${index}`, members[0], options))
+  await cluster.wait(3000)
+  await cluster.finish(write(members[0]!, prefix))
+  await cluster.wait(6000)
+  return members
+}
+
+function dnsSeed(cluster: Cluster, members: readonly Member[]): NodeOptions {
+  cluster.world.names.set(
+    'members.internal',
+    addressesOf(members).map((address) => address.split(':')[0]!),
+  )
+  return { join: ['dns+members.internal:7946'] }
+}
+
+it.each([20, ...nightlyOnly(40)])(
+  'a start beside %i members makes at most 20 push/pulls, and all of them list it',
+  async (count) => {
+    const cluster = new Cluster()
+    const members = await group(cluster, 'a', count)
+    const joiner = await cluster.start('new', undefined, dnsSeed(cluster, members.toReversed()))
+    expect(members.filter(({ node }) => node.member('new'))).toHaveLength(count)
+    expect(lacking([joiner], 'a')).toEqual([])
+    await cluster.finish(joiner.node.announce())
+    await cluster.wait(3000)
+    expect(pushPullsOf(joiner)).toBeLessThanOrEqual(20)
+  },
+)
+
+it('a start gossips neither the fetched state nor the latest changes', async () => {
+  const cluster = new Cluster()
+  const members = await group(cluster, 'a', 12)
+  const gossiped = () => members.reduce((sum, { node }) => sum + node.kv.metrics().receivedBroadcasts, 0)
+  const before = gossiped()
+  await cluster.start('new', members[0])
+  await cluster.finish(write(members[0]!, 'latest'))
+  await cluster.wait(5000)
+  expect(gossiped()).toBe(before)
+})
+
+it('skipped seeds count as joined, but not towards joinMinNodes, and join() skips none', async () => {
+  const cluster = new Cluster()
+  const join = addressesOf(await group(cluster, 'a', 20))
+  const outcomes = ({ node }: Member) => node.seeds().map(({ outcome }) => outcome)
+  const joiner = await cluster.start('new', undefined, { join: [...join, '10.0.9.9:7946'] })
+  expect(outcomes(joiner)).toEqual([...join.map(() => 'joined'), 'failed'])
+  const before = pushPullsOf(joiner)
+  await cluster.finish(joiner.node.join(join))
+  expect(pushPullsOf(joiner) - before).toBeGreaterThanOrEqual(20)
+
+  const options = { join, requireJoin: true, joinMinNodes: 20 }
+  await cluster.start('all', undefined, options)
+  cluster.hosts.named('one-short').reject(join.at(-1)!)
+  await expect(cluster.start('one-short', undefined, options)).rejects.toMatchObject({ code: 'JOIN_FAILED' })
+})
+
+it('a start fetches the state of an older member if the first eight addresses have none', async () => {
+  const cluster = new Cluster()
+  const old = await group(cluster, 'a', 3)
+  // Members without a store stand in for replicas whose own transfer is still in flight.
+  const empty: Member[] = []
+  for (const index of upTo(10)) empty.push(await cluster.start(`b${index}`, old[0], { kvTraffic: false }))
+  cluster.hosts.named('new').reject(old[0]!.node.address)
+  const joiner = await cluster.start('new', undefined, dnsSeed(cluster, [...empty, ...old]))
+  expect(lacking([joiner], 'a')).toEqual([])
+})
+
+it.each([4, 10])('a start that connects two halves of %i spreads the data of both, and its own', async (count) => {
+  const cluster = new Cluster()
+  const [previous] = await group(cluster, 'saved', 1, { dataDir: '/data' })
+  await cluster.finish(previous!.node.leave())
+  const members = [...(await group(cluster, 'a', count)), ...(await group(cluster, 'b', count))]
+  await cluster.wait(30_000)
+  await cluster.start('saved0', undefined, { ...dnsSeed(cluster, members), dataDir: '/data' })
+  await cluster.wait(1000)
+  expect(['a', 'b', 'saved'].flatMap((key) => lacking(members, key))).toEqual([])
+  expect(members.map(({ node }) => node.members().length)).toEqual(members.map(() => 2 * count + 1))
+})
+
+// Without forwarding of the catch-up, seed 10 waits for anti-entropy.
+it.each([10, ...nightlyOnly(1, 2, 3)])(
+  'neighbours that start together get a concurrent write, seed %i',
+  async (seed) => {
+    const cluster = new Cluster(seed)
+    const members: Member[] = []
+    for (const index of upTo(7)) members.push(await cluster.start(`a${index}`, members[0]))
+    await cluster.wait(2500)
+    const joiners = await cluster.finish(
+      Promise.all(upTo(5).map((index) => cluster.spawn(`b${index}`, members[index]))),
+    )
+    await cluster.finish(write(members[5]!, 'k'))
+    await cluster.wait(600)
+    expect(lacking(joiners, 'k')).toEqual([])
+  },
+)
+
+it('a deploy of 20 delivers the first messages in both directions, without a gap or a warning', async () => {
+  const cluster = new Cluster()
+  const members = await group(cluster, 'a', 20)
+  const all = [...members]
+  const heard: unknown[][] = []
+  const gaps: unknown[] = []
+  const listen = async (member: Member): Promise<void> => {
+    member.node.on('gap', (gap) => gaps.push(gap))
+    heard.push(await cluster.listen(member, 'events'))
+  }
+  for (const member of members) await listen(member)
+  for (const index of upTo(isFull ? 20 : 4)) {
+    const joiner = await cluster.start(`b${index}`, undefined, dnsSeed(cluster, members))
+    await listen(joiner)
+    await cluster.publish(members.at(-1)!, 'events', 'welcome')
+    await cluster.publish(joiner, 'events', 'hello')
+    expect((await cluster.finish(joiner.node.announce())).reached).toHaveLength(20)
+    await cluster.wait(100)
+    for (const each of heard) expect(each.splice(0).sort()).toEqual(['hello', 'welcome'])
+    members.push(joiner)
+    all.push(joiner)
+    heard.shift()
+    await cluster.finish(members.shift()!.node.leave())
+  }
+  await cluster.wait(15_000)
+  expect([...gaps, ...heard.flat(), ...all.flatMap(({ warnings }) => warnings)]).toEqual([])
+})
