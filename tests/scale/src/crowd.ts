@@ -134,13 +134,14 @@ const opinionsOf = (members: readonly MemberReport[]): Record<string, number> =>
     ]),
   )
 
-async function next(child: ChildProcess): Promise<Answer> {
+/** Resolves with the next message of a process, and rejects if it exits first. */
+export async function next<Message = Answer>(child: ChildProcess): Promise<Message> {
   const ended = new AbortController()
   const gone = once(child, 'exit', { signal: ended.signal }).then(([code]): never => {
     throw new Error(`a process of the crowd ended with ${code}`)
   })
   try {
-    const [answer] = (await Promise.race([once(child, 'message', { signal: ended.signal }), gone])) as [Answer]
+    const [answer] = (await Promise.race([once(child, 'message', { signal: ended.signal }), gone])) as [Message]
     return answer
   } finally {
     gone.catch(() => {})

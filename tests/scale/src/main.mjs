@@ -3,6 +3,8 @@
 //   npm run scale -- crowd [--nodes 100] [--processes 4] [--minutes 5]
 //   npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minutes 5]
 //   npm run scale -- doctor [--nodes 100]
+//   npm run scale -- sizing [--nodes N] [--write]
+//   npm run scale -- forming [--nodes 100] [--processes 4] [--write]
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +19,9 @@ if (process.argv[2] === 'doctor') {
 
 const folder = join(import.meta.dirname, '..', '.build', String(process.pid))
 await build({
-  entryPoints: ['main.ts', 'member-process.ts'].map((name) => join(import.meta.dirname, name)),
+  entryPoints: ['main.ts', 'member-process.ts', 'sizing-process.ts', 'forming-process.ts', 'current.ts'].map((name) =>
+    join(import.meta.dirname, name),
+  ),
   bundle: true,
   platform: 'node',
   format: 'esm',
