@@ -41,6 +41,7 @@ const summaries: Readonly<Record<string, string>> = {
   'store-propagation': 'how soon a value of one writer is in every store, with Mimir’s defaults',
   epidemics: 'the kernel of the epidemic (Demers, tables 1 to 3)',
   'address-change': 'how soon a member is known that is back at another address',
+  'broken-zones': 'false deaths while two zones have no link, beside memberlist itself (needs Go)',
   all: 'every experiment, one after the other; --smoke for the small sizes',
 }
 

@@ -1,6 +1,7 @@
 /** Runs every experiment in sequence. */
 
 import { run as addressChange } from '../address-change/command.ts'
+import { run as brokenZones } from '../broken-zones/command.ts'
 import { run as crashDetection } from '../crash-detection/command.ts'
 import { run as epidemics } from '../epidemics/command.ts'
 import { run as falsePositives } from '../false-positives/command.ts'
@@ -25,6 +26,7 @@ const experiments = {
   'partition-recovery': partitionRecovery,
   'store-propagation': storePropagation,
   'address-change': addressChange,
+  'broken-zones': brokenZones,
 }
 
 /** `npm run simulate -- all [--smoke]`. Returns 0 if all experiments pass, otherwise the worst exit status. */

@@ -12,6 +12,7 @@ export const subjects: ReadonlyMap<string, string> = new Map([
   ['e14', 'store-propagation'],
   ['e21', 'epidemics'],
   ['e23', 'address-change'],
+  ['e24', 'broken-zones'],
 ])
 
 /** Resolves the number of an experiment, and returns any other name unchanged. */

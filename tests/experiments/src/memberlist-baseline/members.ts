@@ -46,11 +46,16 @@ export function run({ members, program, ...options }: MembersRun): Accusations {
     ...{ size: SIZE, count, durationMs, pauseMs, readingMs: READING_MS, multiplier, maxTimeoutMultiplier },
     ...configurations[profile],
   }
-  const result = execFileSync(join(checkout(), 'tests', 'interop', 'bin', program), ['-test.run', '^TestInterval$'], {
+  return { ...runMemberlist<Omit<Accusations, 'trace'>>(program, 'TestInterval', settings), trace: '' }
+}
+
+/** Runs one entry point of the memberlist program, and returns its output. */
+export function runMemberlist<Result>(program: string, test: string, settings: object): Result {
+  const result = execFileSync(join(checkout(), 'tests', 'interop', 'bin', program), ['-test.run', `^${test}$`], {
     input: JSON.stringify(settings),
     encoding: 'utf8',
     // Limits each run to one core, because several run in parallel.
     env: { ...process.env, GOMAXPROCS: '1' },
   })
-  return { ...(JSON.parse(result) as Omit<Accusations, 'trace'>), trace: '' }
+  return JSON.parse(result) as Result
 }

@@ -53,22 +53,7 @@ func TestInterval(t *testing.T) {
 	}
 	synctest.Test(t, func(*testing.T) {
 		n := newStallingNetwork(s)
-		for i, port := range n.ports {
-			time.Sleep(time.Duration(rand.Int63n(int64(time.Second)))) // loops of real processes are not in step
-			list, err := newMemberlist(intervalConfig(s, port))
-			intervalMust(err)
-			port.list = list
-			intervalMust(list.setAlive())
-			list.schedule()
-			if i > 0 {
-				_, err := list.Join([]string{n.ports[0].address()})
-				intervalMust(err)
-			}
-		}
-		for !n.isFormed() {
-			time.Sleep(intervalQuiet)
-		}
-		time.Sleep(intervalQuiet)
+		n.form(func(port *stallingPort) *Config { return intervalConfig(s, port) })
 		began := n.begin()
 		period := n.duration + n.pause
 		periods := math.Ceil(math.Max(0, float64(intervalLength-n.duration)) / float64(period))
@@ -78,6 +63,26 @@ func TestInterval(t *testing.T) {
 		intervalMust(json.NewEncoder(os.Stdout).Encode(result))
 		os.Exit(0) // Faster than to wind down thousands of goroutines.
 	})
+}
+
+// form starts a member on each port, and returns when the cluster is complete and quiet.
+func (n *stallingNetwork) form(config func(*stallingPort) *Config) {
+	for i, port := range n.ports {
+		time.Sleep(time.Duration(rand.Int63n(int64(time.Second)))) // loops of real processes are not in step
+		list, err := newMemberlist(config(port))
+		intervalMust(err)
+		port.list = list
+		intervalMust(list.setAlive())
+		list.schedule()
+		if i > 0 {
+			_, err := list.Join([]string{n.ports[0].address()})
+			intervalMust(err)
+		}
+	}
+	for !n.isFormed() {
+		time.Sleep(intervalQuiet)
+	}
+	time.Sleep(intervalQuiet)
 }
 
 func intervalConfig(s intervalSettings, port *stallingPort) *Config {
