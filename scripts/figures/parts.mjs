@@ -47,6 +47,7 @@ export const parts = [
   experiment('address-change', { isQuoted: true }),
   experiment('gossip-spread', { isQuoted: true }),
   experiment('crash-detection', { isQuoted: true }),
+  experiment('broken-zones', { isQuoted: true }),
   experiment('false-positives', { isQuoted: true, missesBands: true }),
   experiment('epidemics'),
   experiment('store-propagation'),

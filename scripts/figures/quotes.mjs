@@ -55,6 +55,7 @@ const besideGo = (...row) => [speed('hearsay', ...row), speed('Go', ...row)]
 /** @param {(policy: string) => string} figureOf */
 const secondsByPolicy = (figureOf) => ['faithful', 'improved'].map((policy) => `${figureOf(policy)} s`)
 
+const zoneDeaths = source('experiments/broken-zones', 'False deaths')
 const falsePositives = source('experiments/false-positives', 'False positives with the default settings')
 
 /** @param {string} variant */
@@ -71,9 +72,9 @@ function recovery(variant) {
 export const quotes = {
   'README.md': {
     'A ring change reaches the last of 24 processes, median': registrations('median to the last member', 'dskit '),
-    'Healthy members declared dead while 16 of 128 stall repeatedly, in 48 runs (simulated)': [
-      falsePositives('FP', 'improved'),
-      `memberlist stand-in ${falsePositives('FP', 'faithful')}`,
+    'False deaths when two zones of 30 lose their link and one member reaches both, summed over all members and 10 runs (simulated)': [
+      zoneDeaths('hearsay', '30/30/1'),
+      `memberlist ${zoneDeaths('memberlist', '30/30/1')}`,
     ],
     'A stream of one-way messages, 120-byte objects': messages('objects, one way', 'NATS'),
     'Memory per process': registrations('RSS per process', 'dskit '),
