@@ -1115,6 +1115,9 @@ importers:
       '@hearsay/serf':
         specifier: workspace:^
         version: link:../../packages/serf
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport

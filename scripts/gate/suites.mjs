@@ -102,6 +102,11 @@ const nightly = [
       run: 'npm run test:load -- .server.',
       node,
     })),
+    {
+      name: 'zones without a link',
+      run: 'HEARSAY_TEST_RUNS=full npm run interop -- --root chaos .nightly.',
+      shown: 20,
+    },
     bench('failover beside memberlist', '--failover --quick'),
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },

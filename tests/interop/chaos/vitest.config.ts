@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared } from '../../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../../vitest.shared.ts'
 
 // The chaos suite is a separate command, because it needs root and exclusive use of the machine.
 export default defineConfig({
@@ -8,6 +8,7 @@ export default defineConfig({
     ...nativeSources,
     name: 'chaos',
     include: ['*.test.ts'],
+    exclude: usual.exclude,
     fileParallelism: false,
     globalSetup: ['../src/chaos/prepare.ts'],
     // Courses run in parallel, and a test waits until its scenario has run.

@@ -12,6 +12,9 @@ export const ourMember = (): Promise<string> => built('our-member')
 /** Builds the member program with a store, and returns its path. */
 export const ourKvMember = (): Promise<string> => built('kv/our-kv-member')
 
+/** Builds the program of a zone with sharded state, and returns its path. */
+export const ourZone = (): Promise<string> => built('our-zone')
+
 async function built(source: string): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: [join(import.meta.dirname, `${source}.ts`)],
