@@ -1,5 +1,5 @@
 // A probe tries every route before it accuses a member. One state machine runs on virtual time, and the test answers
-// for 20 peers, of which only n2 can reach n3 and n4.
+// for 40 peers, of which only n2 can reach n3 and n4.
 import type { IndirectPing, PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
@@ -7,7 +7,7 @@ import { faithful } from '../src/contract/policy.ts'
 import { Bench, type BenchOptions, endpoint, ip, packets, probing, streams, types } from './harness.ts'
 
 const HEARSAY = 200_000_000
-const hosts = Array.from({ length: 20 }, (_, index) => index + 2)
+const hosts = Array.from({ length: 40 }, (_, index) => index + 2)
 const ROUND_MS = 1000 * (hosts.length + 1)
 
 class Zones extends Bench {
@@ -117,11 +117,14 @@ describe('a search for a relay', () => {
     expect(searchedFor(create())).toEqual([])
   })
 
-  it('is not repeated for 15 s after the target has answered one itself', () => {
+  it('is not repeated for 15 s after a second target has answered one itself', () => {
     const zones = Object.assign(new Zones(), { far: hosts.map((host) => `n${host}`), bridge: undefined })
-    zones.run(ROUND_MS, () => zones.searched.length > 0)
-    const { node, seqNo } = zones.requests[0]!
-    zones.hear(zones.machine.member(node)!.address, { type: 'ack', seqNo, payload: null })
+    for (let count = 0; count < 2; count++) {
+      zones.run(3000, () => zones.searched.length > 0)
+      expect(zones.searched).not.toEqual([])
+      const { node, seqNo } = zones.requests[0]!
+      zones.hear(zones.machine.member(node)!.address, { type: 'ack', seqNo, payload: null })
+    }
     zones.run(14_900)
     expect(zones.searched).toEqual([])
     zones.run(3000)
@@ -141,9 +144,9 @@ describe('a search for a relay', () => {
 })
 
 describe('a member that is asked in a search', () => {
-  function relay() {
+  function relay(members = hosts) {
     const bench = new Bench()
-    for (const host of [2, 3]) bench.known(host, 'alive', 1)
+    for (const host of members) bench.known(host, 'alive', 1)
     /** Returns the ping that the request causes, if any. */
     const ask = (from = 2, to = 3, changes: Partial<IndirectPing> = {}) => {
       const source = { sourceAddress: ip(from), sourcePort: 7946, sourceNode: `n${from}` }
@@ -157,6 +160,12 @@ describe('a member that is asked in a search', () => {
   it('pings a target that has answered it again', () => {
     const { bench, ask, first } = relay()
     bench.hear(endpoint(3), { type: 'ack', seqNo: first.seqNo, payload: null })
+    bench.runTo(1000)
+    expect(ask()).toBeDefined()
+  })
+
+  it('pings a target that has not answered again if the cluster is small', () => {
+    const { bench, ask } = relay([2, 3])
     bench.runTo(1000)
     expect(ask()).toBeDefined()
   })
