@@ -196,6 +196,7 @@ class Contacts {
   readonly skipped = new Set<string>()
   readonly #host: JoiningHost
   readonly #signal: AbortSignal | undefined
+  readonly #startedAtMs: number | undefined
   readonly #made = new Map<string, Promise<void>>()
   readonly #waiting: (() => void)[] = []
   #running = 0
@@ -205,6 +206,7 @@ class Contacts {
   constructor(host: JoiningHost, signal: AbortSignal | undefined) {
     this.#host = host
     this.#signal = signal
+    this.#startedAtMs = host.silent?.timers.now()
   }
 
   /** Contacts an address and resolves when it has an outcome, or immediately if it is deferred to a later batch. */
@@ -234,7 +236,7 @@ class Contacts {
    */
   async reachOldest(): Promise<void> {
     const startOf = (address: string): number => this.#host.known?.startedAtMs(address) ?? UNKNOWN_START
-    // The batches grow, so that a zone of unreachable members does not cost a timeout for each.
+    // The batches grow and share the join's grace period, so that an unreachable zone costs only one timeout.
     for (let count = 1; !this.#signal?.aborted; count *= JOIN_CONCURRENCY) {
       const reached = [...this.outcomes.values()].flatMap(({ ok, address }) => (ok ? startOf(address) : []))
       const oldestMs = count === 1 ? UNKNOWN_START : Math.min(...reached)
@@ -243,7 +245,7 @@ class Contacts {
       const next = [...older.slice(0, count), ...unknown.slice(0, reached.includes(UNKNOWN_START) ? 0 : count)]
       if (next.length === 0) return
       for (const address of next) this.skipped.delete(address)
-      await Promise.all(next.map((address) => this.#contact(address, false)))
+      await Promise.all(next.map((address) => this.#contact(address, false, this.#startedAtMs)))
     }
   }
 
@@ -259,7 +261,7 @@ class Contacts {
     return true
   }
 
-  async #contact(address: string, isOptional: boolean): Promise<void> {
+  async #contact(address: string, isOptional: boolean, graceFromMs?: number): Promise<void> {
     if (this.#running === JOIN_CONCURRENCY) await new Promise<void>((free) => this.#waiting.push(free))
     else this.#running++
     let holdsSlot = true
@@ -275,7 +277,7 @@ class Contacts {
       if (this.#signal?.aborted || (isOptional && this.#skipIfKnown(address))) return
       const { silent } = this.#host
       const contact = this.#host.contact(address)
-      const skipped = silent && this.#skipIfSilent(address, silent, freeSlot, ended.signal)
+      const skipped = silent && this.#skipIfSilent(address, silent, freeSlot, ended.signal, graceFromMs)
       this.outcomes.set(address, await (skipped ? Promise.race([contact, skipped]) : contact))
     } catch (error) {
       const isCancelled = error instanceof MemberlistError && error.code === 'ABORTED'
@@ -294,8 +296,9 @@ class Contacts {
     { timers, isDialling, areEnough }: SilentAddresses,
     freeSlot: () => void,
     ended: AbortSignal,
+    graceFromMs: number = timers.now(),
   ): Promise<SeedOutcome> {
-    const untilMs = timers.now() + DIAL_GRACE_MS
+    const untilMs = graceFromMs + DIAL_GRACE_MS
     while (!ended.aborted) {
       await pause(timers, DIAL_HEAD_START_MS, ended)
       if (!isDialling(address)) continue

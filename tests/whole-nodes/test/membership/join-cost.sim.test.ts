@@ -136,3 +136,14 @@ it('a deploy of 20 delivers the first messages in both directions, without a gap
   await cluster.wait(15_000)
   expect([...gaps, ...heard.flat(), ...all.flatMap(({ warnings }) => warnings)]).toEqual([])
 })
+
+it('a start waits only once for a zone of unreachable older members', async () => {
+  const cluster = new Cluster()
+  const old = await group(cluster, 'a', 12)
+  const young: Member[] = []
+  for (const index of upTo(9)) young.push(await cluster.start(`b${index}`, old[0]))
+  for (const address of addressesOf(old)) cluster.network.cut(cluster.hosts.named('new').address, address, 'both')
+  // One grace period of 1.5 s, and 250 ms for each further batch.
+  const joiner = await cluster.finish(cluster.spawn('new', undefined, dnsSeed(cluster, [...young, ...old])), 2500)
+  expect(lacking([joiner], 'a')).toEqual([])
+})
