@@ -14,6 +14,7 @@ class Zones extends Bench {
   far = ['n3', 'n4']
   bridge: string | undefined = endpoint(2)
   streamsWork = false
+  readonly exchanges: string[] = []
   readonly requests: (IndirectPing & { to: string })[] = []
 
   constructor(options: BenchOptions = {}, goHosts: number[] = []) {
@@ -33,8 +34,9 @@ class Zones extends Bench {
 
   answer(effects: readonly Effect[]): void {
     for (const { to, parts } of packets(effects)) for (const { message } of parts) this.#reply(to, message)
-    for (const { exchange, message } of streams(effects))
-      if (this.streamsWork && message.type === 'ping')
+    for (const { exchange, message, to } of streams(effects))
+      if (message.type === 'push-pull') this.exchanges.push(to)
+      else if (this.streamsWork && message.type === 'ping')
         this.give({ kind: 'stream-reply', exchange, message: { type: 'ack', seqNo: message.seqNo, payload: null } })
   }
 
@@ -78,6 +80,17 @@ describe('a member that only one relay reaches', () => {
     for (const from of ['n5', 'n6', 'n7'])
       zones.hear(endpoint(5), { type: 'suspect', incarnation: HEARSAY, node: 'n3', from })
     expect(zones.run(15_000)).toEqual(['suspect n3'])
+  })
+
+  it('causes an exchange of member lists with that relay, at most every 5 s', () => {
+    const zones = new Zones({
+      policy: { catchUp: false },
+      tuning: { ...probing, pushPull: { intervalMs: 1e9, nodes: 1 } },
+    })
+    zones.far = hosts.slice(1).map((host) => `n${host}`)
+    zones.run(ROUND_MS, () => zones.searched.length > 0)
+    zones.run(14_500)
+    expect(zones.exchanges).toEqual([2, 2, 2].map(endpoint))
   })
 
   it('is not suspected by a sweep', () => {

@@ -46,6 +46,7 @@ interface Sweep {
   readonly suspectsSilent: boolean
   phase: 'direct' | 'stream' | 'indirect'
   hasLagged: boolean
+  hasFoundRelay?: true
 }
 
 /**
@@ -95,16 +96,14 @@ export class ProbeSweeps {
     if (this.#context.suspicions.restoreShortened(now)) this.findCrashed(now)
   }
 
-  /**
-   * Handles an ack. Returns true if it belongs to the sweep. A target that answers only through a relay shows that
-   * links have failed rather than members, so the others are left to the regular failure detector.
-   */
-  acked(seqNo: number, from: string): boolean {
-    const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo)
-    if (!target) return false
-    const isRelayed = target.relays.length > 0 && target.outcome !== 'answered' && from !== target.endpoint
+  /** Handles an ack. Returns true if it belongs to the sweep. */
+  acked(seqNo: number, from: string, now: number): boolean {
+    const sweep = this.#sweep
+    const target = sweep?.targets.find((each) => each.seqNo === seqNo)
+    if (!sweep || !target) return false
+    const isRelayed = sweep.phase === 'indirect' && target.outcome !== 'answered' && from !== target.endpoint
     target.outcome = 'answered'
-    if (isRelayed && this.#context.policy.relaySearch) this.stop()
+    if (isRelayed && !sweep.hasFoundRelay) this.#retryThrough(this.#context.table.findEndpoint(from), sweep, now)
     return true
   }
 
@@ -137,7 +136,7 @@ export class ProbeSweeps {
     const sweep = this.#sweep
     if (!sweep) return
     const { timeoutMs, intervalMs } = this.#context.tuning.probe
-    const missing = sweep.targets.filter((target) => target.outcome !== 'answered' && this.#peerOf(target) !== NO_PEER)
+    const missing = this.#missingOf(sweep)
     if (missing.length === 0 || sweep.phase === 'indirect') {
       this.stop()
       if (!sweep.hasLagged && !this.#localMember.hasLeft) this.#judge(sweep, missing, now)
@@ -231,6 +230,20 @@ export class ProbeSweeps {
         const isAsked = missing[index]!.relays.includes(table.name(relay))
         if (!isAsked) out.send(table.endpoint(relay), [requests[index]!], 'probe')
       }
+  }
+
+  /** Asks a relay that has reached one missing member to ping the others, which may be beyond the same broken link. */
+  #retryThrough(relay: PeerIndex, sweep: Sweep, now: number): void {
+    const { table, out } = this.#context
+    if (relay === NO_PEER || !this.#routes.isCandidate(relay)) return
+    sweep.hasFoundRelay = true
+    this.#routes.remember(relay, now)
+    for (const target of this.#missingOf(sweep))
+      out.send(table.endpoint(relay), [indirectPing(this.#context, this.#peerOf(target), target.seqNo)], 'probe')
+  }
+
+  #missingOf({ targets }: Sweep): Target[] {
+    return targets.filter((target) => target.outcome !== 'answered' && this.#peerOf(target) !== NO_PEER)
   }
 
   #judge({ targets, startedAtMs, suspectsSilent }: Sweep, missing: readonly Target[], now: number): void {

@@ -142,7 +142,7 @@ export class FailureDetector {
   }
 
   /** Handles an ack. Returns true if it acknowledges the current probe, directly or through a relay. */
-  acked(seqNo: number, payload: Bytes, now: number): boolean {
+  acked(seqNo: number, payload: Bytes, from: string, now: number): boolean {
     const probe = this.#probe
     if (!probe || probe.seqNo !== seqNo) return false
     const { table, out } = this.#context
@@ -150,6 +150,7 @@ export class FailureDetector {
     if (target >= 0) this.#changes.answered(target)
     if (probe.phase === 'direct') this.#withoutPackets.delete(probe.index)
     else this.#withoutPackets.add(probe.index)
+    if (probe.phase === 'indirect') this.#routes.relayed(target, from, now)
     // A late ack shows how long this process was busy, not the round-trip time.
     if (target >= 0 && probe.phase === 'direct' && now <= probe.directUntilMs) {
       const rttMs = now - probe.startedAtMs

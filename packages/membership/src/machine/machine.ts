@@ -89,7 +89,7 @@ export class Machine {
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
       mayJoin: hooks?.alive,
     })
-    this.#routes = new RelayRoutes(context)
+    this.#routes = new RelayRoutes(context, (to) => this.#pushPulls.begin({ to, membersOnly: true }))
     this.#sweeps = new ProbeSweeps(context, this.#changes, this.#localMember, this.#routes)
     this.#detector = new FailureDetector(context, this.#changes, this.#localMember, this.#sweeps, this.#routes)
     this.#suspectSeqNo = context.nextSeqNo()
@@ -488,9 +488,9 @@ export class Machine {
       case 'ack':
         this.#routes.acked(message.seqNo, from, now)
         if (
-          !this.#detector.acked(message.seqNo, message.payload, now) &&
+          !this.#detector.acked(message.seqNo, message.payload, from, now) &&
           !this.#relays.acked(message.seqNo) &&
-          !this.#sweeps.acked(message.seqNo, from) &&
+          !this.#sweeps.acked(message.seqNo, from, now) &&
           !this.#changes.keepAddress(message.seqNo) &&
           !this.#previousAddress.acked(message.seqNo) &&
           !this.#successions.acked(message.seqNo, now) &&
