@@ -46,9 +46,17 @@ export function report(section: string, results: string, write: boolean): void {
   const text = `${results}\n\nMeasured on ${cpus().length} × ${cpus()[0]?.model}, with Node.js ${process.versions.node}.\n`
   process.stdout.write(`${text}\n`)
   if (!write) return
-  const sections = readFileSync(PAGE, 'utf8').split(/\n(?=## )/)
+  const sections = readSections()
   const index = sections.findIndex((each) => each.startsWith(`## ${section}\n`))
   if (index < 0) throw new Error(`${PAGE} has no section "${section}"`)
   sections[index] = `${sections[index]!.split('\n|')[0]}\n${text}`
   writeFileSync(PAGE, sections.join('\n'))
 }
+
+/** Returns the cells of a section's table, without its headings. */
+export function recordedRows(section: string): string[][] {
+  const text = readSections().find((each) => each.startsWith(`## ${section}\n`))
+  return (text?.match(/(?<=^\|).*(?=\|$)/gm) ?? []).slice(2).map((row) => row.split('|').map((cell) => cell.trim()))
+}
+
+const readSections = (): string[] => readFileSync(PAGE, 'utf8').split(/\n(?=## )/)

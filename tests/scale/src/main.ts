@@ -6,7 +6,7 @@ import { Crowd, type Outcome } from './crowd.ts'
 import { startDaemon } from './daemon.ts'
 import { forming } from './forming.ts'
 import { writeCrowdTable } from './page.ts'
-import { sizing } from './sizing.ts'
+import { coldStart, sizing } from './sizing.ts'
 import { type Visits, visit } from './visitors.ts'
 import { type Day, week } from './week.ts'
 
@@ -21,7 +21,10 @@ npm run scale -- doctor [--nodes 100]
   Times hearsay doctor among so many dskit processes. Status 0 if each run takes less than 5 s and finds nothing.
 
 npm run scale -- sizing [--nodes N] [--write]
-  The cost of 30, 100 and 300 default nodes on virtual time, and a cold start of 100 beside an earlier release.
+  The cost of 30, 100 and 300 default nodes on virtual time.
+
+npm run scale -- cold-start [--nodes 100] [--write]
+  A cold start on virtual time, beside an earlier release.
 
 npm run scale -- forming [--nodes 100] [--processes 4] [--write]
   Times the cold start of real members on Linux's loopback addresses, alternating with an earlier release.
@@ -42,8 +45,8 @@ export async function main(argv: readonly string[]): Promise<number> {
   if (positionals[0] === 'crowd') return crowd(number('nodes', 100), processes, ms, values.write)
   if (positionals[0] === 'visitors')
     return visitors(number('nodes', 20), processes, ms, number('viewers', 50), number('requests', 200))
-  if (positionals[0] === 'sizing')
-    return sizing(values.nodes ? [Number(values.nodes)] : [30, 100, 300], number('nodes', 100), values.write)
+  if (positionals[0] === 'sizing') return sizing(values.nodes ? [Number(values.nodes)] : [30, 100, 300], values.write)
+  if (positionals[0] === 'cold-start') return coldStart(number('nodes', 100), values.write)
   if (positionals[0] === 'forming') return forming(number('nodes', 100), processes, values.write)
   if (positionals[0] === 'week') {
     const days = await week(hearsayd, tellDay)

@@ -42,12 +42,14 @@ let dials = 0
 let stoppedPushPulls = 0
 const emptyBytes = usedBytes()
 
-const costs = [await measure('cold start', count, START_SPREAD_MS / count, start)]
+const send = (cost: Cost) => new Promise((resolve) => process.send!(cost, resolve))
+
+await send(await measure('cold start', count, START_SPREAD_MS / count, start))
 if (!isStartOnly) {
-  costs.push(await measure('idle'))
-  costs.push(await measure('deploy', REPLACED_COUNT, REPLACE_EVERY_MS, () => start().then(stopOldest)))
+  await send(await measure('idle'))
+  await send(await measure('deploy', REPLACED_COUNT, REPLACE_EVERY_MS, () => start().then(stopOldest)))
 }
-process.send!(costs)
+process.exit()
 
 async function start(): Promise<void> {
   const ip = `10.0.${Math.floor(hostCount / 250)}.${(hostCount++ % 250) + 1}`
