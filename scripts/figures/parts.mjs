@@ -34,6 +34,7 @@ export const parts = [
   realTime('cost', 'bench --cost --write', { isQuoted: true }),
   realTime('messaging-speed', 'bench --messaging --write', { isQuoted: true }),
   realTime('many-members', 'scale crowd --write', { isQuoted: true }),
+  realTime('sizing', 'scale sizing --write', { isQuoted: true, clock: 'simulated' }),
   realTime('speed', 'bench --write', { isQuoted: true }),
   realTime('failover', 'bench --failover --write'),
   realTime('gossip-settings', 'bench --gossip --write'),

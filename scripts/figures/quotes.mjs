@@ -34,6 +34,10 @@ const besidePeers =
     const theirs = peers.map((peer) => (peerTexts[peer] ?? `${peer} %`).replace('%', cell('theirs', what, peer)))
     return [cell('hearsay', what, ...peers.slice(0, 1)), theirs.join(', ')]
   }
+
+/** @type {(column: string, phase: string) => string[]} */
+const bySize = (column, phase) => [30, 100].map((size) => source('sizing')(column, `${size} members, ${phase}`))
+
 const cost = besidePeers('cost')
 const messages = besidePeers('messaging-speed')
 
@@ -170,5 +174,11 @@ export const quotes = {
     ),
     'Replica lookup for 1,000 keys, 99 instances': besideGo('key-lookups', '1000 keys, 99 instances in 3 zones'),
     'First `import` of `@hearsay/node`': [speed('import', '@hearsay/node')],
+
+    'Sent in 15 idle seconds, kB': bySize('sent, kB', 'idle'),
+    'Sent in the 30 s of a cold start, kB': bySize('sent, kB', 'cold start'),
+    'Sent in 15 s that replace three members, kB': bySize('sent, kB', 'deploy'),
+    'Open connections': bySize('open connections', 'idle'),
+    'Heap and buffers, MB': bySize('memory, MB', 'idle'),
   },
 }
