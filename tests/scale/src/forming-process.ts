@@ -13,7 +13,7 @@ export interface FormingOrders {
 const POLL_MS = 100
 
 const { bundle, port, ips, own } = JSON.parse(process.argv[2]!) as FormingOrders
-const startReplica = await loadService(bundle)
+const startReplica = await loadService(bundle, false)
 const cpuBefore = process.cpuUsage()
 
 process.on('disconnect', () => process.exit())

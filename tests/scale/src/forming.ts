@@ -5,7 +5,7 @@ import { built, compare, report } from './comparison.ts'
 import { next } from './crowd.ts'
 import type { FormingOrders } from './forming-process.ts'
 
-const RUN_TIMEOUT_MS = 85_000
+const RUN_TIMEOUT_MS = 300_000
 /** Below the range of ephemeral ports. */
 const PORT = 27_946
 

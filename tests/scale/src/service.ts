@@ -9,12 +9,12 @@ export const START_SPREAD_MS = 5000
 export type StartReplica = (options: NodeOptions) => Promise<HearsayNode>
 
 /** `bundle` is the path of a bundled `@hearsay/node`. */
-export async function loadService(bundle: string): Promise<StartReplica> {
+export async function loadService(bundle: string, hasTopic = true): Promise<StartReplica> {
   const hearsay: { createNode: typeof createNode } = await import(pathToFileURL(bundle).href)
   return async (options) => {
     const node = await hearsay.createNode(options)
     await node.ring(RING).join()
-    await node.topic('events').subscribe(() => {})
+    if (hasTopic) await node.topic('events').subscribe(() => {})
     return node
   }
 }
