@@ -30,9 +30,11 @@ const handlers = {
 }
 
 /** Like a WebSocket, an upgraded connection is out of reach of `closeAllConnections()`. */
-const holdUpgraded = `server.on('upgrade', () => {})
+const holdUpgraded = (server) => `${server}.on('upgrade', () => {})
 const { request } = await import('node:http')
-request({ host: '127.0.0.1', port: process.env.PORT, headers: { connection: 'upgrade', upgrade: 'test' } }).end()`
+request({ host: '127.0.0.1', port: process.env.PORT, headers: { connection: 'upgrade', upgrade: 'test' } })
+  .on('error', () => {})
+  .end()`
 
 /** A plugin that fails the process if it is closed while the node could still save. */
 const databasePlugin = `app.register(async (scope) => scope.addHook('onClose', async () => {
@@ -103,7 +105,8 @@ const compilerOptions = {
 export async function checkFrameworks(folder) {
   await check('the NestJS application compiles', () => {
     writeFiles(folder, {
-      ...samples('cluster.module.ts', 'main.ts', 'jest.config.js'),
+      ...samples('cluster.module.ts', 'jest.config.js'),
+      'main.ts': replaced(sample('main.ts'), '}\nvoid', `${holdUpgraded('app.getHttpServer()')}\n}\nvoid`),
       'app.module.ts': appModule,
       'app.spec.ts': spec,
       'tsconfig.json': JSON.stringify({ compilerOptions, files: ['main.ts'] }),
@@ -134,8 +137,10 @@ export async function checkFrameworks(folder) {
 function writeWithRoutes(folder, name) {
   const file = `${name.toLowerCase()}.mjs`
   const routes = withVisits(`app.post('/:route/:key', ${handlers[name]})`)
-  const [plugin, ending] = name === 'Fastify' ? [databasePlugin, ''] : ['', holdUpgraded]
-  writeFiles(folder, { [file]: replaced(sample(file), '// Add your routes here.', `${routes}\n${plugin}`) + ending })
+  const [plugin, server] = name === 'Fastify' ? [databasePlugin, 'app.server'] : ['', 'server']
+  writeFiles(folder, {
+    [file]: replaced(sample(file), '// Add your routes here.', `${routes}\n${plugin}`) + holdUpgraded(server),
+  })
   return file
 }
 
