@@ -36,6 +36,7 @@ export interface Environment {
   readonly replication: NodeOptions['replication']
   /** The processes that have started, and have not been told to stop. */
   serving(): readonly Application[]
+  starting(): readonly Application[]
   isOnlySeed(host: Host): boolean
   /** Whether all other seeds of a starting process drop packets, so that it waits for `joinTimeoutMs`. */
   hasOnlyStaleSeeds(): boolean
@@ -254,7 +255,10 @@ export class Application {
   /** Every node that is serving at the time of the call, and still is a moment after it, must have the message. */
   async #sendToAll(what: string, id: string, sent: Promise<unknown>): Promise<void> {
     const { ledger, serving } = this.#environment
-    const skipped = serving().find((each) => each.#isOnlySeed && !this.knows(each))
+    // A notice gives the age of a skipped message, so the network delay can move it past the end of the seed's start.
+    const skipped =
+      this.#environment.starting().find(({ host }) => this.#environment.isOnlySeed(host)) ??
+      serving().find((each) => each.#isOnlySeed && !this.knows(each))
     if (skipped) skipped.#skippedBy.add(this.node.name)
     const receivers = serving().filter((each) => each.wholeNode && each !== this && each !== skipped)
     await this.#timed('call', what, sent)

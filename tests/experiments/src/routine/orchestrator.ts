@@ -41,6 +41,8 @@ export class Orchestrator implements Environment {
 
   readonly serving = (): Application[] => this.#applications.filter(({ state }) => state === 'serving')
 
+  readonly starting = (): Application[] => this.#applications.filter(({ state }) => state === 'starting')
+
   readonly isTrue = (code: string, { seed, reason, forgotten }: Readonly<Record<string, unknown>>): boolean => {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed().some(({ node }) => node.name === forgotten)
     if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined

@@ -208,6 +208,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'a failed save was forgotten before its late commit',
   },
   { command: 'zones --seed SEED', seeds: [7], reason: 'a search for a relay began too late for a slow link' },
+  {
+    command: 'routine --seed SEED',
+    seeds: [738],
+    reason: 'invariant: no-gap ignored a send during the start of the only seed',
+  },
   { command: 'routine --seed SEED', seeds: [151], reason: 'a last join soon after the first one sent no store' },
   { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
   {
