@@ -28,7 +28,7 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     change: condition(false),
     invariants: ['no-death-after-recovery'],
     scenario: 'recovery',
-    seed: 1680,
+    seed: 1,
   },
   {
     name: 'own connection counted as a join',

@@ -40,7 +40,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'hand-over-on-leave',
     change: code('undefined'),
     invariants: ['nothing-lost', 'no-warning'],
-    seed: 7,
+    seed: 1,
   },
   {
     name: 'dead sender awaited',

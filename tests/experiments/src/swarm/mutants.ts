@@ -8,7 +8,7 @@ export const membershipMutants: readonly Mutant[] = [
     at: 'remember-evidence',
     change: condition(false),
     invariants: ['evidence-order'],
-    seed: 56,
+    seed: 44,
   },
   {
     name: 'old verdict buries',
@@ -88,7 +88,7 @@ export const membershipMutants: readonly Mutant[] = [
     at: 'probe-window',
     change: argument(0),
     invariants: ['probe-verdict'],
-    seed: 5,
+    seed: 1,
   },
   {
     name: 'relayed acks ignored',
