@@ -36,7 +36,7 @@ const besidePeers =
   }
 
 /** @type {(column: string, phase: string) => string[]} */
-const bySize = (column, phase) => [30, 100].map((size) => source('sizing')(column, `${size} members, ${phase}`))
+const bySize = (column, phase) => [30, 100, 300].map((size) => source('sizing')(column, `${size} members, ${phase}`))
 
 const cost = besidePeers('cost')
 const messages = besidePeers('messaging-speed')
