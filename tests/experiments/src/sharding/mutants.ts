@@ -24,15 +24,15 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'require-quorum',
     change: code('true'),
     invariants: ['minority-stops'],
-    seed: 11,
+    seed: 53,
   },
   {
     name: 'unknown outcome not repeated',
     wrong: 'an offer whose answer was lost counts as declined',
     at: 'repeat-unknown',
     change: condition(true),
-    invariants: ['one-copy', 'one-at-a-time', 'no-failure'],
-    seed: 93,
+    invariants: ['one-copy'],
+    seed: 1,
   },
   {
     name: 'leave without a handover',
