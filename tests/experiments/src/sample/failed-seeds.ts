@@ -213,6 +213,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [738],
     reason: 'invariant: no-gap ignored a send during the start of the only seed',
   },
+  { command: 'zones --seed SEED', seeds: [151], reason: 'a search ignored the relays to other members of the zone' },
   { command: 'routine --seed SEED', seeds: [151], reason: 'a last join soon after the first one sent no store' },
   { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
   {

@@ -53,6 +53,11 @@ export class BrokenLinks {
     return this.#links.get(member)?.lastRelay
   }
 
+  /** The relays that last reached any member. */
+  relays(): ReadonlySet<string | undefined> {
+    return new Set(Array.from(this.#links.values(), ({ lastRelay }) => lastRelay))
+  }
+
   isBlackHole(member: string): boolean {
     return this.#links.get(member)?.isBlackHole ?? false
   }

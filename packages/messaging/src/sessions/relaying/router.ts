@@ -331,9 +331,12 @@ export class Router {
   #candidates(target: string, skipCount: number): string[] {
     const { host, isConnected } = this.#options
     const lastRelay = this.#links.lastRelay(target)
+    // Links usually break between whole zones, so a relay to one member probably reaches the next.
+    const working = this.#links.relays()
     const rank = (name: string): number => {
-      if (this.#targets.has(name) || this.#links.lastRelay(name) !== undefined) return 3
-      return name === lastRelay ? 0 : isConnected(name) ? 1 : 2
+      if (this.#targets.has(name) || this.#links.lastRelay(name) !== undefined) return 4
+      if (working.has(name)) return name === lastRelay ? 0 : 1
+      return isConnected(name) ? 2 : 3
     }
     // Each pair of members has its own pseudorandom order, which spreads the load. Name order would also keep the
     // members of one host or zone together, and they usually fail together.
