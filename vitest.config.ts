@@ -25,15 +25,15 @@ const otherSuites = ['{docs,examples}/**', 'tests/!(whole-nodes)/**']
 /**
  * Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values.
  */
-function propertySeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
+function runSeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
   if (setting === 'random') return String(randomInt(2 ** 31))
   if (!/^-?\d+$/.test(setting)) throw new Error(`HEARSAY_TEST_SEED must be an integer or "random", not "${setting}"`)
   return setting
 }
 
 // Workers inherit the variable.
-process.env.HEARSAY_TEST_SEED = propertySeed()
-console.error(`Property tests use HEARSAY_TEST_SEED=${process.env.HEARSAY_TEST_SEED}`)
+process.env.HEARSAY_TEST_SEED = runSeed()
+console.error(`Property tests and simulated clusters use HEARSAY_TEST_SEED=${process.env.HEARSAY_TEST_SEED}`)
 
 /** Workers that run many files start with a large heap, which saves the collections that would grow it. */
 const largeHeap = [...nativeSources.execArgv, '--min-semi-space-size=32', '--initial-old-space-size=512']
@@ -60,7 +60,7 @@ function project(
       name,
       setupFiles: [
         ...nativeSources.setupFiles,
-        inRoot('scripts/vitest/seed-properties.mjs'),
+        inRoot('scripts/vitest/seed-tests.mjs'),
         inRoot('scripts/vitest/compare-bytes.mjs'),
       ],
       // Concurrent tests mostly wait for timers.

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { lan, local, wan } from '@hearsay/membership'
 import { Cluster } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
+import { varied } from '../../tests/kit/simulation/seeds.ts'
 
 const page = readFileSync(join(import.meta.dirname, '..', 'members.md'), 'utf8')
 const option = /^```js\nconst tuning = (.*)$/m.exec(page)![1]!
@@ -21,7 +22,7 @@ it.each(Object.entries(crashes))(
     for (const [column, tuning] of tunings.entries()) {
       const [least, most] = row[column]!.match(/[\d.]+/g)!.map((seconds) => 1000 * Number(seconds)) as [number, number]
       for (let seed = 0; seed < count; seed++) {
-        const cluster = new Cluster({ seed, tuning })
+        const cluster = new Cluster({ seed: varied(seed), tuning })
         cluster.form(Number(size))
         const [witness, victim] = cluster.nodes as [(typeof cluster.nodes)[0], (typeof cluster.nodes)[0]]
         const { world } = cluster

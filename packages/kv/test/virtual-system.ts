@@ -1,3 +1,4 @@
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import type { KvSystem } from '../src/contract/system.ts'
 import { asUnixMs } from '../src/contract/system.ts'
 import { START } from './machine-peer.ts'
@@ -15,9 +16,9 @@ export class VirtualSystem implements KvSystem {
   /** Time added by each clock read, so that time slices end. */
   costPerClockReadMs = 0
 
-  #state = 1
+  #state = varied()
 
-  /** A linear congruential generator with a fixed seed, so that every run picks the same peers. */
+  /** A linear congruential generator with a seed, so that a replay picks the same peers. */
   readonly random = (): number => {
     this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0
     return this.#state / 2 ** 32

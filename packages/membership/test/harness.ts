@@ -11,6 +11,7 @@ import {
   type StreamMessage,
   type Versions,
 } from '@hearsay/wire'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import type { Effect, Input, Outcome } from '../src/contract/inputs-effects.ts'
 import type { MemberEvent, MemberStatus, PeerRecord } from '../src/contract/members.ts'
 import { lan, type Tuning } from '../src/contract/tuning.ts'
@@ -76,7 +77,7 @@ export function makeMachine({
     tuning: quiet,
     packet: { budgetBytes: 1400, overheadBytes: () => 0 },
     initialIncarnation: 1,
-    random: seeded(seed),
+    random: seeded(varied(seed)),
     localState: () => new Uint8Array(0),
     ...rest,
   })

@@ -18,7 +18,7 @@ class Zones extends Bench {
   readonly requests: (IndirectPing & { to: string })[] = []
 
   constructor(options: BenchOptions = {}, goHosts: number[] = []) {
-    super({ tuning: probing, initialIncarnation: HEARSAY, seed: Number(process.env.HEARSAY_TEST_SEED), ...options })
+    super({ tuning: probing, initialIncarnation: HEARSAY, ...options })
     for (const host of hosts) this.known(host, 'alive', goHosts.includes(host) ? 1 : HEARSAY)
   }
 

@@ -1,5 +1,6 @@
 /** Runs complete `Memberlist`s on the simulator's virtual time. */
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 // By path, because a dependency on the simulator would be a cycle.
 import { World as SimulatedWorld } from '../../simulator/src/world.ts'
 import { lan, type Tuning } from '../src/contract/tuning.ts'
@@ -18,11 +19,19 @@ export const brisk: Tuning = {
 
 export class World extends SimulatedWorld {
   override network(options: MemoryNetworkOptions = {}): MemoryNetwork {
-    return memoryNetwork({ schedule: (delayMs, run) => this.schedule(delayMs, run), ...options })
+    return memoryNetwork({
+      random: seededRandom(varied()),
+      schedule: (delayMs, run) => this.schedule(delayMs, run),
+      ...options,
+    })
   }
 
   override system(seed: string | number = 1): NodeSystem {
-    return { ...super.system(seed), random: seededRandom(Number(seed)), afterIo: (callback) => this.post(0, callback) }
+    return {
+      ...super.system(seed),
+      random: seededRandom(varied(Number(seed))),
+      afterIo: (callback) => this.post(0, callback),
+    }
   }
 
   /** Creates a member without starting it. */

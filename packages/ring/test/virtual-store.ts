@@ -1,5 +1,6 @@
 /** A store and a clock for tests. Like the real store, it keeps tombstones but hides them from readers. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import type { RingStore } from '../src/options/ring-options.ts'
@@ -12,7 +13,7 @@ export class VirtualSystem implements RingSystem {
   /** Wall-clock milliseconds at monotonic 0; changing it sets the clock. */
   epoch = 1_000_000_000
   #timers: { at: number; run: () => void; hold: boolean }[] = []
-  #seed = 1
+  #seed = Math.abs(varied()) % 0x7fff_ffff
 
   now = (): number => this.time
   wallNow = (): UnixMs => (this.epoch + this.time) as UnixMs

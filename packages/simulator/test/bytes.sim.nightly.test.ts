@@ -1,6 +1,7 @@
 import { lan } from '@hearsay/membership'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import type { Observer } from '../src/observer.ts'
 import { eventful } from './scenario.ts'
@@ -25,7 +26,7 @@ describe('encoding messages as bytes', () => {
     const envelope = { label: 'blue', compression: 'none' as const }
     const partCounts = new Set<number>()
     const observer: Observer = { packet: (_from, _to, _fate, parts) => void partCounts.add(parts.length) }
-    const cluster = new Cluster({ seed: 2, bytes: true, tuning, envelope, observers: [observer] })
+    const cluster = new Cluster({ seed: varied(2), bytes: true, tuning, envelope, observers: [observer] })
     cluster.form(8)
     for (let at = 0; at < 40; at++)
       cluster.world.schedule(at * 100, () => cluster.nodes[at % 8]!.updateMeta(Uint8Array.of(1, 2, at)))

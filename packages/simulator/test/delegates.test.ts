@@ -1,6 +1,7 @@
 // Goal: the delegates of a simulated member are called as by `Memberlist`. Method: delegates that record their calls.
 import { type Delegate, type DelegateHost, lan } from '@hearsay/membership'
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import type { SimProcess } from '../src/process.ts'
 import { brisk } from './scenario.ts'
@@ -42,7 +43,7 @@ function riding(size: number, tuning = brisk) {
     riders.push(rider)
     return [rider]
   }
-  const cluster = new Cluster({ seed: 5, tuning, delegates })
+  const cluster = new Cluster({ seed: varied(5), tuning, delegates })
   cluster.form(size)
   return { cluster, riders }
 }

@@ -1,5 +1,6 @@
 import { lan, type Tuning } from '@hearsay/membership'
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import { fixed } from '../src/links.ts'
 import type { NetworkOptions } from '../src/network.ts'
@@ -17,7 +18,12 @@ const quiet: Tuning = {
 
 function formed(size: number, network: NetworkOptions = {}) {
   const recorder = new Recorder()
-  const cluster = new Cluster({ tuning: quiet, network: { delay: fixed(1), ...network }, observers: [recorder] })
+  const cluster = new Cluster({
+    seed: varied(),
+    tuning: quiet,
+    network: { delay: fixed(1), ...network },
+    observers: [recorder],
+  })
   cluster.form(size)
   return { cluster, recorder, network: cluster.network, nodes: cluster.nodes }
 }

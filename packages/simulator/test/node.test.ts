@@ -1,6 +1,7 @@
 import { faithful, improved, lan, type Policy } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import { fixed } from '../src/links.ts'
 import type { SimNode } from '../src/node.ts'
@@ -9,7 +10,7 @@ import { brisk } from './scenario.ts'
 
 function formed(size: number, tuning = brisk, policy: Policy = improved) {
   const recorder = new Recorder()
-  const cluster = new Cluster({ tuning, policy, seed: 3, network: { delay: fixed(1) }, observers: [recorder] })
+  const cluster = new Cluster({ tuning, policy, seed: varied(3), network: { delay: fixed(1) }, observers: [recorder] })
   cluster.form(size)
   return { cluster, recorder, nodes: cluster.nodes }
 }
@@ -170,7 +171,7 @@ describe('a rolling restart', () => {
   /** Counts the members with memberlist's policy that mistake a restart at a new address for a name conflict. */
   function deceived(seed: number): number {
     const witnesses = new Set<SimNode>()
-    const cluster = new Cluster({ seed, policy: faithful })
+    const cluster = new Cluster({ seed: varied(seed), policy: faithful })
     cluster.form(60)
     const mover = cluster.add({ name: 'mover', policy: improved })
     mover.join([cluster.nodes[0]!])

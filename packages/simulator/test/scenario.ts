@@ -1,5 +1,6 @@
 /** One run that exercises every feature, for tests that compare whole runs. */
 import { lan, type Tuning } from '@hearsay/membership'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster, type ClusterOptions } from '../src/cluster.ts'
 
 /** memberlist's LAN timing divided by ten, so that more happens per virtual second. */
@@ -15,7 +16,12 @@ const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
 /** Runs twenty virtual seconds in which members join, leave, stall and crash on an unreliable network. */
 export function eventful(options: ClusterOptions = {}): Cluster {
-  const cluster = new Cluster({ tuning: brisk, network: { loss: 0.05, duplicate: 0.02, reorder: 0.02 }, ...options })
+  const cluster = new Cluster({
+    tuning: brisk,
+    network: { loss: 0.05, duplicate: 0.02, reorder: 0.02 },
+    ...options,
+    seed: varied(options.seed),
+  })
   const { world, network } = cluster
   cluster.form(24, { localState: () => text('what the application knows') })
   const at = (seconds: number, run: () => void): void => void world.schedule(seconds * 1000, run)

@@ -1,6 +1,7 @@
 import { lan } from '@hearsay/membership'
 import type { Input, Outcome } from '@hearsay/membership/internal'
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../src/cluster.ts'
 import { fixed } from '../src/links.ts'
 import type { SimNode } from '../src/node.ts'
@@ -17,7 +18,7 @@ const tuning = {
 
 function formed(size = 3) {
   const recorder = new Recorder()
-  const cluster = new Cluster({ tuning, network: { delay: fixed(1) }, observers: [recorder] })
+  const cluster = new Cluster({ seed: varied(), tuning, network: { delay: fixed(1) }, observers: [recorder] })
   cluster.form(size)
   const [a, b, c] = cluster.nodes as unknown as [SimNode, SimNode, SimNode]
   return { cluster, recorder, network: cluster.network, a, b, c }

@@ -2,6 +2,7 @@
 import { World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { Hosts } from './hosts.ts'
+import { varied } from './seeds.ts'
 import { advance, finish, runUntil } from './time.ts'
 
 export class Simulation {
@@ -11,7 +12,7 @@ export class Simulation {
 
   /** `delayMs` is the network's delay: a constant, or a function of a random number in [0, 1). */
   constructor(seed = 1, delayMs: number | ((random: number) => number) = (random) => 0.2 + random) {
-    this.world = new World({ seed })
+    this.world = new World({ seed: varied(seed) })
     const random = this.world.random('delays')
     this.hosts = new Hosts(this.world, { delayMs: typeof delayMs === 'number' ? delayMs : () => delayMs(random()) })
     this.network = this.hosts.network

@@ -4,6 +4,7 @@
 import { lan } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../../src/cluster.ts'
 import { Forecast } from '../../src/faults/forecast.ts'
 import { apply } from '../../src/faults/injection.ts'
@@ -17,7 +18,7 @@ const watched = (cluster: Cluster, forecast?: Forecast): Laws => {
   return laws
 }
 const formed = (seed = 1): Cluster => {
-  const cluster = new Cluster({ seed })
+  const cluster = new Cluster({ seed: varied(seed) })
   cluster.form(10)
   return cluster
 }
@@ -37,7 +38,7 @@ describe('invariant checkers that do not know the fault plan', () => {
   })
 
   it('accept metadata that members had before observation began', () => {
-    const cluster = new Cluster()
+    const cluster = new Cluster({ seed: varied() })
     cluster.form(3, { meta: Uint8Array.of(1) })
     const newcomer = cluster.add({ meta: Uint8Array.of(2) })
     newcomer.join([cluster.nodes[0]!])
@@ -75,7 +76,10 @@ describe('invariant checkers that do not know the fault plan', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = formed(seed)
       const laws = watched(cluster)
-      apply(randomPlan(new World({ seed }).random('plan'), { nodes: 10, fromMs: 1000, untilMs: 30_000 }), cluster)
+      apply(
+        randomPlan(new World({ seed: varied(seed) }).random('plan'), { nodes: 10, fromMs: 1000, untilMs: 30_000 }),
+        cluster,
+      )
       expect(ended(cluster, laws, 60_000), `seed ${seed}`).toEqual([])
     }
   })
@@ -83,7 +87,10 @@ describe('invariant checkers that do not know the fault plan', () => {
   it('accept behaviour caused by inputs from before observation began', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = formed(seed)
-      apply(randomPlan(new World({ seed }).random('plan'), { nodes: 10, fromMs: 1000, untilMs: 30_000 }), cluster)
+      apply(
+        randomPlan(new World({ seed: varied(seed) }).random('plan'), { nodes: 10, fromMs: 1000, untilMs: 30_000 }),
+        cluster,
+      )
       cluster.run(3000 * seed)
       expect(ended(cluster, watched(cluster), 60_000), `seed ${seed}`).toEqual([])
     }

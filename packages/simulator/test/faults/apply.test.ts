@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { varied } from '../../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../../src/cluster.ts'
 import { FaultCounts, faultLabels } from '../../src/faults/counts.ts'
 import { Acquaintances } from '../../src/faults/forecast.ts'
@@ -9,7 +10,7 @@ import type { SimNode } from '../../src/node.ts'
 const formed = (size: number, plan: FaultPlan, seed = 1) => {
   const counts = new FaultCounts()
   const acquaintances = new Acquaintances()
-  const cluster = new Cluster({ seed, observers: [counts, acquaintances] })
+  const cluster = new Cluster({ seed: varied(seed), observers: [counts, acquaintances] })
   cluster.form(size)
   const done = apply(plan, cluster)
   return { cluster, counts: counts.counts, done, acquaintances }

@@ -1,6 +1,7 @@
 // Goal: link and clock faults are layered on top of manual settings and other plans, and leave those intact when they
 // end. Method: a network with a fixed delay, so that each packet's latency shows which settings apply.
 import { beforeEach, describe, expect, it } from 'vitest'
+import { varied } from '../../../../tests/kit/simulation/seeds.ts'
 import { Cluster } from '../../src/cluster.ts'
 import { apply } from '../../src/faults/injection.ts'
 import type { Fault } from '../../src/faults/plan.ts'
@@ -12,7 +13,7 @@ describe('a link fault', () => {
   let cluster: Cluster
   let delaysMs: number[]
   beforeEach(() => {
-    cluster = new Cluster({ network: { delay: fixed(7) } })
+    cluster = new Cluster({ seed: varied(), network: { delay: fixed(7) } })
     cluster.form(3)
     delaysMs = []
     const sent = new Map<unknown, number>()

@@ -4,8 +4,6 @@ import { expect, it } from 'vitest'
 import { relayTrial } from './link-scenarios.ts'
 import { zoneScenarios } from './zone-scenarios.ts'
 
-const seed = Number(process.env.HEARSAY_TEST_SEED)
-
 it.each(zoneScenarios.map((scenario) => [scenario.name, scenario] as const))('%s', async (_, scenario) => {
-  expect(await relayTrial(scenario, seed)).toEqual([])
+  expect(await relayTrial(scenario, 1)).toEqual([])
 })

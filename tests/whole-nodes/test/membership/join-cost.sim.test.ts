@@ -3,6 +3,7 @@ import { type NodeOptions, register } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { isFull, nightlyOnly } from '../../../../vitest.runs.ts'
 import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
+import { recorded } from '../../../kit/simulation/seeds.ts'
 
 const addressesOf = (members: readonly Member[]) => members.map(({ node }) => node.address)
 const pushPullsOf = ({ node }: Member) => node.metrics().membership.pushPullsInitiated
@@ -93,10 +94,10 @@ it.each([4, 10])('a start that connects two halves of %i spreads the data of bot
 })
 
 // Without forwarding of the catch-up, seed 10 waits for anti-entropy.
-it.each([10, ...nightlyOnly(1, 2, 3)])(
+it.each([10, 1, ...nightlyOnly(2, 3)])(
   'neighbours that start together get a concurrent write, seed %i',
   async (seed) => {
-    const cluster = new Cluster(seed)
+    const cluster = new Cluster(seed === 10 ? recorded(seed) : seed)
     const members: Member[] = []
     for (const index of upTo(7)) members.push(await cluster.start(`a${index}`, members[0]))
     await cluster.wait(2500)

@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { upTo } from '../../../kit/simulation/cluster.ts'
 import { Hosts } from '../../../kit/simulation/hosts.ts'
 import { codeLogger } from '../../../kit/simulation/loggers.ts'
+import { varied } from '../../../kit/simulation/seeds.ts'
 import { advance, finish } from '../../../kit/simulation/time.ts'
 
 const BALANCER = '10.0.1.1:7946'
@@ -14,7 +15,7 @@ const addressOf = (index: number): string => `10.0.0.${index + 1}:7946`
 const aliveCount = (node: HearsayNode): number => node.members().filter(({ status }) => status === 'alive').length
 
 function service(seed = 1) {
-  const world = new World({ seed })
+  const world = new World({ seed: varied(seed) })
   const random = world.random('service')
   const hosts = new Hosts(world, { delayMs: () => 0.2 + random() })
   const { network } = hosts

@@ -4,12 +4,13 @@
 import { Cluster, isUp } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { runs } from '../../../../vitest.runs.ts'
+import { varied } from '../../../kit/simulation/seeds.ts'
 
 const CUT_MS = 90_000
 
 /** Returns the time from the end of a partition until all members see each other as alive. */
 function healedAfterMs(size: number, seed: number): number {
-  const cluster = new Cluster({ seed })
+  const cluster = new Cluster({ seed: varied(seed) })
   cluster.form(size)
   const { world, nodes, network } = cluster
   cluster.run(2000)
