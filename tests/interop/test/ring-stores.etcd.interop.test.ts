@@ -126,7 +126,9 @@ describe('multi', () => {
     await using consul = await consulServer()
     const multi = ['store=multi', 'multi.primary=consul', 'multi.secondary=memberlist', 'multi.mirror-enabled=true']
     const flags = [...multi.map((flag) => `-ingester.ring.${flag}`), ...consul.flags]
-    await using go = await StorePeer.start(flags)
+    // A failing mirror write blocks dskit's heartbeats for up to nine retry delays, whatever its mirror timeout. The
+    // default of 1 s suits a heartbeat timeout of a minute, so the delay is scaled down with that timeout.
+    await using go = await StorePeer.start([...flags, '-ingester.ring.consul.cas-retry-delay=100ms'])
     const runtimeFile = join(temporaryFolder(), 'runtime.yaml')
     writeFileSync(runtimeFile, 'overrides: {}\n')
     const timing = ['-ring.heartbeat-period=1s', `-ring.heartbeat-timeout=${HEARTBEAT_TIMEOUT_MS}ms`]
