@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 
 import { BlockList, isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { gunzipSync } from 'node:zlib'
-import { isAccessDenied } from '@hearsay/runtime/internal'
+import { isAccessDenied, listInterfaces } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
 
@@ -12,14 +12,11 @@ export const hostName = (): string => hostname()
 export function isLocalAddress(address: string): boolean {
   if (/^(localhost|0\.0\.0\.0|::1?|127(\.\d+){3})$/.test(address)) return true
   const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIPv6(ip) ? 'ipv6' : 'ipv4')
+  const addresses = Object.values(listInterfaces(networkInterfaces, {})).flat()
+  // Some sandboxes hide the interfaces. Listening then reports a wrong address.
+  if (addresses.length === 0) return true
   const local = new BlockList()
-  try {
-    for (const each of Object.values(networkInterfaces()).flat())
-      if (each) local.addAddress(each.address, familyOf(each.address))
-  } catch {
-    // Some sandboxes hide the interfaces. Listening then reports a wrong address.
-    return true
-  }
+  for (const each of addresses) if (each) local.addAddress(each.address, familyOf(each.address))
   return local.check(address, familyOf(address))
 }
 

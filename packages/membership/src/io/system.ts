@@ -5,7 +5,7 @@ import { lookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
-import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
+import { listInterfaces, permissionRemedy, untraced } from '@hearsay/runtime/internal'
 import type { System } from './driver.ts'
 import { addressesInHosts, fullNames, hostsFile } from './names.ts'
 
@@ -150,16 +150,21 @@ export function nameResolver({
  * Returns the real clocks, timers, random source and DNS resolver. Its timers keep the process alive, as sockets do.
  */
 export function nodeSystem(): NodeSystem {
+  // While the interfaces cannot be listed, the last list counts. An empty one would mean that the address is gone.
+  let interfaces: ReturnType<typeof networkInterfaces> = {}
+  const addresses = () => {
+    interfaces = listInterfaces(networkInterfaces, interfaces)
+    return Object.values(interfaces).flatMap((each) => each ?? [])
+  }
   return {
     ...nodeClock,
     random: randomNumbers(),
     resolver: nameResolver(),
-    hostAddresses: () =>
-      Object.values(networkInterfaces()).flatMap((addresses) => addresses?.map(({ address }) => address) ?? []),
+    hostAddresses: () => addresses().map(({ address }) => address),
     loopbackAliases: () =>
-      Object.values(networkInterfaces())
-        .flatMap((addresses) => addresses ?? [])
-        .flatMap(({ address, internal }) => (internal && !/^(127\.|::1$|fe80:)/.test(address) ? [address] : [])),
+      addresses().flatMap(({ address, internal }) =>
+        internal && !/^(127\.|::1$|fe80:)/.test(address) ? [address] : [],
+      ),
   }
 }
 

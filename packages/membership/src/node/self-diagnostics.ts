@@ -78,7 +78,8 @@ export class AdvertisedAddress {
     this.#hostAddresses = system.hostAddresses
     this.#warnings = new ThrottledLogger(system, logger)
     this.#wasLocal = isOfHost(this.#ip, this.#hostAddresses?.() ?? [])
-    this.#hadNetwork = this.#externalAddresses.length > 0
+    // A list without even loopback means that the interfaces are hidden.
+    this.#hadNetwork = this.#externalAddresses.length > 0 || this.#hostAddresses?.().length === 0
   }
 
   /**

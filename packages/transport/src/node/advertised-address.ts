@@ -1,7 +1,9 @@
 /** Chooses the address that this member advertises to its peers. */
 import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { listInterfaces } from '@hearsay/runtime/internal'
 import { TransportError } from '../errors.ts'
 import { canonicalIp } from '../transport.ts'
 import { type InterfaceAddress, type InterfaceTable, selectAddress } from './interface-address.ts'
@@ -48,8 +50,11 @@ export function chooseAdvertiseIp(choice: AdvertiseChoice): string {
     (route !== undefined && reachable(route) && !contains(hostOnly, route) ? route : undefined) ??
     candidates[0]?.ip
   if (chosen !== undefined) return chosen
-  if (!hasNetwork(interfaces)) return reachable('127.0.0.1') ? '127.0.0.1' : '::1'
-  if (rank(interfaces, undefined).length > 0)
+  // Without a list of interfaces, only a route shows that the host has a network.
+  const isRouted =
+    Object.keys(interfaces).length === 0 && [route, ...towardsSeeds].some((ip) => ip && !contains(hostOnly, ip))
+  if (!isRouted && !hasNetwork(interfaces)) return reachable('127.0.0.1') ? '127.0.0.1' : '::1'
+  if (isRouted || rank(interfaces, undefined).length > 0)
     throw new TransportError(
       'NO_ADVERTISABLE_ADDRESS',
       `This host has no address of the same IP version as ${bound.join(', ')}: set bindAddress to ::, which covers both versions.`,
@@ -71,7 +76,8 @@ function isCovered(ip: string, bound: readonly string[]): boolean {
 /** Returns whether a bind address means all interfaces. */
 export const isWildcard = (ip: string): boolean => ip === '0.0.0.0' || ip === '::'
 
-export const hostInterfaces = (): InterfaceTable => networkInterfaces()
+/** Returns the interfaces of this host, or none if they cannot be listed. */
+export const hostInterfaces = (): InterfaceTable => listInterfaces(networkInterfaces, {})
 
 /** Whether an interface other than loopback has an address that is valid outside of its link. */
 const hasNetwork = (interfaces: InterfaceTable): boolean =>
@@ -88,7 +94,7 @@ const hasNetwork = (interfaces: InterfaceTable): boolean =>
  */
 export function defaultBindIp(advertiseAddress: string | undefined, interfaces: InterfaceTable): '0.0.0.0' | '::' {
   const all = Object.values(interfaces).flatMap((addresses) => addresses ?? [])
-  if (!all.some(({ address }) => !isIPv4(address))) return '0.0.0.0'
+  if (all.length > 0 && all.every(({ address }) => isIPv4(address))) return '0.0.0.0'
   if (advertiseAddress)
     return isIPv6(canonicalIp(advertiseAddress) ?? selectAddress(advertiseAddress, interfaces).ip ?? '')
       ? '::'
@@ -145,19 +151,18 @@ export const hostDefaultRouteIp = async (): Promise<string | undefined> =>
  * Returns the local source address of the route to `ip`, if there is a route. It connects a UDP socket, which sends no
  * packet.
  */
-export function hostIpTowards(ip: string): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const socket = createSocket(isIPv4(ip) ? 'udp4' : 'udp6')
-    const settle = (ip: string | undefined) => {
-      socket.removeAllListeners()
-      socket.on('error', () => {})
-      socket.close()
-      resolve(ip)
-    }
-    socket.once('error', () => settle(undefined))
-    socket.once('connect', () => settle(socket.address().address))
+export async function hostIpTowards(ip: string): Promise<string | undefined> {
+  const socket = createSocket(isIPv4(ip) ? 'udp4' : 'udp6').on('error', () => {})
+  try {
+    const connected = once(socket, 'connect')
     socket.connect(9, ip)
-  })
+    await connected
+    return socket.address().address
+  } catch {
+    return undefined
+  } finally {
+    socket.close()
+  }
 }
 
 function configuredIp(text: string, bound: readonly string[], interfaces: InterfaceTable): string {

@@ -34,6 +34,10 @@ const MAX_LISTED_ADDRESSES = 8
 export function selectAddress(selector: string, interfaces: InterfaceTable): Selection {
   const all = localAddresses(interfaces)
   const quoted = JSON.stringify(selector)
+  if (Object.keys(interfaces).length === 0)
+    return {
+      problem: `must be an IP address, not ${quoted}, because this process cannot list any network interface; in a sandbox, allow AF_NETLINK sockets to select by interface or network`,
+    }
   const isInterface = Object.hasOwn(interfaces, selector)
   const matches = isInterface ? ofInterface(selector, all) : inNetwork(selector, all)
   const available = `this host has ${listed(all) || 'no address'}`

@@ -107,8 +107,12 @@ export class TcpListener implements BoundSocket {
       server.once('error', fail)
       // Without `exclusive`, `cluster` workers would share the port, and several members would have the same address.
       server.listen({ host: ip, port, ipv6Only, exclusive: true, backlog: LISTEN_BACKLOG }, () => {
+        try {
+          this.#port = (server.address() as AddressInfo).port
+        } catch (error) {
+          return fail(error as Error)
+        }
         server.off('error', fail).on('error', onError)
-        this.#port = (server.address() as AddressInfo).port
         resolve()
       })
     })
