@@ -41,8 +41,10 @@ export function answersUdp(address: string, packet: Uint8Array, signal: AbortSig
   const answer = new Promise<boolean>((resolve) => {
     socket.once('message', () => resolve(true))
     socket.on('error', () => resolve(false))
+    // A callback of `connect` would also run after a failure, when `send` throws.
+    socket.once('connect', () => socket.send(packet))
     // Only a connected UDP socket reports a closed port.
-    if (!signal.aborted) socket.connect(Number(address.slice(colon + 1)), host, () => socket.send(packet))
+    if (!signal.aborted) socket.connect(Number(address.slice(colon + 1)), host)
   })
   return unlessAborted(answer, signal).finally(() => socket.close())
 }
