@@ -1,5 +1,5 @@
 // Tests reloading the key file and enabling encryption in a cluster of processes, without losing members or messages.
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -62,6 +62,34 @@ describe('an encryption key', () => {
     expect(await lets(second, 'newcomer', '-memberlist.transport=tcp', keyFlag(two))).toBe(true)
     expectNoKeyInOutput(first, second)
   })
+
+  it.runIf(process.platform === 'linux')(
+    'that is added while the daemon has no free file descriptor is loaded afterwards',
+    async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'hearsayd-keys-'))
+      onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+      const path = join(folder, 'keys')
+      writeFileSync(path, base64(one))
+      const tcp = '-memberlist.transport=tcp'
+      const starved = await start('starved', tcp, `-memberlist.encryption-key-file=${path}`)
+      const peer = await start('peer', tcp, keyFlag(one), `-memberlist.join=${starved.ready.memberlist}`)
+      const limit = (count: number) => execFileSync('prlimit', [`--pid=${starved.child.pid}`, `--nofile=${count}:`])
+      const logged = (text: string) => expect.poll(() => starved.output().err, { timeout: 20_000 }).toContain(text)
+
+      limit(0)
+      writeFileSync(path, [one, two].map(base64).join('\n'))
+      // The HTTP server fails to accept this connection.
+      const request = fetch(starved.ready.http).catch(() => {})
+      await logged(`cannot read ${path} (EMFILE)`)
+      limit(256)
+
+      await request
+      await logged(`keys=${[one, two].map(nameOf)}\n`)
+      await gossips(peer, starved)
+      starved.child.kill('SIGTERM')
+      expect(await starved.ended).toBe(0)
+    },
+  )
 })
 
 describe('a running cluster', () => {

@@ -4,7 +4,7 @@
  */
 import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
-import { nearest } from '@hearsay/runtime'
+import { nearest, nodeClock } from '@hearsay/runtime'
 import { decodeTextFile, messageOf, readFailure } from '@hearsay/runtime/internal'
 import { isUrl, NOT_YAML, readYaml, type Value } from './config-file.ts'
 import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
@@ -164,9 +164,11 @@ export function watchMultiSwitch(
       error,
       code: 'HEARSAY_RUNTIME_CONFIG_INVALID',
     })
-  const reload = (): void => {
+  let cancelRetry = (): void => {}
+  const reload = (isRetry = false): void => {
+    cancelRetry()
     try {
-      const found = readTexts(files, (reason) => log.info('an optional runtime file is absent', { reason }))
+      const found = readTexts(files, (reason) => isRetry || log.info('an optional runtime file is absent', { reason }))
       const texts = found.map((text, index) => text ?? last?.[index])
       const change = switchOf(files, texts, warn)
       // After startup, dskit loads nothing while a file that is optional only on startup is absent.
@@ -188,12 +190,16 @@ export function watchMultiSwitch(
       applied = JSON.stringify(change)
       log.info('applied multi_kv_config', change)
     } catch (error) {
-      warn(messageOf(error))
+      // A system call may succeed later without a change of the file, such as when a file descriptor is free again.
+      const isUnreadable = 'syscall' in Object((error as Error).cause)
+      if (isUnreadable) cancelRetry = nodeClock.arm(POLL_MS, () => reload(true), false)
+      if (!(isUnreadable && isRetry)) warn(messageOf(error))
     }
   }
-  const stops = files.map((file) => pollFile(pathOf(file), POLL_MS, reload))
+  const stops = files.map((file) => pollFile(pathOf(file), POLL_MS, () => reload()))
   reload()
   return () => {
+    cancelRetry()
     for (const stop of stops) stop()
   }
 }

@@ -157,7 +157,7 @@ export interface KeyFileOptions {
 export class KeyFile {
   readonly #options: KeyFileOptions
   readonly #stopPolling: () => void
-  readonly #cancelSecondCheck: () => void
+  #cancelNextCheck = (): void => {}
   /** Fingerprints of the file's keys that were applied last. */
   #applied: string
   /** The error from the latest check, kept so that it is logged only once. */
@@ -173,7 +173,7 @@ export class KeyFile {
     // Check now and once more later: the file may have changed since startup, or may change before the watcher's first
     // `stat`.
     this.#check()
-    this.#cancelSecondCheck = nodeClock.arm(pollMs, this.#check, false)
+    this.#checkLater()
   }
 
   /** Reads the file now, and applies its keys even when they have not changed. */
@@ -183,8 +183,13 @@ export class KeyFile {
 
   /** Stops watching. */
   stop(): void {
-    this.#cancelSecondCheck()
+    this.#cancelNextCheck()
     this.#stopPolling()
+  }
+
+  #checkLater(): void {
+    this.#cancelNextCheck()
+    this.#cancelNextCheck = nodeClock.arm(this.#options.pollMs ?? POLL_MS, this.#check, false)
   }
 
   #read(isReload: boolean): void {
@@ -196,6 +201,8 @@ export class KeyFile {
     const isNew = isReload || problem !== this.#problem
     this.#problem = problem
     if (problem !== '') {
+      // The cause may pass without a change of the file, as a lack of file descriptors does.
+      this.#checkLater()
       if (isNew) {
         logger.error('could not reload the encryption keys; keeping the current ones', {
           file,

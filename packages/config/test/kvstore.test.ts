@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Config, configNotes, configYaml, effectiveConfig, parseConfig, problemLines } from '../src/config.ts'
 import { readMultiSwitch, watchMultiSwitch } from '../src/runtime-config.ts'
 
@@ -165,6 +165,21 @@ describe('the runtime configuration', () => {
       '-multi.secondary=memberlist',
     ])
     expect(readMultiSwitch(runtimeConfigFiles)).toEqual({ primary: 'memberlist', mirror: false })
+  })
+
+  it('is read again after a failed system call, which is reported once', () => {
+    const file = fileWith('multi_kv_config: {primary: etcd}')
+    const [apply, log] = [vi.fn(), { debug() {}, info() {}, warn: vi.fn(), error() {} }]
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    // The test is synchronous, so the watcher cannot report the file's return.
+    renameSync(file, `${file}.away`)
+    onTestFinished(watchMultiSwitch([file], apply, log))
+    vi.advanceTimersByTime(5000)
+    renameSync(`${file}.away`, file)
+    vi.advanceTimersByTime(1000)
+    expect(apply).toHaveBeenLastCalledWith({ primary: 'etcd' })
+    expect(log.warn).toHaveBeenCalledOnce()
   })
 
   it('rejects a URL as unsupported, without logging its credentials', () => {

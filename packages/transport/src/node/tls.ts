@@ -1,5 +1,6 @@
 /** TLS for dskit's transport: certificates, both sides of the handshake, and descriptive error messages. */
 import { isIP, type Socket } from 'node:net'
+import { performance } from 'node:perf_hooks'
 import { Duplex } from 'node:stream'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { systemCode, TransportError } from '../errors.ts'
@@ -7,6 +8,9 @@ import { nodeTls } from '../system.ts'
 import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
 import { NO_CLIENT_CERTIFICATE, startHandshake } from './tls-handshake.ts'
 import { fileStamp, hasPart, type LoadedTls, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
+
+/** Minimum pause before a failed reload is repeated. Valid files fail too, such as without a free file descriptor. */
+const RELOAD_RETRY_MS = 1000
 
 /** The certificates and settings of one transport, as client and as server. */
 export class TlsIdentity {
@@ -18,6 +22,7 @@ export class TlsIdentity {
   readonly #onBrokenReload: (detail: string) => void
   #stamp: string
   #loaded: LoadedTls
+  #retryAtMs = Number.POSITIVE_INFINITY
 
   /** Reads the files. Throws {@link TransportError} `TLS_INVALID` with all problems. */
   constructor(options: TlsOptions, onBrokenReload: (detail: string) => void) {
@@ -33,10 +38,9 @@ export class TlsIdentity {
   /** Returns the secure context for the next handshake, after reloading any changed files. */
   current(): LoadedTls {
     const stamp = fileStamp(this.options)
-    if (stamp !== this.#stamp) {
-      this.#stamp = stamp
-      this.#reload()
-    }
+    const hasChanged = stamp !== this.#stamp
+    this.#stamp = stamp
+    if (hasChanged || performance.now() >= this.#retryAtMs) this.#reload(hasChanged)
     return this.#loaded
   }
 
@@ -79,14 +83,15 @@ export class TlsIdentity {
     return isIP(name) === 0 ? name : undefined
   }
 
-  #reload(): void {
+  #reload(hasChanged: boolean): void {
     const { loaded, problems } = loadTls(this.options)
-    if (loaded === undefined) {
-      this.reloadErrors++
-      this.#onBrokenReload(`ignoring the changed TLS files: ${list(problems, this.options)}`)
-    } else {
+    this.#retryAtMs = loaded ? Number.POSITIVE_INFINITY : performance.now() + RELOAD_RETRY_MS
+    if (loaded) {
       this.reloads++
       this.#loaded = loaded
+    } else if (hasChanged) {
+      this.reloadErrors++
+      this.#onBrokenReload(`ignoring the changed TLS files: ${list(problems, this.options)}`)
     }
   }
 }
