@@ -1,6 +1,8 @@
 // Goal: the PostgreSQL store and fenced transactions work with versions 3 and 4 of postgres.js.
+import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { createLeases, fencedTransaction, postgresLeases } from '@hearsay/lease'
 import { leaseStoreTests } from '@hearsay/lease/test-kit'
 import type pg from 'pg'
@@ -178,6 +180,26 @@ it('rejects a postgres.js factory of another major version, which would drop con
     code: 'STORE_UNUSABLE',
     message: expect.stringContaining('postgresLeases(sql, { postgres })'),
   })
+})
+
+it('reports a temporary error if the first connection finds no free file descriptor', async () => {
+  const program = `
+    import { closeSync, openSync } from 'node:fs'
+    import { setTimeout as sleep } from 'node:timers/promises'
+    import { postgresLeases } from '@hearsay/lease'
+    import postgres from 'postgres'
+    const store = postgresLeases(postgres('${urlOf(database)}'))
+    const request = { ...${JSON.stringify(ask('starved', 'a'))}, signal: new AbortController().signal }
+    await sleep(100)
+    const files = []
+    try { for (;;) files.push(openSync('/dev/null')) } catch {}
+    const { code } = await store.acquire(request).catch((error) => error)
+    for (const file of files) closeSync(file)
+    await store.acquire(request)
+    process.stdout.write(code, () => process.exit())`
+  const args = ['--nofile=256', process.execPath, '-C', '@hearsay/source', '--input-type=module', '-e', program]
+  const { stdout } = await promisify(execFile)('prlimit', args, { cwd: import.meta.dirname })
+  expect(stdout).toBe('EMFILE')
 })
 
 it('infers the type of the client from the driver', () => {

@@ -14,8 +14,12 @@ interface Instance extends PostgresJs {
 
 /** `factory` returns the default export of `postgres` if the application has passed it. */
 export function postgresJsConnector(sql: PostgresJs, factory: () => PostgresJsFactory | undefined): Connector {
+  // Import once the store is constructed. A later import could lack a file descriptor, and its failure would be final.
+  const imported = Promise.resolve()
+    .then(() => factory() ?? importFactory())
+    .catch(() => undefined)
   return async (signal) => {
-    const create = factory() ?? (await importFactory())
+    const create = factory() ?? (await imported) ?? (await importFactory())
     const closing = new AbortController()
     const close = (): void => closing.abort(new Error('the connection was closed'))
     let connection: Connection | undefined
