@@ -22,6 +22,8 @@ export class MemberProcess {
     this.#process = fork(script, [JSON.stringify(options)], { stdio: ['ignore', 'ignore', errors, 'ipc'] })
     this.#process.on('message', (notice) => this.#notices.emit('notice', notice))
     this.#process.on('exit', () => this.#notices.emit('exit'))
+    // A process that could not be started emits no `exit`. A failed `send` is followed by one.
+    this.#process.on('error', () => this.#process.pid === undefined && this.#notices.emit('exit'))
   }
 
   /** Sends a command without waiting for the response. Returns the request ID. */
