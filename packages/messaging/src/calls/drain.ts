@@ -125,13 +125,24 @@ export class Drain {
     }, signal)
   }
 
+  /** Waits for a moment at which no call of the application to another member is in flight. */
+  finishLastCalls(isUnacknowledged: () => boolean, signal: AbortSignal): Promise<void> {
+    const { requests, endBatch, topics } = this.#host
+    const isPending = (): boolean => {
+      endBatch()
+      return isUnacknowledged() || topics()?.isFlushed === false || requests.namedCount > this.#blocked.handler
+    }
+    // The usual interval could stay in step with a periodic sender, and miss every pause between its calls.
+    return this.#while(isPending, signal, 1)
+  }
+
   get #hasHandlers(): boolean {
     return this.#host.handlers.runningCount > this.#blocked.handler
   }
 
-  async #while(isPending: () => boolean, signal: AbortSignal): Promise<void> {
+  async #while(isPending: () => boolean, signal: AbortSignal, pollMs = POLL_MS): Promise<void> {
     const { system, isClosed } = this.#host
-    while (!signal.aborted && !isClosed() && isPending()) await pause(system, POLL_MS, signal)
+    while (!signal.aborted && !isClosed() && isPending()) await pause(system, pollMs, signal)
   }
 }
 

@@ -9,6 +9,9 @@ import { type Goodbye, HANDOVER_TIMEOUT_MS } from './goodbye.ts'
 import type { Reports } from './reports.ts'
 import type { Witness } from './witness.ts'
 
+/** Maximum wait for the calls that were made while the leave was being announced. */
+const LAST_CALLS_MS = 1000
+
 /** Only a node has the optional parts. */
 interface ShutdownParts {
   readonly memberlist: Memberlist
@@ -73,6 +76,13 @@ export class Shutdown {
     // broadcast was lost.
     if (goodbye?.isUnconfirmed) await this.#say(goodbye, limit)
     await flushLimit.run((signal) => messaging.drain.finishLateArrivals(signal))
+  }
+
+  /** The application may send until `leave()` resolves, so a call can be in flight long after the drain. */
+  async beforeClose(flushLimit: TimeLimit): Promise<void> {
+    const { messaging } = this.#parts
+    const isUnacknowledged = (): boolean => messaging.unfinished().members.length > 0
+    await flushLimit.part(LAST_CALLS_MS).run((signal) => messaging.drain.finishLastCalls(isUnacknowledged, signal))
   }
 
   /** Warns of the work that closing will interrupt. */

@@ -3,6 +3,7 @@
 import { register } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, trio, upTo } from '../../../kit/simulation/cluster.ts'
+import { recorded } from '../../../kit/simulation/seeds.ts'
 
 /** Time to announce the leave: two gossip rounds of 200 ms, and the steps around them. */
 const GOODBYE_MS = 500
@@ -227,8 +228,8 @@ describe('leave() under load', () => {
 })
 
 describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during leave()', (kind) => {
-  async function scene() {
-    const { cluster, b, c } = await trio()
+  async function scene(seed?: number) {
+    const { cluster, b, c } = await trio(seed)
     const heard = await cluster.listen(c, 'news')
     c.node.on('message', ({ data }) => heard.push(data))
     c.node.handle('news', (body) => void heard.push(body))
@@ -256,16 +257,20 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     expect([await outcome, heard, b.warnings]).toEqual(['ok', upTo(1000), []])
   })
 
-  it('does not delay the leave or cause a gap event when it is called periodically', async () => {
-    const { cluster, b, heard, send } = await scene()
-    const stop = steadily(cluster, send)
-    await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(2000)
-    const outcomes = await stop()
-    await cluster.wait(5000)
-    expect([heard, b.warnings]).toEqual([upTo(countOk(outcomes)), []])
-    expect(heard.length).toBeGreaterThan(15)
-  })
+  // With the recorded seeds, a message was in flight when the leave ended.
+  it.each([undefined, 20, 31, 203])(
+    'does not delay the leave or cause a gap event when it is called periodically (recorded seed: %s)',
+    async (seed) => {
+      const { cluster, b, heard, send } = await scene(seed && recorded(seed))
+      const stop = steadily(cluster, send)
+      await cluster.wait(300)
+      expect(await leave(cluster, b)).toBeLessThan(2000)
+      const outcomes = await stop()
+      await cluster.wait(5000)
+      expect([heard, b.warnings]).toEqual([upTo(countOk(outcomes)), []])
+      expect(heard.length).toBeGreaterThan(15)
+    },
+  )
 
   // It is not refused, because released programs may send until leave() resolves.
   it('is delivered to a reachable member after the flush', async () => {
