@@ -476,6 +476,11 @@ export class Messaging {
     return this.#machine.peer(member)?.isMemberlistOnly ?? false
   }
 
+  /** @internal Whether no connection attempt to a member has succeeded or failed yet. */
+  isUntried(member: string): boolean {
+    return !this.#machine.isKnown(member) && !this.#machine.peer(member)?.hasFailedDial
+  }
+
   /** Marks a member as a sender of messages, even if none is addressed to this member. */
   noteSender(member: string): void {
     const session = this.#machine.peer(member)?.session

@@ -56,6 +56,8 @@ export class Peer<Call> {
   memberlistOnlyUntilMs = 0
   /** Whether the member's latest handshake showed only the memberlist protocol. */
   isMemberlistOnly = false
+  /** Whether a connection attempt has ever failed. */
+  hasFailedDial = false
   /** The ID of the most recently connected process, or an empty string if there was none. */
   run = ''
   /** See {@link RemoteProcess}. */
