@@ -55,6 +55,8 @@ export type Input =
   | { readonly kind: 'backlog' }
   /** Data has arrived on a persistent connection with a member. Needed only while there are suspects. */
   | { readonly kind: 'heard'; readonly name: string }
+  /** The last persistent connection with a member has closed. Needed only while there are suspects. */
+  | { readonly kind: 'disconnected'; readonly name: string }
   /** The process at a member's address ended a handshake without a reply, as one with another name does. */
   | { readonly kind: 'handshake-ignored'; readonly name: string }
   /** Requests an immediate probe of members from which the application has stopped receiving traffic. */

@@ -70,6 +70,8 @@ export class Network implements TransportHandler {
   takeOver: ((opening: Opening) => StreamHandler | string | undefined) | undefined
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
+  /** Copies an outbound packet to the members that no longer receive at their address. */
+  copyPacket: ((to: Address, packet: Uint8Array) => void) | undefined
   links: LinkHints | undefined
   /** Called for each notice in a packet. The bytes are borrowed: valid only during the call. */
   onNotice: ((from: string, to: string, notice: Uint8Array) => void) | undefined
@@ -125,6 +127,8 @@ export class Network implements TransportHandler {
     if (parts[0]?.message.type === 'indirect-ping') this.links?.sent(parts[0].message)
     // An indirect ping counts as a ping, because its ack would mark the relay's address as verified.
     const asksForAck = parts[0] !== undefined && isPing(parts[0].message)
+    // An application's message to one member must not reach two.
+    if (parts.length > 1 || parts[0]?.message.type !== 'user') this.copyPacket?.(to, packet)
     if (!this.carried?.trySend(to, packet, lane, asksForAck)) transport.send(to, packet, lane)
   }
 

@@ -141,6 +141,11 @@ export class Machine {
     return this.#routes.known(NO_PEER, now).map((peer) => this.#context.table.name(peer))
   }
 
+  /** @internal Returns the connected members whose address, `endpoint`, has passed to a successor. */
+  displacedAt(endpoint: string): readonly string[] {
+    return this.#successions.displacedAt(endpoint)
+  }
+
   /** @internal Returns whether the last live seed has recently become suspect, failed or left. */
   hasLostSeed(now: number): boolean {
     return this.#missingSeeds.hasLostSeed(now)
@@ -284,6 +289,8 @@ export class Machine {
         return this.#context.suspicions.postponeDue(now, this.#context.tuning.probe.timeoutMs)
       case 'heard':
         return this.#context.suspicions.heard(this.#context.table.find(input.name), now)
+      case 'disconnected':
+        return this.#successions.disconnected(input.name, now)
       case 'merge-answer':
         return this.#pushPulls.decided(input.ask, input.accept, now)
       case 'stop':

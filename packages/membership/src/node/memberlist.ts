@@ -69,6 +69,7 @@ export class Memberlist {
   readonly #resolver: SharedLookups
   readonly #seeds: SeedMemory
   readonly #joinWarnings: ThrottledLogger
+  #isConnected: (member: string) => boolean = () => false
   #machine: Machine | undefined
   #driver: MembershipDriver | undefined
   #listening: Listening | undefined
@@ -525,6 +526,28 @@ export class Memberlist {
     return this.#network.carried
   }
 
+  /** @internal Lets packets reach a member whose address has passed to a successor, over its open connection. */
+  useConnections(connections: {
+    isConnected(member: string): boolean
+    send(member: string, packet: Uint8Array): void
+  }): void {
+    this.#isConnected = connections.isConnected
+    this.#network.copyPacket = (to, packet) => {
+      for (const member of this.#machine?.displacedAt(to) ?? []) connections.send(member, packet)
+    }
+  }
+
+  /** @internal Delivers a packet that a member has copied to its connection. */
+  receivePacket(member: string, packet: Uint8Array): void {
+    const from = this.member(member)?.address
+    if (from !== undefined) this.#network.onPacket(from, packet)
+  }
+
+  /** @internal Reports that the last connection to a member has closed. */
+  disconnected(name: string): void {
+    if (this.#machine?.hasSuspects) this.#input({ kind: 'disconnected', name })
+  }
+
   /**
    * Announces a graceful leave, so that peers record this member as left rather than failed. Resolves when the
    * announcement has been gossiped, when there are no other members, or after `timeoutMs` (default 20 s); the member
@@ -650,7 +673,10 @@ export class Memberlist {
       isDskitTransport: transport.carriedPackets !== undefined,
       policy,
       ...(routing ? { routing } : {}),
-      hooks: delegates.hooks(Math.min(MAX_PING_PAYLOAD_BYTES, budgetBytes >> 1)),
+      hooks: {
+        ...delegates.hooks(Math.min(MAX_PING_PAYLOAD_BYTES, budgetBytes >> 1)),
+        isConnected: (member) => this.#isConnected(member),
+      },
     })
   }
 

@@ -642,7 +642,7 @@ const isComplete = (message: Alive): message is CompleteAlive => invalidReason(m
  */
 const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES
 
-const aliveOf = (table: PeerTable, peer: PeerIndex): Alive => ({
+export const aliveOf = (table: PeerTable, peer: PeerIndex): Alive => ({
   type: 'alive',
   incarnation: table.incarnation(peer),
   node: table.name(peer),

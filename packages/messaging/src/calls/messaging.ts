@@ -29,6 +29,7 @@ import {
 import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
+import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
@@ -190,6 +191,7 @@ export class Messaging {
       onLinkChange: (link, isBroken) =>
         this.#guard(() => this.#optionsWith('onLinkChange').onLinkChange?.(link, isBroken)),
     })
+    serveDisplacedMembers(host, this)
   }
 
   /** Sends a message, and resolves when the member acknowledges it. Messages to the same member arrive in order. */
@@ -791,6 +793,7 @@ export class Messaging {
         if (effect.isConnected) this.#retained.reset(effect.member)
         this.#requests.sendWaiting(effect.member)
         if (effect.isConnected) this.#store?.connected?.(effect.member)
+        else this.#host.disconnected?.(effect.member)
         return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
       case 'flow-changed':
         return this.#receiver.resume()

@@ -34,6 +34,15 @@ export interface MessagingHost {
   members?(): readonly KnownMember[]
   /** @internal Returns the members through which probes have recently crossed a broken link. */
   knownRelays?(): readonly string[]
+  /** @internal Lets membership reach a member whose address has passed to a successor. */
+  useConnections?(connections: {
+    isConnected(member: string): boolean
+    send(member: string, packet: Uint8Array): void
+  }): void
+  /** @internal Delivers a packet that a member has copied to its connection. */
+  receivePacket?(member: string, packet: Uint8Array): void
+  /** @internal Reports that the last connection to a member has closed. */
+  disconnected?(member: string): void
   /** Subscribes to link probes. Without this method, a broken link is detected only when data is sent over it. */
   monitorLinks?(monitor: LinkMonitor): void
   /**

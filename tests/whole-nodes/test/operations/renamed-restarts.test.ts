@@ -1,6 +1,7 @@
 // Goal: a crashed member that restarts on its port under a new name delays no call and costs no saved change.
 // Method: whole nodes with default names on virtual time.
 import { createNode, type HearsayNode } from '@hearsay/node'
+import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../kit/simulation/cluster.ts'
 import { hostAddress } from '../../../kit/simulation/hosts.ts'
@@ -31,6 +32,51 @@ it.each([2, 3, 10])('ring requests among %i members succeed within 0.5 s of each
     }
     await cluster.wait(500)
   }
+})
+
+it('ends the old name within 0.5 s of a reboot, which resets a connection only when it is next used', async () => {
+  const cluster = new Cluster()
+  let isRebooting = false
+  const halfOpen = (stream: TransportStream): TransportStream => {
+    let reset: (() => void) | undefined
+    return {
+      remote: stream.remote,
+      end: () => stream.end(),
+      destroy: () => stream.destroy(),
+      write: (bytes) => void (reset ? cluster.world.schedule(50, reset) : stream.write(bytes)),
+      receive: (handler) =>
+        stream.receive({
+          onData: (chunk) => handler.onData(chunk),
+          onEnd: () => isRebooting || handler.onEnd(),
+          onClose(error) {
+            if (isRebooting) reset = () => handler.onClose(error)
+            else handler.onClose(error)
+          },
+        }),
+    }
+  }
+  const wrap = ({ transport }: { transport: Transport }): Transport => {
+    const [dial, listen] = [transport.dial.bind(transport), transport.listen.bind(transport)]
+    transport.dial = (...args) => dial(...args).then(halfOpen)
+    transport.listen = (handler) =>
+      listen({
+        onPacket: (from, bytes) => handler.onPacket(from, bytes),
+        onStream: (stream) => handler.onStream(halfOpen(stream)),
+        onDrop() {},
+      })
+    return transport
+  }
+  const a = await cluster.start('a', undefined, { sidecar: { wrap } })
+  const old = await cluster.start('b', a, unnamed)
+  await cluster.finish(a.node.send(old.node.name, 'hello'))
+  await cluster.wait(5000)
+  isRebooting = true
+  cluster.crash('b')
+  await cluster.wait(10)
+  isRebooting = false
+  const restarted = await cluster.start('b', a, unnamed)
+  await cluster.wait(500)
+  expect([a, restarted].map(({ node }) => node.member(old.node.name)?.status)).toEqual(['dead', 'dead'])
 })
 
 it.each([false, true])('sharded state keeps every saved change in a crash loop (durable: %s)', async (durable) => {

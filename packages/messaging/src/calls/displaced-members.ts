@@ -1,0 +1,36 @@
+/**
+ * Keeps a process in the cluster after its forwarded address has passed to a successor. Only its open connections still
+ * reach it, so they carry copies of the packets for that address. The copies are system requests, because members that
+ * use UDP do not accept packet frames.
+ */
+import type { MessagingHost } from '../sessions/host.ts'
+import { encodeBody } from '../wire/bodies.ts'
+import type { Messaging } from './messaging.ts'
+
+/** The body format of a system request whose content is a membership packet. */
+const PACKET_FORMAT = 28
+const COPY_TIMEOUT_MS = 2000
+
+/** Packets may be lost, and earlier releases reject the request. */
+const ignoreResult = { answered() {}, failed() {} }
+
+export function serveDisplacedMembers(host: MessagingHost, messaging: Messaging): void {
+  host.useConnections?.({
+    isConnected: (member) => messaging.isConnected(member),
+    send: (member, bytes) =>
+      messaging.ask(member, undefined, { format: PACKET_FORMAT, bytes }, { timeoutMs: COPY_TIMEOUT_MS }, ignoreResult),
+  })
+  let isDisplaced = false
+  messaging.handleSystem(({ bytes }, { from }) => {
+    if (!isDisplaced)
+      for (const { name, address, status } of host.members?.() ?? [])
+        if (name !== host.name && address === host.address && status === 'alive') messaging.open(name)
+    isDisplaced = true
+    host.receivePacket?.(from, new Uint8Array(bytes))
+    return encodeBody(undefined)
+  }, PACKET_FORMAT)
+  // Neither the successor nor a later member can dial this process.
+  host.on?.('member', ({ type, member }) => {
+    if (isDisplaced && type === 'join' && member.name !== host.name) messaging.open(member.name)
+  })
+}
