@@ -1,6 +1,7 @@
 // Anti-entropy backs off from a value that a store rejects, fetches it once the cause has ended, and does not mistake
 // expiry under different clocks for a disagreement.
 import { describe, expect, it } from 'vitest'
+import { recorded } from '../../../tests/kit/simulation/seeds.ts'
 import type { KvStoreOptions } from '../src/contract/options.ts'
 import { asUnixMs, type KvSystem } from '../src/contract/system.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
@@ -17,9 +18,10 @@ const set = (store: KvStore, key: string, value: unknown = 1, ttlMs?: number) =>
   store.update(key, register, (state) => state.set(value as string, { ttlMs }))
 
 /** Two stores. The clock of the second is `aheadMs` ahead. */
-function pair(aheadMs = 0, options: KvStoreOptions = {}, second: KvStoreOptions = {}) {
+function pair(aheadMs = 0, options: KvStoreOptions = {}, second: KvStoreOptions = {}, seed = 1) {
   const network = new PeerNetwork()
   const { system } = network
+  system.reseed(seed)
   const fast: KvSystem = {
     now: () => system.now(),
     wallNow: () => asUnixMs(system.wallNow() + aheadMs),
@@ -67,8 +69,12 @@ describe('a rejected value', () => {
     expect(a.metrics().repairedPairs - sentCount).toBeLessThan(5)
   })
 
-  it('is not held up by rejected keys that no longer exist', async () => {
-    const { network, system, a, b } = pair(0, { obsoleteEntriesTimeoutMs: 20_000 }, { maxKeys: 1 })
+  // With the recorded seed, the value is not resent by chance, so the store must ask past the other keys.
+  it.each([
+    ['any', 1],
+    ['a recorded', recorded(1, 2)],
+  ])('is not held up by rejected keys that no longer exist, with %s seed', async (_, seed) => {
+    const { network, system, a, b } = pair(0, { obsoleteEntriesTimeoutMs: 20_000 }, { maxKeys: 1 }, seed)
     for (const key of ['first', 'wanted']) await set(a, key)
     await system.advance(5 * MINUTE)
     for (let i = 0; i < 1000; i++) await set(a, `brief ${i}`, 1, 5000)

@@ -18,6 +18,10 @@ export class VirtualSystem implements KvSystem {
 
   #state = varied()
 
+  reseed(seed: number): void {
+    this.#state = varied(seed)
+  }
+
   /** A linear congruential generator with a seed, so that a replay picks the same peers. */
   readonly random = (): number => {
     this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0

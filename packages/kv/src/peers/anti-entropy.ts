@@ -423,8 +423,12 @@ export class AntiEntropy {
       else this.#endPass(member)
     }
     if (this.#round?.member !== member) return
+    const { unapplied } = this.#store
+    const wantedCount = unapplied.wanted.size
     // If the sender of a rejected value has gone, a comparison with any member counts as the request for it.
-    if (!isCut) this.#store.unapplied.requested((sender) => sender === member || !this.#names.includes(sender))
+    if (!isCut) unapplied.requested((sender) => sender === member || !this.#names.includes(sender))
+    // The member has none of the requested values, so the next ones need not wait for the review interval.
+    if (differences === 0 && unapplied.wanted.size < wantedCount) this.#reviewAt = this.#now
     if (differences === 0 && !isCut) this.#gapMs = FIRST_GAP_MS
     else {
       if (isCut) this.#due.add(member)
