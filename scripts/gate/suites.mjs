@@ -103,7 +103,7 @@ const nightly = [
       node,
     })),
     {
-      name: 'zones without a link',
+      name: 'zones without a link, and faulty name servers',
       run: 'HEARSAY_TEST_RUNS=full npm run interop -- --root chaos .nightly.',
       shown: 20,
     },

@@ -1,78 +1,165 @@
 // Names resolve as they do for the system's own programs, and an unresponsive name server blocks nothing. Uses a small
 // name server on loopback, and temporary files in place of /etc/hosts and /etc/resolv.conf.
-import { createSocket, type Socket } from 'node:dgram'
+import { execFile } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { addressesInHosts, fullNames, hostsFile } from '../src/io/names.ts'
-import { nameResolver } from '../src/io/system.ts'
+import { promisify } from 'node:util'
+import { nodeClock } from '@hearsay/runtime'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { type Reply, startNameServer, type Zone } from '../../../tests/kit/servers/name-server.ts'
+import { addressesInHosts, fullNames, hostsFile, queryTimeoutMs } from '../src/io/names/files.ts'
+import { dnsError, findRecords } from '../src/io/names/search.ts'
+import { nameResolver } from '../src/io/names/system.ts'
 import { resolveSeed, SharedLookups } from '../src/seeds/seeds.ts'
 
-const sockets: Socket[] = []
-const folders: string[] = []
-afterEach(() => {
-  for (const socket of sockets.splice(0)) socket.close()
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true })
-})
-
-const nameBytes = (name: string): Buffer =>
-  Buffer.concat([...name.split('.').map((part) => Buffer.from([part.length, ...Buffer.from(part)])), Buffer.of(0)])
-
-/**
- * Starts a name server with records keyed by type and full name, such as `A a.internal`. With `undefined`, it never
- * responds.
- */
-async function server(records: Readonly<Record<string, readonly Buffer[]>> | undefined) {
-  const socket = createSocket('udp4')
-  sockets.push(socket)
+/** Starts a name server for each zone, and returns a resolver that uses them in order. */
+async function server(...zones: Zone[]) {
   const asked: string[] = []
-  socket.on('message', (query, { port, address }) => {
-    const parts: string[] = []
-    let at = 12
-    for (; query[at]! > 0; at += 1 + query[at]!) parts.push(query.toString('latin1', at + 1, at + 1 + query[at]!))
-    const type = query.readUInt16BE(at + 1)
-    const key = `${{ 1: 'A', 28: 'AAAA', 33: 'SRV' }[type]} ${parts.join('.').toLowerCase()}`
-    asked.push(key)
-    if (!records) return
-    const found = records[key] ?? []
-    const header = Buffer.from(query.subarray(0, 12))
-    header.writeUInt16BE(found.length > 0 ? 0x8180 : 0x8183, 2)
-    for (const [place, count] of [1, found.length, 0, 0].entries()) header.writeUInt16BE(count, 4 + 2 * place)
-    const answers = found.map((data) => {
-      const answer = Buffer.from([0xc0, 12, 0, type, 0, 1, 0, 0, 0, 1, 0, data.length])
-      return Buffer.concat([answer, data])
+  const servers: string[] = []
+  for (const zone of zones) {
+    const { address, close } = await startNameServer((question) => {
+      asked.push(`${question.type} ${question.name}`)
+      return zone(question)
     })
-    socket.send(Buffer.concat([header, query.subarray(12, at + 5), ...answers]), port, address)
-  })
-  await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve))
+    onTestFinished(close)
+    servers.push(address)
+  }
   const folder = mkdtempSync(join(tmpdir(), 'names-'))
-  folders.push(folder)
+  onTestFinished(() => rmSync(folder, { recursive: true }))
   const [resolvConf, hosts] = [join(folder, 'resolv.conf'), join(folder, 'hosts')]
   writeFileSync(resolvConf, 'search flags.ns.svc.cluster.local svc.cluster.local\noptions ndots:5\n')
   writeFileSync(hosts, '10.0.0.9 known.internal known\n')
-  const resolver = nameResolver({ servers: [`127.0.0.1:${socket.address().port}`], resolvConf, hosts })
-  return { resolver, asked }
+  const sources = { servers, resolvConf, hosts }
+  return { resolver: nameResolver(sources), asked, sources }
 }
 
-const service = (port: number, target: string): Buffer =>
-  Buffer.concat([Buffer.from([0, 0, 0, 0, port >> 8, port & 255]), nameBytes(target)])
+const zoneOf =
+  (records: Record<string, Reply>): Zone =>
+  ({ name }) =>
+    records[name] ?? 'NXDOMAIN'
 
 describe('an SRV name', () => {
-  it('is resolved with the search domains, skipping targets that have no address', async () => {
-    const { resolver } = await server({
-      'SRV _gossip._tcp.flags.ns.svc.cluster.local': [service(7001, 'a.internal'), service(7002, 'gone.internal')],
-      'A a.internal': [Buffer.of(10, 0, 0, 1)],
-    })
+  const zone = zoneOf({
+    '_gossip._tcp.flags.ns.svc.cluster.local': [
+      ['SRV', 'a.internal:7001'],
+      ['SRV', 'gone.internal:7002'],
+    ],
+    'a.internal': [['A', '10.0.0.1']],
+    'a.internal.svc.cluster.local': [['A', '10.9.9.9']],
+    loose: [
+      ['SRV', 'b:1'],
+      ['SRV', '10.0.0.3:1'],
+    ],
+    'b.svc.cluster.local': [['A', '10.0.0.2']],
+  })
+
+  it('is resolved with the search domains, and its targets as written, skipping those without an address', async () => {
+    const { resolver } = await server(zone)
     const found = await resolveSeed('dnssrv+_gossip._tcp.flags.ns', 7946, resolver)
     expect(found).toMatchObject({ addresses: ['10.0.0.1:7001'], reason: undefined })
+  })
+
+  it('may have a short name or an IP address as its target', async () => {
+    const { resolver } = await server(zone)
+    expect((await resolveSeed('dnssrv+loose', 7946, resolver)).addresses).toEqual(['10.0.0.2:1', '10.0.0.3:1'])
+  })
+
+  it.each(['SERVFAIL', 'REFUSED', 'referral'] as const)('is found on the second server after %s', async (reply) => {
+    const { resolver } = await server(() => reply, zone)
+    expect(await resolver.services('_gossip._tcp.flags.ns')).toHaveLength(2)
+  })
+
+  it('is found once an unreadable resolv.conf is readable again', async () => {
+    const { resolver, sources } = await server(zone)
+    rmSync(sources.resolvConf)
+    mkdirSync(sources.resolvConf)
+    await expect(resolver.services('_gossip._tcp')).rejects.toMatchObject({ code: 'ENOTFOUND' })
+    rmSync(sources.resolvConf, { recursive: true })
+    writeFileSync(sources.resolvConf, 'domain flags.ns.svc.cluster.local')
+    expect(await resolver.services('_gossip._tcp')).toHaveLength(2)
+  })
+})
+
+it('finds addresses over TCP when UDP fails', async () => {
+  const records: Reply = [
+    ['CNAME', 'b.internal'],
+    ['A', '10.0.0.1'],
+    ['AAAA', 'fd00:0:0:0:0:0:0:1'],
+  ]
+  const { resolver } = await server(({ isTcp }) => (isTcp ? records : 'REFUSED'))
+  expect((await resolveSeed('a', 1, resolver)).addresses).toEqual(['10.0.0.1:1', '[fd00::1]:1'])
+})
+
+// The child process needs `ulimit`, and runs TypeScript.
+const lacksTools = process.platform === 'win32' || !Reflect.get(process.features, 'typescript')
+
+it.skipIf(lacksTools)('reports EMFILE without free descriptors, and recovers', async () => {
+  const { sources } = await server(() => [
+    ['A', '10.0.0.1'],
+    ['SRV', 'a:1'],
+  ])
+  const program = `
+    import { closeSync, openSync } from 'node:fs'
+    import { nameResolver } from '${new URL('../src/io/names/system.ts', import.meta.url)}'
+    const resolver = nameResolver(${JSON.stringify(sources)})
+    const [held, results] = [[], []]
+    try { for (;;) held.push(openSync('/dev/null')) } catch {}
+    for (let free = 0; free < 8; free++, closeSync(held.pop()))
+      results.push(await Promise.all([resolver.addresses('a'), resolver.services('a')].map((it) => it.catch((error) => error.code))))
+    console.log(JSON.stringify(results))`
+  const node = [process.execPath, '-C', '@hearsay/source', '--input-type=module', '-e', program]
+  const results = JSON.parse((await promisify(execFile)('sh', ['-c', 'ulimit -n 128; exec "$0" "$@"', ...node])).stdout)
+  expect(results[0]).toEqual(['EMFILE', 'EMFILE'])
+  expect(results.at(-1)).toEqual([['10.0.0.1'], [{ host: 'a.', port: 1 }]])
+})
+
+describe('a search on virtual time', () => {
+  type Server = (name: string) => Promise<string[]>
+  const silent: Server = () => new Promise(() => {})
+  const unknown: Server = () => Promise.reject(dnsError('ENOTFOUND'))
+  const after =
+    (ms: number): Server =>
+    (name) =>
+      new Promise((resolve) => setTimeout(resolve, ms, [name]))
+  const prompt: Server = async (name) => [name]
+
+  it.each<[string, Server[], string, number]>([
+    ['overlaps the timeouts of silent domains', [(name) => (name === 'c' ? prompt : silent)(name)], 'c', 5500],
+    [
+      'prefers a slow answer to that of a later domain',
+      [(name) => (name === 'a' ? after(4000) : prompt)(name)],
+      'a',
+      4000,
+    ],
+    ['repeats a lost query', [(name) => (Date.now() === 0 ? silent : prompt)(name)], 'a', 2000],
+    ['passes over a dead server', [silent, prompt], 'a', 2000],
+    ['waits for a slow server if the next lacks the name', [after(4000), unknown], 'a', 4000],
+    ['accepts NXDOMAIN from the first server', [unknown, prompt], 'ENOTFOUND', 0],
+    ['ends within the default join timeout if nothing answers', [silent, silent, silent, silent], 'ETIMEOUT', 8500],
+  ])('%s', async (_, routes, result, atMs) => {
+    vi.useFakeTimers({ now: 0 })
+    onTestFinished(() => void vi.useRealTimers())
+    const { signal } = new AbortController()
+    const outcome = findRecords({
+      names: ['a', 'b', 'c'],
+      types: ['A'],
+      routes,
+      timeoutMs: 5000,
+      timers: nodeClock,
+      signal,
+    })
+      .then(String, ({ code }) => code)
+      .then((it) => [it, Date.now()])
+    await vi.runAllTimersAsync()
+    expect(await outcome).toEqual([result, atMs])
   })
 })
 
 describe('an unresponsive name server', () => {
   it('gets one query per name at a time, and none after cancellation', async () => {
-    const { resolver, asked } = await server(undefined)
+    const { resolver, asked } = await server(() => 'silence')
     const shared = new SharedLookups(resolver)
     const lookups = Array.from({ length: 5 }, () => shared.addresses('members.internal.').catch(({ code }) => code))
     await expect.poll(() => asked.length).toBeGreaterThan(1)
@@ -85,7 +172,7 @@ describe('an unresponsive name server', () => {
   })
 
   it('is not queried for names in /etc/hosts or for localhost', async () => {
-    const { resolver, asked } = await server(undefined)
+    const { resolver, asked } = await server(() => 'silence')
     expect(await resolver.addresses('known')).toEqual(['10.0.0.9'])
     expect(await resolver.addresses('localhost')).toEqual(['127.0.0.1', '::1'])
     expect(asked).toEqual([])
@@ -108,7 +195,7 @@ describe('under a permission model that denies the system resolver files', () =>
   })
 
   it('a failed SRV lookup names the flag that enables search domains', async () => {
-    const { resolver } = await server({})
+    const { resolver } = await server(() => 'NXDOMAIN')
     denyAll()
     await expect(resolver.services('_gossip._tcp.flags')).rejects.toThrow(/--allow-fs-read=\S+resolv\.conf/)
   })
@@ -116,11 +203,28 @@ describe('under a permission model that denies the system resolver files', () =>
 
 describe('the system resolver files', () => {
   it('yield fully qualified names in the same order as Go and glibc', () => {
-    const conf = 'nameserver 10.0.0.1 # ours\nsearch b.c. c ; more\noptions timeout:1 ndots:2\n'
+    const conf = 'nameserver 10.0.0.1 # ours\nsearch b.c. c\n;search d\noptions timeout:1 ndots:2\n'
     expect(fullNames(conf, 'a')).toEqual(['a.b.c', 'a.c', 'a'])
     expect(fullNames(conf, 'x.y.z')).toEqual(['x.y.z', 'x.y.z.b.c', 'x.y.z.c'])
     expect(fullNames(conf, 'a.')).toEqual(['a.'])
     expect(fullNames('', 'a')).toEqual(['a'])
+  })
+
+  it.each([
+    ['search b\rdomain c\r\ndomain\r\n', 'a', ['a.c', 'a']],
+    ['search b # c', 'a', ['a.b', 'a.c', 'a']],
+    ['', 'a', ['a.own', 'a']],
+    ['search b\noptions ndots:5', 'a.b', ['a.b', 'a.b.b']],
+  ])('yield from %j and the name %s the candidates %j', (conf, name, names) => {
+    expect(fullNames(conf, name, 'host.own')).toEqual(names)
+  })
+
+  it('can lengthen the timeout, up to 30 s', () => {
+    expect([1, 9, 99].map((seconds) => queryTimeoutMs(`options timeout:${seconds}`))).toEqual([5000, 9000, 30_000])
+  })
+
+  it('may list a host with a trailing dot or an invalid address', () => {
+    expect(addressesInHosts('10.0.0 a.b\n10.0.0.1 a.b.', 'a.b')).toEqual(['10.0.0.1'])
   })
 
   it('give all addresses of a host', () => {

@@ -1,13 +1,11 @@
 /** The clocks, timers, random numbers and name lookups of a member. */
 
 import { randomFillSync } from 'node:crypto'
-import { lookup, Resolver as NameServers } from 'node:dns/promises'
-import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
-import { listInterfaces, permissionRemedy, untraced } from '@hearsay/runtime/internal'
+import { listInterfaces } from '@hearsay/runtime/internal'
 import type { System } from './driver.ts'
-import { addressesInHosts, fullNames, hostsFile } from './names.ts'
+import { nameResolver } from './names/system.ts'
 
 /** The process facilities that a member depends on. Simulations supply their own implementation. */
 export interface NodeSystem extends System {
@@ -40,109 +38,6 @@ function randomNumbers(): () => number {
     const low = words[--left]! >>> 6
     const high = words[--left]! >>> 5
     return (high * 2 ** 26 + low) / 2 ** 53
-  }
-}
-
-/** The sources used to resolve names. */
-export interface NameSources {
-  /** DNS servers. Default: those of the system. */
-  readonly servers?: readonly string[]
-  /** Path of the resolver configuration. Default `/etc/resolv.conf`. */
-  readonly resolvConf?: string
-  /** Path of the hosts file. Default: that of the system. */
-  readonly hosts?: string
-}
-
-/** Timeout for the first attempt of a DNS query, in milliseconds. The second attempt may take twice as long. */
-const QUERY_TIMEOUT_MS = 2000
-const QUERY_TRIES = 2
-
-/** Returns whether a query timed out or was cancelled, in which case further queries are pointless. */
-const isSilent = (error: unknown): boolean => ['ETIMEOUT', 'ECANCELLED'].includes((error as { code: string }).code)
-
-const lookUpAll = (host: string) => untraced(() => lookup(host, { all: true }))
-
-/** Returns false if the Node.js permission model denies reading the file. */
-const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
-
-/**
- * Resolves names through the hosts file and DNS. `dns.lookup` is the last resort: it consults further sources, but it
- * cannot be cancelled, and an unresponsive name server makes it block all lookups in the process.
- */
-export function nameResolver({
-  servers,
-  resolvConf = '/etc/resolv.conf',
-  hosts = hostsFile(process),
-}: NameSources = {}): Resolver {
-  const inFlight = new Set<NameServers>()
-  let cancelCount = 0
-  const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
-
-  /**
-   * Queries each fully qualified candidate until one resolves. The system's DNS configuration is reread each time,
-   * since it may change.
-   */
-  async function query<T>(
-    name: string,
-    before: number,
-    ask: (from: NameServers, fullName: string) => Promise<T>,
-  ): Promise<T> {
-    const from = new NameServers({ timeout: QUERY_TIMEOUT_MS, tries: QUERY_TRIES })
-    if (servers) from.setServers(servers)
-    inFlight.add(from)
-    try {
-      let failure: unknown
-      for (const fullName of fullNames(await read(resolvConf), name)) {
-        if (cancelCount > before) throw Object.assign(new Error('the lookup was aborted'), { code: 'ECANCELLED' })
-        try {
-          return await ask(from, fullName)
-        } catch (error) {
-          failure = error
-          if (isSilent(error)) break
-        }
-      }
-      if (failure instanceof Error && !isSilent(failure) && !mayRead(resolvConf))
-        failure.message += `; search domains were not tried: ${permissionRemedy(`--allow-fs-read=${resolvConf}`)}`
-      throw failure
-    } finally {
-      inFlight.delete(from)
-    }
-  }
-
-  return {
-    async addresses(host) {
-      const before = cancelCount
-      const known = addressesInHosts(await read(hosts), host)
-      if (known.length > 0) return known
-      if (host === 'localhost') return ['127.0.0.1', '::1']
-      // `dns.lookup` still honours the files that this process is not permitted to read.
-      if (!servers && !(mayRead(hosts) && mayRead(resolvConf)))
-        return (await lookUpAll(host)).map(({ address }) => address)
-      const ask = async (from: NameServers, name: string): Promise<string[]> => {
-        const answers = await Promise.allSettled([from.resolve4(name), from.resolve6(name)])
-        const addresses = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
-        if (addresses.length > 0) return addresses
-        const failures = answers.flatMap((answer) => (answer.status === 'rejected' ? [answer.reason] : []))
-        throw failures.find(isSilent) ?? failures[0]
-      }
-      try {
-        return await query(host, before, ask)
-      } catch (error) {
-        if (isSilent(error)) throw error
-        const found = await lookUpAll(host).catch(() => [])
-        if (found.length === 0) throw error
-        return found.map(({ address }) => address)
-      }
-    },
-    services: async (name) =>
-      (await query(name, cancelCount, (from, fullName) => from.resolveSrv(fullName))).map(({ name: host, port }) => ({
-        host,
-        port,
-      })),
-    cancel() {
-      for (const each of inFlight) each.cancel()
-      cancelCount++
-    },
   }
 }
 

@@ -3,6 +3,7 @@
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
 import { closed } from '../errors.ts'
+import { isUnanswered } from '../io/names/search.ts'
 import type { Resolver } from '../io/system.ts'
 
 /** Wraps a resolver so that concurrent lookups of the same name share one query. */
@@ -128,13 +129,25 @@ async function lookUp(seed: Seed, resolver: Resolver): Promise<string[]> {
     return withPort(await hostAddresses(seed.host, resolver), seed.port!)
   const services = await resolver.services(seed.host)
   const found = await Promise.allSettled(
-    services.map(async ({ host, port }) => withPort(await hostAddresses(host, resolver), seed.port ?? port)),
+    services.map(async ({ host, port }) => withPort(await targetAddresses(host, resolver), seed.port ?? port)),
   )
   // An SRV target that fails to resolve does not affect the others.
   const addresses = found.flatMap((target) => (target.status === 'fulfilled' ? target.value : []))
   const failure = found.find((target) => target.status === 'rejected')
   if (addresses.length === 0 && failure) throw failure.reason
   return [...new Set(addresses)]
+}
+
+/** Resolves an SRV target. Some zones have an IP address there, or a name that needs a search domain. */
+async function targetAddresses(target: string, resolver: Resolver): Promise<readonly string[]> {
+  const relative = target.replace(/\.$/, '')
+  if (literal(relative, 1) !== undefined) return [relative]
+  try {
+    return await resolver.addresses(target)
+  } catch (error) {
+    if (relative === target || isUnanswered(error)) throw error
+    return resolver.addresses(relative)
+  }
 }
 
 async function hostAddresses(host: string, resolver: Resolver): Promise<readonly string[]> {

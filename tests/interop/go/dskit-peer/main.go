@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	"github.com/grafana/dskit/dns"
 	"github.com/grafana/dskit/flagext"
 	"github.com/grafana/dskit/kv/memberlist"
 	"github.com/grafana/dskit/ring"
@@ -97,7 +98,7 @@ func main() {
 	config.Codecs = codecs(*hasMaps)
 	logger := log.NewLogfmtLogger(p.Voice)
 	p.life.logger = logger
-	p.kv = memberlist.NewKV(config, logger, noDNS{}, p.registry)
+	p.kv = memberlist.NewKV(config, logger, newDNSProvider(logger), p.registry)
 	ctx := context.Background()
 	if err := services.StartAndAwaitRunning(ctx, p.kv); err != nil {
 		lines.Fail(err)
@@ -131,11 +132,10 @@ func yamlKeys(block reflect.Type, prefix string) []string {
 	return keys
 }
 
-// noDNS resolves nothing: the harness gives addresses only.
-type noDNS struct{}
-
-func (noDNS) Resolve(context.Context, []string) error { return nil }
-func (noDNS) Addresses() []string                     { return nil }
+// newDNSProvider returns dskit's provider with its default resolver.
+func newDNSProvider(logger log.Logger) *dns.Provider {
+	return dns.NewProvider(dns.GolangResolverType, 0, logger, nil)
+}
 
 func (p *peer) do(ctx context.Context, r request) (any, error) {
 	switch r.Command {

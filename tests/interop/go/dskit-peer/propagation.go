@@ -135,7 +135,7 @@ func (m *benchMember) start(config memberlist.KVConfig, name, seed string) strin
 		exitOnError(config.JoinMembers.Set(seed))
 	}
 	logger := level.NewFilter(log.NewLogfmtLogger(log.NewSyncWriter(os.Stderr)), level.AllowError())
-	m.kv = memberlist.NewKV(config, logger, noDNS{}, m.registry)
+	m.kv = memberlist.NewKV(config, logger, newDNSProvider(logger), m.registry)
 	exitOnError(services.StartAndAwaitRunning(context.Background(), m.kv))
 	client, err := memberlist.NewClient(m.kv, ring.GetCodec())
 	exitOnError(err)

@@ -56,7 +56,7 @@ func serveStores(args []string) {
 	}
 	gossipConfig.TCPTransport.BindAddrs, gossipConfig.TCPTransport.BindPort = flagext.StringSlice{"127.0.0.1"}, 0
 	gossipConfig.Codecs = codecs(false)
-	gossip := memberlist.NewKV(gossipConfig, p.logger, noDNS{}, prometheus.NewRegistry())
+	gossip := memberlist.NewKV(gossipConfig, p.logger, newDNSProvider(p.logger), prometheus.NewRegistry())
 	if err := services.StartAndAwaitRunning(context.Background(), gossip); err != nil {
 		lines.Fail(err)
 	}
