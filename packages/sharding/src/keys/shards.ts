@@ -118,6 +118,7 @@ export class Shards implements EntryHost {
   unsettledUntilMs = Number.NEGATIVE_INFINITY
   readsBack: boolean | undefined
   altersValues = false
+  savesWithoutLoad = false
   readonly slowMethods = new Map<unknown, number>()
   readonly methodKinds: MethodKinds
   hasReadyMadeStorage: boolean

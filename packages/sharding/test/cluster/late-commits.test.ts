@@ -156,3 +156,60 @@ it('a late commit is repaired although the database replaces a time that methods
   await cluster.wait(30_000)
   expect(database.get('x')!.ops).toEqual(upTo(3))
 })
+
+/** A host whose `load` returns only a version and the last items of a list. */
+async function startTruncating(
+  stage: ReturnType<typeof scene>,
+  length: number,
+  save: (key: string, room: Room) => unknown,
+) {
+  const { cluster, database, start, finish } = stage
+  database.set('x', { ops: [], version: 1 })
+  const load = () => ({ ...database.get('x'), ops: database.get('x')!.ops.slice(-length) })
+  const { rooms } = await start('a', { load, save })
+  const acknowledged: number[] = []
+  async function append() {
+    await finish(rooms.for('x').append(acknowledged.length))
+    acknowledged.push(acknowledged.length)
+    await cluster.wait(6000)
+  }
+  for (const _ of upTo(length + 1)) await append()
+  return { acknowledged, append }
+}
+
+it.each([
+  [2, 1],
+  [2, 3],
+  [3, 2],
+  [6, 3],
+])('%i late commits cost no call if load returns only a version and the last %i items', async (commits, length) => {
+  const stage = scene()
+  let queued: Room[] | undefined
+  const { acknowledged, append } = await startTruncating(stage, length, (key, room) =>
+    queued ? queued.push(structuredClone(room)) && fail() : stage.saveIfCurrent(key, room),
+  )
+  queued = []
+  await append()
+  for (const _ of upTo(commits)) {
+    await append()
+    for (const room of queued.splice(0)) stage.saveIfCurrent('x', room)
+    await stage.cluster.wait(6000)
+  }
+  queued = undefined
+  await append()
+  expect(stage.database.get('x')!.ops).toEqual(acknowledged)
+})
+
+it('an unconditional late commit with a new version wins against a later save if load truncates its list', async () => {
+  const stage = scene()
+  const write = (ops: unknown[]) => stage.save('x', { ops, version: stage.database.get('x')!.version! + 1 })
+  const { append } = await startTruncating(stage, 2, (_, room) => {
+    if (room.ops.at(-1) === 3) fail()
+    write(room.ops)
+    room.version!++
+  })
+  for (const _ of upTo(2)) await append()
+  write(upTo(4))
+  await stage.cluster.wait(70_000)
+  expect(stage.database.get('x')!.ops).toEqual(upTo(4))
+})
