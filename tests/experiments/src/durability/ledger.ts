@@ -11,6 +11,8 @@ const LATENCY_MS = 250
 const MIN_RETRY_MS = 25_000
 /** Allowance for saving a copy after the last attempt to deliver it, including the pause between attempts. */
 const TAKE_BACK_MS = 500
+/** docs/reference/sharding.md, "Doubtful copies": how long a holder that was absent waits for the other hosts. */
+const REUNION_MS = 5000
 const NEVER = Number.POSITIVE_INFINITY
 
 export interface Process {
@@ -34,6 +36,8 @@ interface Outage {
   readonly fromMs: number
   readonly toMs: number
   readonly of: Process | undefined
+  /** When the process met a host again that it has to ask before it saves. */
+  reunitedAtMs?: number
 }
 
 /** An append that has run. Times of events that have not happened are {@link NEVER}. */
@@ -120,6 +124,12 @@ export class Ledger extends Journal {
   outage(durationMs: number, of?: Process): void {
     this.#outages.push({ fromMs: this.now, toMs: this.now + durationMs, of })
     this.#hadFault = true
+  }
+
+  /** Records that a process sees a member return that it had declared dead. */
+  reunited(process: Process): void {
+    const absence = this.#outages.findLast(({ of }) => of === process)
+    if (absence && this.now >= absence.toMs && this.now <= absence.toMs + REUNION_MS) absence.reunitedAtMs = this.now
   }
 
   newOp(): number {
@@ -334,10 +344,10 @@ export class Ledger extends Journal {
   #longestUptime({ pastHolders }: Op, startMs: number, endMs: number): number {
     let longestMs = 0
     let upSinceMs = startMs
-    for (const { fromMs, toMs, of } of this.#outages) {
+    for (const { fromMs, toMs, of, reunitedAtMs = toMs } of this.#outages) {
       if (of !== undefined && !pastHolders.has(of)) continue
       longestMs = Math.max(longestMs, Math.min(fromMs, endMs) - upSinceMs)
-      upSinceMs = Math.max(upSinceMs, toMs)
+      upSinceMs = Math.max(upSinceMs, reunitedAtMs)
     }
     return Math.max(longestMs, endMs - upSinceMs)
   }

@@ -80,7 +80,12 @@ export class Service implements Process {
     }
     ledger.note(`${this.label} starts`)
     this.node = await createNode({ ...this.process.options, name: this.name, join, logger: false })
-    this.node.on('member', ({ type, member }) => ledger.note(`${this.label} sees ${type} of ${member.name}`))
+    const dead = new Set<string>()
+    this.node.on('member', ({ type, member }) => {
+      ledger.note(`${this.label} sees ${type} of ${member.name}`)
+      if (type === 'fail') dead.add(member.name)
+      if (type === 'join' && dead.delete(member.name)) ledger.reunited(this)
+    })
     this.rooms = await shardedState<Room, RoomMethods>(this.#observed(), 'rooms', {
       ...{ idleMs, maxSnapshotBytes, system: this.process.options.system },
       ...(saveIntervalMs !== undefined && { saveIntervalMs }),
