@@ -9,6 +9,8 @@ import { Replica, type Sent } from './replica.ts'
 
 /** Time for a member to notice that its network has recovered. */
 const RECOVERY_MS = 600
+/** docs/reference/delivery.md, "Faults": the time after which a member without a connection counts as unreachable. */
+const RECONNECT_MS = 3000
 
 export interface Outcome {
   readonly case: OutageCase
@@ -64,12 +66,14 @@ const invariants = {
     }
   },
 
-  *'delivered-or-reported'({ case: each, replicas }) {
+  *'delivered-or-reported'(outcome) {
+    const { case: each, replicas } = outcome
     if (isBeyondModel(each)) return
     for (const [receiver, sender] of pairs(replicas)) {
-      // A sender addresses the subscriptions that it knows.
+      // docs/guarantees.md, "Limits": a sender addresses the subscriptions that it knows.
       const mayBeUnknown = receiver.subscribesLate && sender.state !== 'running' && !each.afterHeal
-      if (receiver.state !== 'running' || mayBeUnknown || (each.outage && wasWarned(sender))) continue
+      const isExcused = areSeparated(outcome, receiver, sender) && (mayBeUnknown || wasWarned(sender))
+      if (receiver.state !== 'running' || isExcused) continue
       for (const message of sender.sent.filter(({ atMs }) => atMs > receiver.subscribedAtMs))
         if (!receiver.received.has(message.id) && !hasGap(message, sender, receiver))
           yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]
@@ -87,18 +91,11 @@ const invariants = {
   },
 
   /** An outage of at most 30 s is within the retention time, and an ordinary crash or deploy loses nothing. */
-  *'no-needless-gap'({ case: { outage, passingPackets }, replicas }) {
-    // Without packets, a refutation can take longer than a member waits for it before it raises a gap.
-    if (passingPackets) return
-    for (const [receiver, sender] of pairs(replicas)) {
-      // A sender that closes its connection while it is suspect, and is never heard again, may have crashed.
-      if (outage?.isBlackhole && [receiver, sender].includes(replicas.at(-1)!)) continue
-      // A subscription that is made during an outage does miss messages.
-      if (receiver.subscribesLate) continue
-      if (outage !== undefined && (sender.state !== 'running' || receiver.state !== 'running')) continue
+  *'no-needless-gap'(outcome) {
+    for (const [receiver, sender] of pairs(outcome.replicas))
       for (const { from, atMs } of receiver.gaps)
-        if (from === sender.name) yield [atMs, `${receiver.name} got a gap from ${from}`]
-    }
+        if (from === sender.name && !mayHaveGap(outcome, receiver, sender, atMs))
+          yield [atMs, `${receiver.name} got a gap from ${from}`]
   },
 
   *'required-join'({ case: { dnsLagMs }, replicas }) {
@@ -154,6 +151,7 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome, each: OutageCase
     for (const { name, atMs } of observer.deaths)
       if (name === other.name && !(other instanceof Replica && atMs >= other.stoppedAtMs))
         add('no-false-death', [atMs, `${observer.name} declared ${name} dead`])
+  // docs/guarantees.md, "Limits": a sender that stops may cause no gap without a witness, or at a newcomer.
   const hasWitness = near.some((member) => member instanceof Replica && member.state === 'running')
   const isReported = sender.state === 'running' || (hasWitness && each.churn?.receiver === 'member')
   if (isBeyondModel(each) || !isReported || wasWarned(sender)) return violations
@@ -228,9 +226,25 @@ function connectedPairs({ case: each, replicas, goMembers }: Outcome): Pair<Repl
   return [...pairs(members.slice(0, split)), ...pairs(members.slice(split))]
 }
 
+/** Whether the outage affects the link between two replicas. */
+function areSeparated({ case: { outage, complication }, replicas }: Outcome, a: Replica, b: Replica): boolean {
+  const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
+  return outage !== undefined && cutOff.includes(a) !== cutOff.includes(b)
+}
+
+/** The causes that docs/reference/delivery.md lists under "Gaps". Within the model, each needs a broken link. */
+function mayHaveGap(outcome: Outcome, receiver: Replica, sender: Replica, atMs: number): boolean {
+  const hasEnded = atMs >= sender.stoppingAtMs
+  if (!areSeparated(outcome, receiver, sender)) return hasEnded && isBeyondModel(outcome.case)
+  const wasSkipped = receiver.subscribesLate && sender.sent.some(({ id }) => !receiver.received.has(id))
+  const canOnlyReceive = outcome.case.outage?.isBlackhole === true && receiver === outcome.replicas.at(-1)
+  return hasEnded || wasSkipped || (canOnlyReceive && atMs <= outcome.healMs + RECONNECT_MS)
+}
+
 const hasGap = ({ channel, atMs }: Sent, sender: Replica, { gaps }: Replica): boolean =>
   gaps.some((gap) => gap.channel === channel && gap.from === sender.name && gap.atMs >= atMs)
 
+/** docs/guarantees.md: under one fault, a loss is reported to the sender or the receiver. */
 const wasWarned = ({ warnings }: Replica): boolean => warnings.has('HEARSAY_MESSAGES_UNDELIVERED')
 
 /**

@@ -37,6 +37,8 @@ export class Replica {
   /** When `start` resolved. */
   startedAtMs = Number.POSITIVE_INFINITY
   subscribedAtMs = Number.POSITIVE_INFINITY
+  /** When it began to leave, or crashed. */
+  stoppingAtMs = Number.POSITIVE_INFINITY
   stoppedAtMs = Number.POSITIVE_INFINITY
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
   node!: HearsayNode
@@ -118,6 +120,7 @@ export class Replica {
   async leave(timeoutMs: number | undefined, isQuiet: boolean = false): Promise<void> {
     this.rest()
     this.state = 'leaving'
+    this.stoppingAtMs = this.#world.now
     if (!isQuiet) for (const channel of ['topic', 'broadcast'] as const) await this.send(channel)
     this.#trace('begins to leave')
     await this.node.leave({ timeoutMs })
@@ -130,6 +133,7 @@ export class Replica {
   }
 
   crash(): void {
+    this.stoppingAtMs = this.#world.now
     this.#end('crashed')
   }
 
