@@ -2,7 +2,8 @@
 import { createNode, type HearsayNode, type Logger, type NodeOptions, register } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
-import type { MemberKind } from './case.ts'
+import { type Allowance, ringRequestAllowance, roomOwner, shardedCallAllowance } from './allowances.ts'
+import type { MemberKind, RoutineCase } from './case.ts'
 import { type ClusterMember, composeMember } from './composed-member.ts'
 import { withFixedHostName } from './host-name.ts'
 import type { Ledger } from './ledger.ts'
@@ -11,17 +12,15 @@ const TICK_MS = 500
 const BULK_WRITES = 150
 const BULK_VALUE_BYTES = 500
 const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
-/** Time within which a crash is detected. Calls for the keys of the crashed member wait that long. */
-export const DETECTION_MS = 12_000
-/** The time allowed for each kind of call. Gossiping the leave message to the last of ten members takes 1.4 s. */
-const limitsMs = {
-  start: 3000,
-  'lone start': 10_500,
-  call: 1000,
-  'sharded call': 4000,
-  leave: 2500,
-  'gossip leave': 3500,
-}
+/** The time allowed for a call that has no documented reason to wait. */
+const CALL_MS = 1000
+/**
+ * The time allowed for `leave()`, of the 30 s that docs/deployment.md states. Gossiping the leave to the last of ten
+ * members takes 1.4 s, and under `gossip` the store's handover follows it (docs/how-changes-spread.md).
+ */
+const LEAVE_MS = { direct: 2500, gossip: 3500 }
+/** The interval at which a pending call's reason to wait is checked. */
+const POLL_MS = 50
 
 interface Room {
   ops: string[]
@@ -33,15 +32,17 @@ export interface Environment {
   readonly hasShardedState: boolean
   /** Whether every member has messaging, which ring requests need. */
   readonly hasMessaging: boolean
-  readonly replication: NodeOptions['replication']
+  readonly replication: RoutineCase['replication']
   /** The processes that have started, and have not been told to stop. */
   serving(): readonly Application[]
   starting(): readonly Application[]
   isOnlySeed(host: Host): boolean
-  /** Whether all other seeds of a starting process drop packets, so that it waits for `joinTimeoutMs`. */
-  hasOnlyStaleSeeds(): boolean
+  /** The processes that have had a name, oldest first. */
+  named(name: string): readonly Application[]
+  /** The time for which a process that starts now may wait for its seeds. */
+  readonly seedWaitMs: number
   /** Whether a warning is one of the true statements that routine operation allows. */
-  isTrue(code: string, fields: Readonly<Record<string, unknown>>): boolean
+  isTrue(source: Application, code: string, fields: Readonly<Record<string, unknown>>): boolean
 }
 
 export class Application {
@@ -49,6 +50,8 @@ export class Application {
   readonly label: string
   readonly host: Host
   state: 'starting' | 'serving' | 'stopping' | 'stopped' = 'starting'
+  readonly startedAtMs: number
+  readyAtMs = Number.POSITIVE_INFINITY
   node!: ClusterMember
   /** The same object as `node`, unless the member is composed. */
   wholeNode: HearsayNode | undefined
@@ -61,7 +64,7 @@ export class Application {
   #stopTicking: (() => void) | undefined
   #lastId = 0
   #firstIncarnation = 0
-  /** The only seed cannot find the others when it restarts, so it misses messages until they have found it. */
+  /** docs/guarantees.md, "Limits": the only seed misses messages after a restart, until the others have found it. */
   #isOnlySeed = false
   /** The senders whose messages have skipped it for that reason. */
   readonly #skippedBy = new Set<string>()
@@ -69,6 +72,7 @@ export class Application {
   constructor(label: string, kind: MemberKind, host: Host, environment: Environment) {
     this.label = label
     this.#kind = kind
+    this.startedAtMs = environment.ledger.now
     this.host = host
     this.#process = host.spawn()
     this.#environment = environment
@@ -77,29 +81,22 @@ export class Application {
   /** A job only sends and writes. */
   async start(options: NodeOptions, isJob: boolean, onCreated?: (node: ClusterMember) => void): Promise<void> {
     const { label } = this
-    const { ledger, isTrue } = this.#environment
+    const { ledger, isTrue, seedWaitMs } = this.#environment
     const warn = (_: string, fields: Readonly<Record<string, unknown>> = {}): void => {
-      if (isTrue(String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
+      if (isTrue(this, String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
       else ledger.violate('no-warning', `${label} logs ${JSON.stringify(fields)}`)
     }
     const logger = { debug() {}, info() {}, warn, error: warn }
     ledger.lastStartAtMs = ledger.now
     ledger.trace(`${label} starts at ${this.host.address}`)
     if (this.#kind !== 'node') ledger.trace(`${label} is ${this.#kind}`)
-    const node = await this.#timed(
-      this.#environment.hasOnlyStaleSeeds() ? 'lone start' : 'start',
-      'start',
-      this.#createMember(options, logger),
-    )
+    const node = await this.#timed('start', this.#createMember(options, logger), CALL_MS + seedWaitMs)
     this.node = node
     this.#firstIncarnation = node.member(node.name)!.incarnation
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
     onCreated?.(node)
     this.#isOnlySeed = this.#environment.isOnlySeed(this.host)
-    node.on('member', ({ type, member }) => {
-      ledger.trace(`${label} sees ${type} of ${member.name}`)
-      if (type === 'fail') ledger.lastVerdictAtMs = ledger.now
-    })
+    node.on('member', ({ type, member }) => ledger.trace(`${label} sees ${type} of ${member.name}`))
     if (isJob) return
     const { wholeNode } = this
     if (wholeNode) {
@@ -109,10 +106,11 @@ export class Application {
       wholeNode.presence('online').track(node.name, {})
       await this.#subscribe('news')
     }
-    await this.#timed('call', 'ring.join', node.ring('workers').join({ tokens: 16 }))
+    await this.#timed('ring.join', node.ring('workers').join({ tokens: 16 }))
     if (this.#environment.hasShardedState) await this.#hostRooms(logger)
-    if (wholeNode) await this.#timed('start', 'announce', wholeNode.announce())
+    if (wholeNode) await this.#timed('announce', wholeNode.announce())
     this.state = 'serving'
+    this.readyAtMs = ledger.now
     ledger.trace(`${label} is ready`)
   }
 
@@ -148,6 +146,15 @@ export class Application {
     return member?.status === 'alive' && member.incarnation >= other.#firstIncarnation
   }
 
+  /** The names under which this member lists a crashed process as alive or suspect. */
+  get undetectedCrashes(): (string | undefined)[] {
+    const { ledger, named } = this.#environment
+    return this.node.members().flatMap(({ name, status, incarnation }) => {
+      const listed = named(name).findLast((each) => each.#firstIncarnation <= incarnation)
+      return listed && ledger.crashes.has(listed.label) && (status === 'alive' || status === 'suspect') ? [name] : []
+    })
+  }
+
   /** Makes random calls until {@link rest}. */
   work(): void {
     const { arm, random } = this.#process.options.system
@@ -169,14 +176,11 @@ export class Application {
     const { ledger, hasMessaging } = this.#environment
     const isAvailable = kind === 'request' ? hasMessaging : kind === 'write' || this.wholeNode !== undefined
     if (!isAvailable) return
-    const sinceMs = ledger.now - DETECTION_MS
     ledger.count(`call: ${kind}`)
     try {
       await this.#calls[kind](`${this.label}/${++this.#lastId}`)
     } catch (error) {
-      const mayHaveLostOwner = (kind === 'request' || kind === 'append') && ledger.hasCrashSince(sinceMs)
-      if (mayHaveLostOwner) ledger.count('calls failed by a crash')
-      else ledger.violate('no-failed-call', `${kind} of ${this.label}: ${error}`)
+      ledger.violate('no-failed-call', `${kind} of ${this.label}: ${error}`)
     }
   }
 
@@ -195,13 +199,7 @@ export class Application {
     await this.finishCalls()
     this.state = 'stopping'
     ledger.trace(`${this.label} begins to leave`)
-    // A host hands its keys to their next owners.
-    await this.#timed(
-      this.#environment.replication === 'gossip' ? 'gossip leave' : 'leave',
-      'leave',
-      this.node.leave(),
-      this.#append !== undefined,
-    )
+    await this.#timed('leave', this.node.leave(), LEAVE_MS[this.#environment.replication])
     this.#end('has left')
   }
 
@@ -213,6 +211,7 @@ export class Application {
   crash(): void {
     const { ledger } = this.#environment
     ledger.crashes.set(this.label, ledger.now)
+    if (this.#append) for (const key of ROOMS) if (roomOwner(this, key) === this.node.name) ledger.ownerCrashed(key)
     this.#end('crashes')
   }
 
@@ -220,14 +219,25 @@ export class Application {
     publish: (id) => this.#sendToAll('publish', id, this.wholeNode!.topic('news').publish(id)),
     broadcast: (id) => this.#sendToAll('broadcast', id, this.wholeNode!.broadcast(id, { to: 'all' })),
     subscribe: (id) => this.#subscribe(id),
-    request: (id) => this.#timed('call', 'ring.request', this.node.ring('workers').request(id, 'echo', id), true),
+    request: (id) =>
+      this.#callOwner(
+        'ring.request',
+        this.node.ring('workers').request(id, 'echo', id),
+        ringRequestAllowance(this, id),
+      ),
     write: (id) => this.#write(id, true),
     append: async (id) => {
       const { ledger } = this.#environment
       // A host that has not reached a seed is not ready, and its calls wait.
       if (!this.#append || !this.node.joined) return
       const key = this.#pick(ROOMS)
-      const holder = await this.#timed('sharded call', 'append', this.#append(key, id), true)
+      const holder = await this.#callOwner(
+        'append',
+        this.#append(key, id),
+        shardedCallAllowance(this, key, this.#environment),
+      )
+      if (holder === undefined) return
+      ledger.holders.set(key, holder)
       ledger.appends.set(id, { key, holder, atMs: ledger.now })
     },
   }
@@ -240,7 +250,6 @@ export class Application {
   async #write(key: string, value: true | Uint8Array): Promise<void> {
     const { ledger } = this.#environment
     await this.#timed(
-      'call',
       'kv.update',
       this.node.kv.update(key, register, (held) => held.set(value)),
     )
@@ -249,7 +258,7 @@ export class Application {
 
   #subscribe(topic: string): Promise<unknown> {
     const subscribed = this.wholeNode!.topic(topic).subscribe((id) => this.#received.add(id), { onGap: this.#onGap })
-    return this.#timed('call', 'subscribe', subscribed)
+    return this.#timed('subscribe', subscribed)
   }
 
   /** Every node that is serving at the time of the call, and still is a moment after it, must have the message. */
@@ -261,27 +270,49 @@ export class Application {
       serving().find((each) => each.#isOnlySeed && !this.knows(each))
     if (skipped) skipped.#skippedBy.add(this.node.name)
     const receivers = serving().filter((each) => each.wholeNode && each !== this && each !== skipped)
-    await this.#timed('call', what, sent)
+    await this.#timed(what, sent)
     for (const receiver of receivers)
-      receiver.#process.options.system.arm(limitsMs.call, () => {
+      receiver.#process.options.system.arm(CALL_MS, () => {
         if (receiver.state === 'serving' && !receiver.#received.has(id))
           ledger.violate('no-loss', `${receiver.label} has not received the ${what} ${id}`)
       })
   }
 
-  async #timed<T>(kind: keyof typeof limitsMs, what: string, call: Promise<T>, needsOwner = false): Promise<T> {
+  async #timed<T>(what: string, call: Promise<T>, limitMs: number = CALL_MS): Promise<T> {
     const { ledger } = this.#environment
     const startedAtMs = ledger.now
     const result = await call
-    // An announcement also waits for the members that start meanwhile.
-    const tookMs = Math.round(ledger.now - Math.max(startedAtMs, what === 'announce' ? ledger.lastStartAtMs : 0))
-    const allowanceMs =
-      needsOwner && ledger.hasCrashSince(startedAtMs - DETECTION_MS)
-        ? Math.max(DETECTION_MS, ledger.lastVerdictAtMs - startedAtMs)
-        : 0
-    if (tookMs > limitsMs[kind] + allowanceMs)
-      ledger.violate('no-slow-call', `${what} of ${this.label} took ${tookMs} ms`)
+    // An announcement waits for every member (docs/messages.md), including those that start meanwhile.
+    this.#checkDuration(what, Math.max(startedAtMs, what === 'announce' ? ledger.lastStartAtMs : 0), limitMs)
     return result
+  }
+
+  /** Awaits a call to a key's owner. Resolves with `undefined` after a rejection that is allowed. */
+  async #callOwner<T>(what: string, call: Promise<T>, { mayWait, mayReject }: Allowance): Promise<T | undefined> {
+    const { ledger } = this.#environment
+    let sinceMs = ledger.now
+    let disarm!: () => void
+    const poll = (): void => {
+      if (mayWait()) sinceMs = ledger.now
+      disarm = this.#process.options.system.arm(POLL_MS, poll)
+    }
+    poll()
+    try {
+      return await call
+    } catch (error) {
+      if (mayWait()) sinceMs = ledger.now
+      if (!mayReject(Object(error).code)) throw error
+      return void ledger.count('calls failed by a crash')
+    } finally {
+      disarm()
+      this.#checkDuration(what, sinceMs, CALL_MS)
+    }
+  }
+
+  #checkDuration(what: string, sinceMs: number, limitMs: number): void {
+    const { ledger } = this.#environment
+    const tookMs = Math.round(ledger.now - sinceMs)
+    if (tookMs > limitMs) ledger.violate('no-slow-call', `${what} of ${this.label} took ${tookMs} ms`)
   }
 
   #pick<Item>(items: readonly Item[]): Item {

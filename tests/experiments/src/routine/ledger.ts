@@ -22,12 +22,14 @@ export class Ledger {
   readonly rows = new Map<string, readonly string[]>()
   /** For each acknowledged sharded call, its key and the process that ran it. */
   readonly appends = new Map<string, { readonly key: string; readonly holder: string; readonly atMs: number }>()
+  /** For each key, the process that ran its latest call, unless an owner has crashed since. */
+  readonly holders = new Map<string, string>()
   /** The acknowledged writes to the store. */
   readonly writes = new Map<string, { readonly writer: string; readonly atMs: number }>()
   /** The labels of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
   lastStartAtMs = 0
-  lastVerdictAtMs = 0
+  readonly #ownerCrashes: { readonly key: string; readonly atMs: number }[] = []
   readonly #world: World
 
   constructor(world: World) {
@@ -53,8 +55,14 @@ export class Ledger {
       this.violations.push({ checker, atMs: this.now, node: undefined, what })
   }
 
-  hasCrashSince(sinceMs: number, untilMs: number = this.now): boolean {
-    return [...this.crashes.values()].some((atMs) => atMs >= sinceMs && atMs <= untilMs)
+  ownerCrashed(key: string): void {
+    this.holders.delete(key)
+    this.#ownerCrashes.push({ key, atMs: this.now })
+  }
+
+  /** Whether an owner of a key crashed within `windowMs` after a time. A handover may have given it unsaved changes. */
+  ownerCrashedSoonAfter(key: string, atMs: number, windowMs: number): boolean {
+    return this.#ownerCrashes.some((crash) => crash.key === key && crash.atMs >= atMs && crash.atMs <= atMs + windowMs)
   }
 
   /** Whether a process crashed within `windowMs` after a time, and so may have been the only one with some data. */

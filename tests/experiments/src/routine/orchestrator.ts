@@ -13,11 +13,16 @@ const BALANCER = '10.0.1.1:7946'
 const SPARE = '10.0.1.2:7946'
 /** The addresses of deleted hosts, which drop everything. */
 const STALE = ['10.0.1.3:7946', '10.0.1.4:7946']
+/** docs/reference/membership.md, "Seeds": the waits for a silent address, with and without a member that answers. */
+const SILENT_SEED_MS = 1500
+const JOIN_TIMEOUT_MS = 10_000
 
 export class Orchestrator implements Environment {
   readonly ledger: Ledger
   /** The hosts of the first replicas. */
   readonly firstHosts: readonly Host[]
+  /** The largest number of processes that have run at once. */
+  peakSize = 0
   readonly #applications: Application[] = []
   readonly #replicas = new Set<Application>()
   readonly #world: World
@@ -43,11 +48,21 @@ export class Orchestrator implements Environment {
 
   readonly starting = (): Application[] => this.#applications.filter(({ state }) => state === 'starting')
 
-  readonly isTrue = (code: string, { seed, reason, forgotten }: Readonly<Record<string, unknown>>): boolean => {
+  readonly named = (name: string): Application[] => this.#applications.filter(({ node }) => node?.name === name)
+
+  /** Compares a warning with its meaning in docs/reference/errors.md. */
+  readonly isTrue = (
+    source: Application,
+    code: string,
+    { seed, reason, forgotten }: Readonly<Record<string, unknown>>,
+  ): boolean => {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed().some(({ node }) => node.name === forgotten)
     if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined
     const isBehindSeed = ({ host }: Application): boolean => seed === BALANCER || String(reason).includes(host.address)
-    return code === 'HEARSAY_SEED_UNREACHABLE' && (this.serving().length < 2 || !this.serving().some(isBehindSeed))
+    // A start reports its failures at the end of the round, by which time the seed may be running.
+    const triedAtMs = source.state === 'starting' ? source.startedAtMs : this.ledger.now
+    const wasServing = (each: Application): boolean => each !== source && each.readyAtMs <= triedAtMs
+    return code === 'HEARSAY_SEED_UNREACHABLE' && !this.serving().filter(wasServing).some(isBehindSeed)
   }
 
   get hasShardedState(): boolean {
@@ -70,8 +85,10 @@ export class Orchestrator implements Environment {
     return this.hasStaticSeeds && this.#seedHosts().every((each) => each === host)
   }
 
-  hasOnlyStaleSeeds(): boolean {
-    return this.#case.seedKind === 'dns with stale addresses' && this.#addresses().length === 1
+  get seedWaitMs(): number {
+    if (this.#case.seedKind !== 'dns with stale addresses') return 0
+    const hasLiveSeed = this.#addresses().some((address) => address !== this.#applications.at(-1)!.host.address)
+    return hasLiveSeed ? SILENT_SEED_MS : JOIN_TIMEOUT_MS
   }
 
   newHost(): Host {
@@ -92,6 +109,7 @@ export class Orchestrator implements Environment {
     const index = this.#applications.length
     const application = new Application(`p${index}`, kinds[index % kinds.length]!, host, this)
     this.#applications.push(application)
+    this.peakSize = Math.max(this.peakSize, this.#applications.filter(({ state }) => state !== 'stopped').length)
     if (!isJob) this.#replicas.add(application)
     const stale = this.#case.seedKind === 'dns with stale addresses' ? STALE : []
     this.#world.names.set(

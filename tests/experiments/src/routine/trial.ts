@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import { register } from '@hearsay/node'
 import { type Host, World } from '@hearsay/simulator'
 import { finish } from '../../../kit/simulation/time.ts'
-import { type Application, DETECTION_MS } from './application.ts'
+import type { Application } from './application.ts'
 import type { RoutineCase, Step } from './case.ts'
 import { Ledger } from './ledger.ts'
 import { Orchestrator } from './orchestrator.ts'
@@ -12,10 +12,14 @@ import { checkLookups, Failover } from './ring-checks.ts'
 
 /** Time within which a write reaches another member. */
 const REPLICATION_MS = 1000
-/** The documented time within which sharded state is saved. */
+/** docs/sharding.md, "Guarantees": the crash of a key's holder loses the calls of this period. */
 const SAVE_INTERVAL_MS = 5000
 /** Time for replicas to become ready. The first one behind a load balancer waits for `joinTimeoutMs`. */
 const READY_MS = 11_000
+/** Twice the usual time to detect a crash. Delays of up to this length end before and after the verdict. */
+const DETECTION_MS = 12_000
+/** docs/protocol.md, "Presence": a silent member is checked after 15 s, by a timer that runs every second. */
+const PRESENCE_CHECK_MS = 16_000
 const PUSH_PULL_MS = 30_000
 const RUN_LIMIT_MS = 3_600_000
 
@@ -32,8 +36,10 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   const { serving } = service
   const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
   const anyReplica = (): Application => serving()[Math.floor(random() * serving().length)]!
-  const isAnyListedAs = (...statuses: string[]): boolean =>
-    serving().some(({ node }) => node.members().some(({ status }) => statuses.includes(status)))
+  const listedAs = ({ node }: Application, ...statuses: string[]): number =>
+    node.members().filter(({ status }) => statuses.includes(status)).length
+  const afterLastCrash = (delayMs: number): Promise<void> =>
+    sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + delayMs - world.now)))
 
   /** Sends traffic to the replicas once they are ready and have found each other. */
   async function admit(): Promise<void> {
@@ -63,7 +69,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   /** Crashes one replica several times. A supervisor restarts it on its port, before any member has noticed. */
   async function crashAndRestart(times: number): Promise<void> {
     // A crash of another replica that is still undetected would delay the requests.
-    if (service.hasAbandonedEntry) await afterCrashes('suspect')
+    if (service.hasAbandonedEntry) await afterCrashes()
     let replica = anyReplica()
     for (let count = 0; count < times; count++) {
       crash(replica)
@@ -88,10 +94,19 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     await admit()
   }
 
-  /** Waits until no replica lists a member with one of these statuses, and any crash has been noticed. */
-  async function afterCrashes(...statuses: string[]): Promise<void> {
-    await sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + DETECTION_MS - world.now)))
-    while (isAnyListedAs(...statuses)) await sleep(500)
+  /** Waits until every crash has been detected. docs/guarantees.md counts only one crash at a time as routine. */
+  async function afterCrashes(): Promise<void> {
+    while (serving().some((replica) => replica.undetectedCrashes.length > 0)) await sleep(500)
+  }
+
+  /**
+   * Waits until a further crash would be detected in the usual time. docs/reference/membership.md, "Few survivors":
+   * with four known members, including dead ones, that takes three survivors.
+   */
+  async function untilDetectionIsPrompt(): Promise<void> {
+    await afterCrashes()
+    while (serving().length < 4 && serving().some((replica) => listedAs(replica, 'alive', 'dead') >= 4))
+      await sleep(500)
   }
 
   const steps: Record<Step, () => Promise<void>> = {
@@ -141,22 +156,21 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     },
     /** The name returns before the verdict, soon after it, or after a node's `deadNodeReclaimMs`. */
     async 'crash and move'() {
-      await afterCrashes('suspect', 'dead')
+      await untilDetectionIsPrompt()
       const crashed = anyReplica()
       crash(crashed)
       await sleep(1.5 * DETECTION_MS * random())
       await add(service.newHostFor(crashed))
     },
     async crash() {
-      // Without a prompt restart on the same port, a member that is still listed as dead delays the next verdict.
-      await afterCrashes('suspect', 'dead')
+      await untilDetectionIsPrompt()
       const crashed = anyReplica()
       crash(crashed)
       await sleep(random() * (random() < 0.7 ? 1000 : DETECTION_MS))
       await add(service.hasStaticSeeds ? crashed.host : undefined)
     },
     async 'crash loop'() {
-      await afterCrashes('suspect')
+      await afterCrashes()
       const host = service.newHost()
       for (let count = 0; count < 2; count++) {
         const looping = await service.start(host, true)
@@ -169,6 +183,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     'idle for ten minutes': () => idle(660_000),
   }
 
+  /** docs/guarantees.md: a write reaches every member, unless its writer crashes first. */
   const lackingWrites = ({ node }: Pick<Application, 'node'>): string[] =>
     [...ledger.writes].flatMap(([key, { writer, atMs }]) =>
       node.kv.get(key, register) || ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS) ? [] : [key],
@@ -176,8 +191,9 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
 
   async function afterReplication(): Promise<void> {
     await sleep(2 * REPLICATION_MS)
-    // Gossip is best effort, and is also spent on dead names. A push/pull brings what it has missed.
-    if (service.replication === 'gossip' && serving().some((replica) => lackingWrites(replica).length > 0)) {
+    // docs/how-changes-spread.md: gossip can miss a member only above nine members. A push/pull repairs that.
+    const mayMiss = service.replication === 'gossip' && service.peakSize > 9
+    if (mayMiss && serving().some((replica) => lackingWrites(replica).length > 0)) {
       ledger.count('waits for a push/pull')
       await sleep(2 * PUSH_PULL_MS)
     }
@@ -218,7 +234,13 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     }
     await sleep(3000 * random())
     await Promise.all(serving().map((replica) => replica.finishCalls()))
-    await afterCrashes('suspect')
+    await afterCrashes()
+    // A false gap or warning may follow some seconds after a verdict.
+    await afterLastCrash(DETECTION_MS)
+    // Membership does not report a quick restart, and a successor without messaging opens no connection that would.
+    const succeedsNode = ({ node, wholeNode }: Application): boolean =>
+      !wholeNode && service.named(node.name).some((earlier) => earlier.wholeNode && ledger.crashes.has(earlier.label))
+    if (!service.hasMessaging && serving().some(succeedsNode)) await afterLastCrash(PRESENCE_CHECK_MS)
     await afterReplication()
     serving().forEach(checkReplica)
     checkRings()
@@ -226,7 +248,11 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
     for (const replica of serving()) await replica.stop()
     for (const [op, { key, holder, atMs }] of ledger.appends)
-      if (!ledger.rows.get(key)?.includes(op) && !ledger.hasCrashSince(atMs - each.maxDelayMs, atMs + SAVE_INTERVAL_MS))
+      if (
+        !ledger.rows.get(key)?.includes(op) &&
+        !ledger.crashedSoonAfter(holder, atMs, SAVE_INTERVAL_MS) &&
+        !ledger.ownerCrashedSoonAfter(key, atMs, SAVE_INTERVAL_MS)
+      )
         ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
   }
 

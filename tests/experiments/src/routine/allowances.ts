@@ -1,0 +1,53 @@
+/** The waits and rejections that the manual allows a call in routine operation. */
+import { SHARD_COUNT, shardOf } from '../../../../packages/sharding/src/protocol.ts'
+import type { Application, Environment } from './application.ts'
+
+/** docs/sharding.md, "Give every host seeds": a new host waits this long unless it finds a running member. */
+const DISCOVERY_MS = 3000
+
+export interface Allowance {
+  /** Whether the call has a reason to wait at this moment. Its time limit counts from the last such moment. */
+  mayWait(): boolean
+  mayReject(code: unknown): boolean
+}
+
+/** docs/reference/rings.md, "Requests during failover": a crash affects the requests for that member's keys. */
+export function ringRequestAllowance(caller: Application, key: string): Allowance {
+  let hasLostOwner = false
+  const mayWait = (): boolean => {
+    const isCrashed = caller.undetectedCrashes.includes(caller.node.ring('workers').owner(key)?.instance.id)
+    hasLostOwner ||= isCrashed
+    return isCrashed
+  }
+  return { mayWait, mayReject: (code) => hasLostOwner && (code === 'CONNECTION_LOST' || code === 'MEMBER_GONE') }
+}
+
+/**
+ * docs/sharding.md, "After a crash": a call waits for the verdict if its key needs a new holder, and rejects only if
+ * the crashed member may have run it.
+ */
+export function shardedCallAllowance(
+  caller: Application,
+  key: string,
+  { ledger, serving, starting }: Environment,
+): Allowance {
+  let hasLostOwner = false
+  const mayWait = (): boolean => {
+    const name = roomOwner(caller, key)
+    const owner = serving().find(({ node }) => node.name === name)
+    const holder = ledger.holders.get(key)
+    hasLostOwner ||= caller.undetectedCrashes.includes(name)
+    if (owner && owner.label === holder && !hasLostOwner) return false
+    // docs/reference/sharding.md: acquiring a key needs an answer from every member.
+    return (
+      starting().some(({ node }) => node === undefined) ||
+      serving().some((each) => each.undetectedCrashes.length > 0) ||
+      serving().every(({ readyAtMs }) => ledger.now < readyAtMs + DISCOVERY_MS)
+    )
+  }
+  return { mayWait, mayReject: (code) => hasLostOwner && code === 'OUTCOME_UNKNOWN' }
+}
+
+/** Returns the name of the host to which a member's ring assigns a key of the sharded state. */
+export const roomOwner = ({ node }: Application, key: string): string | undefined =>
+  node.ring('sharding/rooms').owner(((shardOf(key) + 0.5) * 2 ** 32) / SHARD_COUNT)?.instance.id
