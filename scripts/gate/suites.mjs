@@ -90,7 +90,8 @@ const inFull = (suite) => ({
 })
 const otherNodes = SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)
 /** Runs a simulation with new seeds until its time budget is used. */
-const explore = (args) => simulate(`random seeds of ${args.split(' ')[0]}`, `${args} --from random --minutes 0.3`)
+const explore = (args) =>
+  simulate(`random seeds of ${args.replace(/ --\S+ \d+/g, '')}`, `${args} --from random --minutes 0.3`)
 
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
@@ -120,6 +121,7 @@ const nightly = [
     ...[
       'dissemination --nodes 40',
       'routine',
+      'routine --composed',
       'nodes',
       'delivery',
       'outages',

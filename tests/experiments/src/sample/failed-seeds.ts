@@ -21,6 +21,7 @@ const kv = 'kv --seed SEED --nodes 8'
 const nodes = 'nodes --seed SEED'
 const delivery = 'delivery --seed SEED'
 const outages = (scenario: ScenarioName): string => `outages --scenario ${scenario} --seed SEED`
+const composed = 'routine --composed --seed SEED'
 const clocks = 'clocks --seed SEED'
 
 export const failedSeeds: readonly FailedSeeds[] = [
@@ -184,7 +185,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'durability --level saved --seed SEED',
-    seeds: [523],
+    seeds: [523, 921],
     reason: "another holder's write was attributed to load, or to a failed save",
   },
   {
@@ -243,5 +244,43 @@ export const failedSeeds: readonly FailedSeeds[] = [
     command: 'routine --seed SEED',
     seeds: [158, 232],
     reason: 'the only seed lost its ring entry to its own tombstone',
+  },
+  {
+    command: composed,
+    seeds: [33],
+    reason: 'invariant: converges did not wait for the check of a silent presence owner',
+  },
+  {
+    command: 'routine --seed SEED',
+    seeds: [20],
+    reason: 'invariant: no-slow-call ignored that acquiring a key waits for a starting member',
+  },
+  { command: composed, seeds: [97], reason: 'invariant: no-warning ignored that a seed had started after the attempt' },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [292],
+    reason: 'invariant: saved-in-time ignored that a returning holder first asks the other hosts',
+  },
+  {
+    command: outages('one-fault'),
+    seeds: [564, 836],
+    reason: 'invariant: a crash inside an outage had to cause a gap',
+  },
+  { command: nodes, seeds: [610171099], reason: 'the timer of an announcement outlived leave()' },
+  {
+    command: swarm,
+    seeds: [478761113],
+    reason: 'invariant: the suspicion of a responding member could not be extended',
+  },
+  {
+    command: kv,
+    seeds: [94, 126, 175],
+    reason: 'invariant: news-queued expected a removal that was too old to replicate',
+  },
+  { command: clocks, seeds: [505, 601], reason: 'invariant: the last writer had to win across a large clock step' },
+  {
+    command: 'dissemination --from SEED --seeds 1 --nodes 40',
+    seeds: [119],
+    reason: 'harness: members of an old release wrote over faulty links',
   },
 ]
