@@ -21,6 +21,8 @@ interface Sender {
   isInFlight: boolean
   /** Whether an update must be sent even if nothing has changed, because the receiver may have lost its replica. */
   isInDoubt: boolean
+  /** Whether the receiver has requested a snapshot since it was last current. Only a further request is a failure. */
+  isResyncing?: boolean
   failures: number
   retryAtMs: number
   heartbeatAtMs: number
@@ -117,12 +119,15 @@ export class Senders {
     const now = this.#link.system.now()
     if (status === 'ok') {
       feed.acknowledge()
-      if (feed.isCurrent) sender.failures = 0
+      if (feed.isCurrent) {
+        sender.failures = 0
+        sender.isResyncing = false
+      }
       sender.heartbeatAtMs = now + HEARTBEAT_MS
       return
     }
     feed.reset()
-    if (status === 'resync' && sender.failures === 0) sender.failures++
+    if (status === 'resync' && !sender.isResyncing) sender.isResyncing = true
     // Retries immediately if the receiver has since requested an update, because that request may have arrived before
     // this response.
     else if (status === 'later') sender.retryAtMs = sender.isInDoubt ? 0 : now + HEARTBEAT_MS
@@ -130,6 +135,8 @@ export class Senders {
   }
 
   #failed(sender: Sender, error: MessagingError): void {
+    // The next answer may come from a new process, which needs a snapshot of its own.
+    sender.isResyncing = false
     if (!isUnsupported(error)) return this.#backOff(sender, error.message)
     sender.feed.reset()
     sender.retryAtMs = this.#link.system.now() + UNSUPPORTED_RETRY_MS
