@@ -88,6 +88,17 @@ it('an instance whose entry identifies an unknown member is alive for a grace pe
   expect(system.armed).toBe(0)
 })
 
+it("an unknown member's instance gets no grace period at the local member's address", () => {
+  const { isDead, members } = membership()
+  members.memberChanged({
+    type: 'join',
+    member: { name: 'new', address: '10.0.0.1:7946', incarnation: OURS, isSelf: true },
+  })
+  const isDeadAt = (name: string, address: string) => isDead(name, address, markOfMember({ name, address }))
+  expect(isDeadAt('old', '10.0.0.1:7946')).toBe(true)
+  expect([isDeadAt('new', '10.0.0.1:7946'), isDeadAt('other', '10.0.0.2:7946')]).toEqual([false, false])
+})
+
 it('when a live member changes address, rings are notified and the instances that it registered before count as dead', () => {
   const { tell, isDead, members } = membership()
   const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })

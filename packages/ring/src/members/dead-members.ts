@@ -7,7 +7,12 @@ import type { Disarm, RingSystem } from '../system.ts'
 /** The fields of a membership event that rings use. */
 export interface MemberEvent {
   readonly type: string
-  readonly member: { readonly name: string; readonly address: string; readonly incarnation: number }
+  readonly member: {
+    readonly name: string
+    readonly address: string
+    readonly incarnation: number
+    readonly isSelf?: boolean
+  }
 }
 
 type Instance = Pick<InstanceView, 'id' | 'address' | 'heartbeatAtMs' | 'memberMark'>
@@ -53,6 +58,7 @@ export class DeadMembers {
   readonly #watchers = new Set<() => void>()
   readonly #runsHearsay: (incarnation: number) => boolean
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
+  #ownAddress: string | undefined
   #deadCount = 0
   /**
    * Whether a result returned since the last change could be invalidated by a join or a suspicion, so that those must
@@ -74,6 +80,7 @@ export class DeadMembers {
     const isDead = type === 'fail' || type === 'leave'
     if (!isDead && type !== 'join' && type !== 'alive' && type !== 'suspect') return
     const { name, address, incarnation } = member
+    if (member.isSelf) this.#ownAddress = address
     const former = this.#members.get(name)
     this.#forget(former)
     const known: Known = {
@@ -103,7 +110,8 @@ export class DeadMembers {
     const known = this.#byMark.get(memberMark)
     if (known) return hasDied(known)
     this.#dependsOnLiving = true
-    return !this.#isInGrace(instance)
+    // An unknown member at this one's address is an earlier process, however recent its heartbeat.
+    return instance.address === this.#ownAddress || !this.#isInGrace(instance)
   }
 
   /** Whether the member with this identifier (see `markOfMember`) is alive and not suspect. */
