@@ -12,12 +12,12 @@ export interface Allowance {
 }
 
 /** docs/reference/rings.md, "Requests during failover": a crash affects the requests for that member's keys. */
-export function ringRequestAllowance(caller: Application, key: string): Allowance {
+export function ringRequestAllowance(caller: Application, key: string, { starting }: Environment): Allowance {
   let hasLostOwner = false
   const mayWait = (): boolean => {
     const isCrashed = caller.undetectedCrashes.includes(caller.node.ring('workers').owner(key)?.instance.id)
     hasLostOwner ||= isCrashed
-    return isCrashed
+    return isCrashed || (hasLostOwner && starting().some(isBuffering))
   }
   return { mayWait, mayReject: (code) => hasLostOwner && (code === 'CONNECTION_LOST' || code === 'MEMBER_GONE') }
 }
@@ -40,13 +40,16 @@ export function shardedCallAllowance(
     if (owner && owner.label === holder && !hasLostOwner) return false
     // docs/reference/sharding.md: acquiring a key needs an answer from every member.
     return (
-      starting().some(({ node }) => node === undefined) ||
+      starting().some(isBuffering) ||
       serving().some((each) => each.undetectedCrashes.length > 0) ||
       serving().every(({ readyAtMs }) => ledger.now < readyAtMs + DISCOVERY_MS)
     )
   }
   return { mayWait, mayReject: (code) => hasLostOwner && code === 'OUTCOME_UNKNOWN' }
 }
+
+/** docs/messages.md: a process buffers requests until `createNode` has resolved. */
+const isBuffering = ({ node }: Application): boolean => node === undefined
 
 /** Returns the name of the host to which a member's ring assigns a key of the sharded state. */
 export const roomOwner = ({ node }: Application, key: string): string | undefined =>

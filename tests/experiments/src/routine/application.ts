@@ -87,11 +87,11 @@ export class Application {
       else ledger.violate('no-warning', `${label} logs ${JSON.stringify(fields)}`)
     }
     const logger = { debug() {}, info() {}, warn, error: warn }
-    ledger.lastStartAtMs = ledger.now
     ledger.trace(`${label} starts at ${this.host.address}`)
     if (this.#kind !== 'node') ledger.trace(`${label} is ${this.#kind}`)
     const node = await this.#timed('start', this.#createMember(options, logger), CALL_MS + seedWaitMs)
     this.node = node
+    ledger.lastCreatedAtMs = ledger.now
     this.#firstIncarnation = node.member(node.name)!.incarnation
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
     onCreated?.(node)
@@ -223,7 +223,7 @@ export class Application {
       this.#callOwner(
         'ring.request',
         this.node.ring('workers').request(id, 'echo', id),
-        ringRequestAllowance(this, id),
+        ringRequestAllowance(this, id, this.#environment),
       ),
     write: (id) => this.#write(id, true),
     append: async (id) => {
@@ -282,8 +282,8 @@ export class Application {
     const { ledger } = this.#environment
     const startedAtMs = ledger.now
     const result = await call
-    // An announcement waits for every member (docs/messages.md), including those that start meanwhile.
-    this.#checkDuration(what, Math.max(startedAtMs, what === 'announce' ? ledger.lastStartAtMs : 0), limitMs)
+    // An announcement waits for every member (docs/messages.md), including those that are still starting.
+    this.#checkDuration(what, Math.max(startedAtMs, what === 'announce' ? ledger.lastCreatedAtMs : 0), limitMs)
     return result
   }
 

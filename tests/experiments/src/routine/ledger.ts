@@ -28,7 +28,8 @@ export class Ledger {
   readonly writes = new Map<string, { readonly writer: string; readonly atMs: number }>()
   /** The labels of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
-  lastStartAtMs = 0
+  /** When `createNode`, or the start of a composed member, last resolved. */
+  lastCreatedAtMs = 0
   readonly #ownerCrashes: { readonly key: string; readonly atMs: number }[] = []
   readonly #world: World
 

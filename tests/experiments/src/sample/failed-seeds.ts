@@ -252,8 +252,18 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'routine --seed SEED',
-    seeds: [20],
-    reason: 'invariant: no-slow-call ignored that acquiring a key waits for a starting member',
+    seeds: [20, 260, 286, 407],
+    reason: 'invariant: no-slow-call ignored that a starting member buffers requests',
+  },
+  {
+    command: 'routine --seed SEED',
+    seeds: [133],
+    reason: 'a restarted member got a presence snapshot only after a backoff',
+  },
+  {
+    command: composed,
+    seeds: [122],
+    reason: 'a restarted member routed keys to an earlier process at its own address',
   },
   { command: composed, seeds: [97], reason: 'invariant: no-warning ignored that a seed had started after the attempt' },
   {
