@@ -51,7 +51,8 @@ function contacts(made: Bench, rounds: number): { at: number; to: string; sentCo
 
 describe('members that failed', () => {
   it('are contacted again at their last address, one in each round', () => {
-    const made = bench(0, 3)
+    // The members must be remembered even if every round has the maximum jitter.
+    const made = bench(0, 3, { tuning: tuned({ forgetAfterMs: 60 * 1.2 * intervalMs }) })
     const all = contacts(made, 60)
     expect(all).toHaveLength(60)
     expect(new Set(all.map(({ to }) => to))).toEqual(new Set([endpoint(50), endpoint(51), endpoint(52)]))

@@ -165,6 +165,8 @@ describe('a seed whose name starts to resolve', () => {
     expect(await readyStatus(node)).toBe(503)
     world.names.set('seed.internal', ['10.0.0.1'])
     await until(() => aliveCount(node) === 2, 6000)
+    // The state can follow the member list in a second exchange: two round trips of at most 2.4 ms.
+    await wait(5)
     expect(await readyStatus(node)).toBe(200)
     expect(node.seeds()).toEqual([{ seed: join[0], outcome: 'joined' }])
   })
