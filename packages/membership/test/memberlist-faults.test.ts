@@ -5,6 +5,7 @@ import { defaultVersions, encodePacket, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { MemberlistOptions } from '../src/io/options.ts'
 import { Memberlist } from '../src/node/memberlist.ts'
+import { quiet } from './harness.ts'
 import { World } from './virtual-world.ts'
 
 const ignore = { onData() {}, onEnd() {}, onClose() {} }
@@ -73,7 +74,8 @@ describe('sending', () => {
   it('times out when the peer never reads', async () => {
     const world = new World()
     const network = world.network()
-    const a = world.member('a', network)
+    // Probes and push/pulls would open streams of their own.
+    const a = world.member('a', network, { tuning: { ...quiet, streamTimeoutMs: 1000 } })
     await world.finish(a.start())
     let openCount = 0
     const takeAndNeverRead = (stream: TransportStream): void => {

@@ -487,6 +487,8 @@ describe('foreign peers', () => {
     const result = await world.finish(b.join([a.address]))
     expect(result.joinedCount).toBe(0)
     expect(a.metrics().drops['label-mismatch']).toBe(1)
+    // Its retries of the seed would repeat the warning about streams.
+    await world.finish(b.close())
     const ping = encodePacket([new Part({ type: 'ack', seqNo: 1, payload: null })], {
       compression: 'none',
       checksum: false,

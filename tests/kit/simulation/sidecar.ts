@@ -10,6 +10,7 @@ export class Sidecar {
   #streams: 'pass' | 'refused' | 'dropped' = 'pass'
   #passesPackets = true
   #freeAtMs = 0
+  #heldPackets: (() => void)[] | undefined
   readonly #open = new Set<TransportStream>()
 
   /** Resets all streams and refuses new ones, or silently drops their data. */
@@ -19,9 +20,17 @@ export class Sidecar {
     if (streams === 'refused') for (const stream of this.#open) stream.destroy()
   }
 
+  /** Delays incoming packets until `start`, and drops outgoing ones. */
+  holdPackets(): void {
+    this.#passesPackets = false
+    this.#heldPackets = []
+  }
+
   start(): void {
     this.#streams = 'pass'
     this.#passesPackets = true
+    for (const deliver of this.#heldPackets ?? []) deliver()
+    this.#heldPackets = undefined
   }
 
   wrap({ system, transport }: HostProcess['options']): Transport {
@@ -72,7 +81,11 @@ export class Sidecar {
       packetBudgetBytes: transport.packetBudgetBytes,
       listen: (handler) =>
         transport.listen({
-          onPacket: (from, bytes) => this.#passesPackets && handler.onPacket(from, bytes),
+          onPacket: (from, bytes) => {
+            if (this.#passesPackets) return handler.onPacket(from, bytes)
+            const copy = Uint8Array.from(bytes)
+            this.#heldPackets?.push(() => handler.onPacket(from, copy))
+          },
           onDrop: (reason, peer, detail) => handler.onDrop(reason, peer, detail),
           onStream: (stream) => (this.#streams === 'refused' ? stream.destroy() : handler.onStream(proxied(stream))),
         }),

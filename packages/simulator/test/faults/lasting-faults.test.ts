@@ -66,7 +66,8 @@ describe('a link fault', () => {
     network.setLoss('all', cluster.nodes[1]!, 0)
     apply([{ kind: 'loss', ...all, share: 1, atMs: 20_000, forMs: 1000 }], cluster)
     cluster.run(20_500)
-    network.setLoss('all', 'all', 0.5)
+    // The receiver's rule from above takes precedence over the general one, so it must change too.
+    for (const to of ['all', cluster.nodes[1]!] as const) network.setLoss('all', to, 0.5)
     cluster.run(22_000)
     expect(ofAll(22_000, 60_000)).toBeGreaterThan(0.3)
   })

@@ -83,14 +83,15 @@ it('a moved member gets a gap for the broadcasts that skip it while a peer appli
   cluster.crash('c')
   cluster.hosts.move('c')
   await cluster.wait(1000)
-  sidecar.stop('pass', false)
+  // Dropping the packets would leave it to chance whether gossip repeats the takeover.
+  sidecar.holdPackets()
   const moved = await cluster.start('c', b)
   const gaps: string[] = []
   moved.node.on('gap', ({ member }) => gaps.push(member))
   await cluster.finish(moved.node.announce())
   await cluster.finish(late.node.request('c', 'none').catch(() => {}))
   sidecar.start()
-  while (late.node.member('c')?.status !== 'left') await cluster.wait(10)
+  await cluster.until(() => late.node.member('c')?.status === 'left', 100)
   expect(await cluster.finish(late.node.broadcast(1, { to: 'all' }))).toEqual({
     reached: expect.not.arrayContaining(['c']),
     missed: [],
