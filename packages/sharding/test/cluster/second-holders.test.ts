@@ -199,3 +199,28 @@ it('a retried save does not silently overwrite the save of a host that started a
   await cluster.wait(20_000)
   expect(database.get('x')).toEqual({ count: 11 })
 })
+
+it('a removal by a host that started alone is reported if it is overwritten before the hosts meet', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const remove = (op: number) => job((room) => (room.ops = room.ops.filter((each) => each !== op)))
+  database.set('x', { ops: [1, 2, 3, 4] })
+  let saveCount = 0
+  // After a lost reply, the holder checks the row before each save, and so reads the unknown host's write.
+  const loseFirstReply = (key: string, room: Room) => {
+    save(key, room)
+    if (saveCount++ === 0) fail()
+  }
+  const a = await start('a', { save: loseFirstReply, saveIntervalMs: 1000 })
+  await finish(a.rooms.for('x').run(remove(1)))
+  await cluster.wait(5000)
+  const b = await start('b', { save, saveIntervalMs: 100 }, { join: [] })
+  await finish(b.rooms.for('x').run(remove(2)))
+  await cluster.wait(200)
+  expect(database.get('x')).toEqual({ ops: [3, 4] })
+  await finish(a.rooms.for('x').run(remove(3)))
+  await cluster.wait(1100)
+  expect(database.get('x')).toEqual({ ops: [2, 4] })
+  await finish(b.node.join([a.node.address]))
+  await cluster.wait(10_000)
+  expect([...a.warnings, ...b.warnings]).toContain('HEARSAY_SHARDING_CONFLICT')
+})
