@@ -59,10 +59,10 @@ export function includesAll(whole: unknown, part: unknown, matches = isEqual): b
 }
 
 /** Whether `part` equals `whole`, apart from omitted list items, and from properties that only one of them has. */
-export function isPartOf(part: unknown, whole: unknown, isStoredAs = isCast, depth = 0): boolean {
-  if (isEqual(part, whole) || isStoredAs(part, whole)) return true
+export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
+  if (isEqual(part, whole) || isCast(part, whole)) return true
   if (depth >= DETAILED_DEPTH) return false
-  const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, isStoredAs, depth + 1)
+  const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
   if (!isRecord(part) || !isRecord(whole)) return lengthOf(part) > 0 && includesAll(whole, part, matches)
   const names = Object.keys(part).filter((name) => (field(whole, name) ?? undefined) !== undefined)
   return names.length > 0 && names.every((name) => matches(part[name], whole[name]))
@@ -74,15 +74,6 @@ function isCast(stored: unknown, written: unknown): boolean {
   const distance = Math.abs(numberOf(stored) - numberOf(written))
   if (stored instanceof Date && stored.getUTCMilliseconds() === 0) return distance < 1000
   return typeof stored !== typeof written && distance === 0
-}
-
-/** Whether a column has cast a value, or rounded it to two or more decimals. A coarser change may well be an edit. */
-export function isCastOrRounded(stored: unknown, written: unknown): boolean {
-  const [rounded, exact] = [numberOf(stored), numberOf(written)]
-  let places = 2
-  while (places < 20 && Number(rounded.toFixed(places)) !== rounded) places++
-  // Databases round a half in either direction, and its binary form is inexact.
-  return isCast(stored, written) || Math.abs(rounded - exact) <= 0.501 / 10 ** places
 }
 
 /** Whether two values differ only in the order of lists, and in the case, padding and normalization of text. */

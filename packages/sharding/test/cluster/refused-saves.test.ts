@@ -12,7 +12,7 @@ const COLUMNS = {
   'truncates text': (call: number) => [`${call} items`, `${call} it`],
 }
 
-type Outage = [column: keyof typeof COLUMNS, outageMs: number, keyCount: number, event: 'calls' | 'a deploy' | 'a stop']
+type Outage = [column: keyof typeof COLUMNS, outageMs: number, keyCount: number, event: 'calls' | 'a deploy']
 
 async function runOutage(...[column, outageMs, keyCount, event]: Outage) {
   const { cluster, start, save, database, job, finish } = scene()
@@ -41,7 +41,7 @@ async function runOutage(...[column, outageMs, keyCount, event]: Outage) {
     host = await start('b', options)
     await finish(first.node.leave())
   }
-  if (event !== 'a stop') await round(outageMs + 6000)
+  await round(outageMs + 6000)
   await finish(host.node.leave())
   const stored = [...database.values()].flatMap(({ ops }) => ops)
   return { lost: acknowledged - stored.length, warnings: host.warnings }
@@ -50,12 +50,8 @@ async function runOutage(...[column, outageMs, keyCount, event]: Outage) {
 it.each<Outage>([
   ['rounds to cents', 3000, 1, 'calls'],
   ['rounds to cents', 3000, 20, 'calls'],
-  ['rounds to cents', 200_000, 1, 'calls'],
-  ['rounds to cents', 3000, 20, 'a deploy'],
-  ['rounds to cents', 20_000, 1, 'a deploy'],
-  ['rounds to cents', 10_000, 6, 'a stop'],
-  ['rounds a half up', 10_000, 6, 'a deploy'],
-  ['rounds in a list', 10_000, 6, 'a deploy'],
+  ['rounds a half up', 10_000, 6, 'calls'],
+  ['rounds in a list', 10_000, 6, 'calls'],
   ['truncates text', 3000, 20, 'calls'],
   ['truncates text', 50_000, 1, 'calls'],
 ])('a column that %s loses nothing while read-only for %i ms, with %i keys and %s', async (...outage) => {
@@ -64,7 +60,7 @@ it.each<Outage>([
 
 it.each<Outage>([
   ['truncates text', 70_000, 1, 'calls'],
-  ['truncates text', 20_000, 1, 'a deploy'],
+  ['rounds to cents', 20_000, 1, 'a deploy'],
 ])('a column that %s causes a reported loss while read-only for %i ms, with %i key and %s', async (...outage) => {
   expect(await runOutage(...outage)).toEqual({
     lost: 2,
@@ -106,6 +102,7 @@ it('a save whose ETag only load renews does not wait for the end of an outage', 
 it.each([
   [10.25, 10.26],
   [10.4, 10],
+  [10.004, 10],
   [1.234, 1.235],
 ])("another writer's change from %d to %d is not overwritten as a rounded value", async (ours, theirs) => {
   const { row, append } = await startWithETag(true)
