@@ -537,7 +537,9 @@ describe('Ring.changes', () => {
     }
     const [a, b] = [member('a', { deaths }), member('b')]
     await Promise.all([a.join({ tokens: 4 }), b.join({ tokens: 4 })])
-    const theirs = Array.from({ length: 99 }, (_, index) => `k${index}`).find((key) => !a.owns(key))!
+    // A hash belongs to the next token. A list of keys can miss all of four random ranges.
+    const theirs = a.instances().find(({ id }) => id === 'b')!.tokens[0]! - 1
+    expect(a.owns(theirs)).toBe(false)
     const changes = a.changes()
     const next = changes.next()
     told(() => dead.add('b'))
