@@ -141,7 +141,7 @@ export class Machine {
     return this.#routes.known(NO_PEER, now).map((peer) => this.#context.table.name(peer))
   }
 
-  /** @internal Returns the connected members whose address, `endpoint`, has passed to a successor. */
+  /** @internal Returns the connected members between which the address `endpoint` has passed. */
   displacedAt(endpoint: string): readonly string[] {
     return this.#successions.displacedAt(endpoint)
   }

@@ -20,17 +20,22 @@ export function serveDisplacedMembers(host: MessagingHost, messaging: Messaging)
     send: (member, bytes) =>
       messaging.ask(member, undefined, { format: PACKET_FORMAT, bytes }, { timeoutMs: COPY_TIMEOUT_MS }, ignoreResult),
   })
-  let isDisplaced = false
+  const othersAtAddress = () =>
+    (host.members?.() ?? []).filter(
+      ({ name, address, status }) =>
+        name !== host.name && address === host.address && (status === 'alive' || status === 'suspect'),
+    )
+  let hasCopies = false
   messaging.handleSystem(({ bytes }, { from }) => {
-    if (!isDisplaced)
-      for (const { name, address, status } of host.members?.() ?? [])
-        if (name !== host.name && address === host.address && status === 'alive') messaging.open(name)
-    isDisplaced = true
+    if (!hasCopies) for (const { name, status } of othersAtAddress()) if (status === 'alive') messaging.open(name)
+    hasCopies = true
     host.receivePacket?.(from, new Uint8Array(bytes))
     return encodeBody(undefined)
   }, PACKET_FORMAT)
-  // Neither the successor nor a later member can dial this process.
+  // While the address is shared, a new member may be unable to dial this process.
   host.on?.('member', ({ type, member }) => {
-    if (isDisplaced && type === 'join' && member.name !== host.name) messaging.open(member.name)
+    if (type !== 'join' || member.name === host.name) return
+    hasCopies &&= othersAtAddress().length > 0
+    if (hasCopies) messaging.open(member.name)
   })
 }

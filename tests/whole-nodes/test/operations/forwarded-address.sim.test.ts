@@ -13,3 +13,8 @@ it.each<Deploy>([
 ])('a deploy among $size members on $transport loses nothing in an overlap of $overlapMs ms', async (options) => {
   expect(await deploy(options)).toEqual({ lost: [], failures: [], deaths: [], keptEntry: true, warnings: [] })
 })
+
+it.each(['udp', 'tcp'] as const)('a rollback on %s keeps the successor until it leaves', async (transport) => {
+  const result = await deploy({ size: 3, transport, overlapMs: 3000, rollbackMs: 15_000 })
+  expect(result).toEqual({ lost: [], failures: [], deaths: [], keptEntry: true, warnings: [] })
+})

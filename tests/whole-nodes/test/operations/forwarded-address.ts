@@ -14,10 +14,15 @@ export interface Deploy {
   readonly overlapMs: number
   /** The time for which the successor has the address before it joins. */
   readonly startupMs?: number
+  /** If set, the address returns to the old process after the overlap, and the successor leaves this much later. */
+  readonly rollbackMs?: number
 }
 
 /** Deploys under steady sharded calls, and returns everything that went wrong. */
-export async function deploy({ size, transport, overlapMs, startupMs = 0 }: Deploy, cluster = new Cluster()) {
+export async function deploy(
+  { size, transport, overlapMs, startupMs = 0, rollbackMs }: Deploy,
+  cluster = new Cluster(),
+) {
   const { start, save, finish, sleep } = scene(cluster)
   let target: Handler
   const { advertised } = await finish(
@@ -77,12 +82,18 @@ export async function deploy({ size, transport, overlapMs, startupMs = 0 }: Depl
     }
   })()
   await cluster.wait(2000)
+  const oldTarget = target!
   target = { onPacket() {}, onStream: (stream) => stream.destroy(), onDrop() {} }
   await cluster.wait(startupMs)
-  members.push(old, await startMember('successor', true))
+  const successor = await startMember('successor', true)
+  members.push(old, successor)
   await cluster.wait(overlapMs)
+  if (rollbackMs) {
+    target = oldTarget
+    await cluster.wait(rollbackMs)
+  }
   phase = 'leaving'
-  await finish(old.node.leave(), 3000)
+  await finish((rollbackMs ? successor : old).node.leave(), 3000)
   await cluster.wait(2000)
   phase = 'done'
   await finish(Promise.all(calls))
