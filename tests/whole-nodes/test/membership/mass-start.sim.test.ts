@@ -64,8 +64,9 @@ async function startAndRegister(seed: number, connectionMs: number) {
     void kv.update('ring', ringDesc, (ring) => ring.with([[id, new InstanceDesc({ id, timestamp, tokens: [index] })]]))
     delaysMs.push(await timeUntil(() => nodes.every((node) => node.kv.get('ring', ringDesc)?.get(id))))
   }
-  const handshakes = nodes.reduce((sum, node) => sum + (node.metrics().membership.messagesOut['stream-ping'] ?? 0), 0)
-  return { slowestMs: Math.max(...delaysMs), handshakes }
+  const byMember = nodes.map((node) => node.metrics().membership.messagesOut['stream-ping'] ?? 0)
+  const handshakes = byMember.reduce((sum, count) => sum + count)
+  return { slowestMs: Math.max(...delaysMs), handshakes, byMember }
 }
 
 describe.each([1, ...nightlyOnly(2, 3)])('24 overloaded members that start together, seed %i', (seed) => {
@@ -77,7 +78,10 @@ describe.each([1, ...nightlyOnly(2, 3)])('24 overloaded members that start toget
   })
 
   it('do not repeat handshakes that wait for seconds in the accept queues', async () => {
-    const { handshakes } = await startAndRegister(seed, 60)
-    expect(handshakes).toBeLessThan(1.5 * PAIRS)
+    const { handshakes, byMember } = await startAndRegister(seed, 60)
+    // While a handshake waits, the other member may dial too, so each pair can have two without a repeat.
+    expect(handshakes).toBeLessThanOrEqual(2 * PAIRS)
+    // Repeats give the busiest member more than two for each peer. The count also includes probes over streams.
+    expect(Math.max(...byMember)).toBeLessThan(1.5 * (MEMBERS - 1))
   })
 })
