@@ -33,7 +33,8 @@ async function feed(cluster: RelayCluster, publisher: Member, subscribers: reado
     assertDelivered(): void {
       for (const list of received) assert.deepEqual(list, sent)
     },
-    assertOneStall(limitMs = 3005): void {
+    /** A call waits 3 s beyond its transfer time, so the check at 3 s is repeated after the minimum of 100 ms. */
+    assertOneStall(limitMs = 3100): void {
       assert.ok(stallsMs.length === 1 && stallsMs[0]! <= limitMs, `stalls of ${stallsMs.join(', ')} ms`)
     },
   }
@@ -227,7 +228,7 @@ export const largePacketScenarios: readonly Scenario[] = [
       await news.publishFor(3000)
       cluster.dropLargePackets(a, b)
       await news.publishFor(8000)
-      news.assertOneStall(3100)
+      news.assertOneStall()
       news.assertDelivered()
     },
   },
