@@ -38,8 +38,10 @@ console.error(`Property tests and simulated clusters use HEARSAY_TEST_SEED=${pro
 /** Workers that run many files start with a large heap, which saves the collections that would grow it. */
 const largeHeap = [...nativeSources.execArgv, '--min-semi-space-size=32', '--initial-old-space-size=512']
 
+const hasCoverage = process.argv.some((arg) => arg.startsWith('--coverage'))
+
 /** Ends a hanging test within a minute, in the projects whose tests take seconds at most. */
-const testTimeout = isFull ? usual.testTimeout : 60_000
+const testTimeout = isFull || hasCoverage ? usual.testTimeout : 60_000
 
 const inRoot = (path: string): string => join(import.meta.dirname, path)
 
@@ -57,6 +59,8 @@ function project(
     test: {
       ...usual,
       ...nativeSources,
+      // Coverage is mapped to the right lines only in the files that Vitest transforms itself.
+      ...(hasCoverage && { server: {} }),
       name,
       setupFiles: [
         ...nativeSources.setupFiles,
@@ -97,6 +101,7 @@ export default defineConfig({
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],
+    coverage: { reporter: [['text', { skipFull: true, maxCols: 120 }], 'html'], reportOnFailure: true },
     // One more than two cores, because many tests wait for a timer. Each further worker loads and optimizes the sources
     // again.
     maxWorkers: Math.max(3, availableParallelism() - 1),

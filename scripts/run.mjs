@@ -32,6 +32,8 @@ const vitest = (cwd, ...projects) => ({
 })
 const suites = {
   test: vitest('.', 'unit', 'heap'),
+  // Without the `heap` tests, whose measurements the profiler would disturb.
+  coverage: vitest('.', 'unit'),
   'test:programs': vitest('.', 'programs'),
   'test:simulations': vitest('.', 'simulations'),
   'test:load': vitest('.', 'load'),
@@ -51,6 +53,7 @@ const benchmarksWithoutGo = ['--messaging', '--scaling', '--deletion-log', '--ch
 const [command, ...args] = process.argv.slice(2)
 // With some versions of npm, PowerShell drops the `--` of `npm run demo -- --once`. npm then passes a variable.
 if (command === 'demo' && process.env.npm_config_once === 'true') args.push('--once')
+if (command === 'coverage') args.push(...coverageFlags(args))
 await main()
 
 async function main() {
@@ -69,6 +72,13 @@ async function main() {
     if (suite.app) await bundle(suite.app)
     become(join(root, suite.entry), [...suite.args, ...args], join(root, suite.cwd), suite.node)
   }
+}
+
+/** Reports on the sources of the packages that the arguments name, or else of all. */
+function coverageFlags(filters) {
+  const named = filters.flatMap((filter) => /\b(?:packages|apps)\/[^/]+/.exec(filter.replaceAll('\\', '/')) ?? [])
+  const folders = named.length > 0 ? named : ['packages/*', 'apps/*']
+  return ['--coverage.enabled', ...folders.map((folder) => `--coverage.include=${folder}/src/**/*.ts`)]
 }
 
 function requireNode() {
