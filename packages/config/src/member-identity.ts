@@ -1,6 +1,6 @@
 /** Queries the seeds before a member starts, to learn whether a server has its name or address. */
 import { type Logger, type Member, observe } from '@hearsay/node'
-import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
+import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { type Config, nodeOptions, warnIgnored } from './config.ts'
 import { isFromFile, type Values } from './flags/flags.ts'
 import { dialsDskitPort, withPort } from './joining.ts'
@@ -44,7 +44,7 @@ const nameFlagOf = ({ values }: Config): keyof Values =>
   values['memberlist.nodename'] ? 'memberlist.nodename' : 'memberlist.randomize-node-name'
 
 /** Excludes hearsay members. They resolve conflicts themselves, and a match may be an earlier run of this member. */
-const isServer = ({ incarnation }: Member): boolean => !isClockIncarnation(incarnation)
+const isServer = ({ incarnation }: Member): boolean => !runsHearsay(incarnation)
 
 function withFreeAddress(config: Config, members: readonly Member[], log: Logger): Config {
   const { advertiseAddress: ip, advertisePort: port = config.values['memberlist.bind-port'] } = nodeOptions(config, log)

@@ -3,7 +3,7 @@
  * every release.
  */
 
-export { startedAtMs } from './contract/clock-incarnation.ts'
+export { runsHearsay, startedAtMs } from '@hearsay/runtime/internal'
 export type { MachineHooks } from './contract/hooks.ts'
 export * from './contract/inputs-effects.ts'
 export { mixed } from './contract/integer-hash.ts'

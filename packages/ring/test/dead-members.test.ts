@@ -8,7 +8,7 @@ import { VirtualSystem } from './virtual-store.ts'
 const OURS = 220_000_000
 function membership() {
   const system = new VirtualSystem()
-  const members = new DeadMembers((incarnation) => incarnation === OURS, system)
+  const members = new DeadMembers(system)
   return {
     isDead: (id: string, address: string, memberMark?: number, heartbeatAtMs = system.epoch) =>
       members.isDead({ id, address, memberMark, heartbeatAtMs }),

@@ -28,12 +28,11 @@ function warningsOf(story: Story): unknown[] {
   }
   const merges = new RingMerges({
     name: 'watcher',
-    runsHearsay: () => runsHearsay,
     system: { now: () => now, arm },
     warnOfMerge: (_, { instances }) => void warnings.push(instances),
   })
   const tell = (type: string, name: string) =>
-    merges.memberChanged({ type, member: { name, address: name, incarnation: 1 } })
+    merges.memberChanged({ type, member: { name, address: name, incarnation: runsHearsay ? 220_000_000 : 1 } })
   let value = RingDesc.empty
   const arrive = (id: string, ageSeconds: number) => {
     tell('join', id)

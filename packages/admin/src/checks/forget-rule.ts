@@ -1,7 +1,7 @@
 /** Decides whether the command, the API and the page may forget an instance without `force`. */
 import type { InstanceView } from '@hearsay/ring'
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+import { runsHearsay } from '@hearsay/runtime/internal'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
@@ -17,7 +17,7 @@ export function whyNotForgettable(
 ): string | undefined {
   const { id, isHeartbeatHealthy, isDead, heartbeatAtMs } = instance
   // Exclude hearsay members: they give no evidence about servers that register in etcd or Consul and do not gossip.
-  const servers = liveMembers.filter(({ incarnation }) => !isClockIncarnation(incarnation))
+  const servers = liveMembers.filter(({ incarnation }) => !runsHearsay(incarnation))
   // Allow for slow heartbeats even without a matching member, because a removal needs more evidence than a report. The
   // member may be unrecognized, or a flag may override the heartbeat period.
   const extendedMs = isDead ? undefined : extendedTimeoutMs(ring, servers, { requiresMember: false })

@@ -1,6 +1,6 @@
 /** Infers which member runs a ring instance, because dskit's entries do not record it. */
 import type { InstanceView } from '@hearsay/ring'
-import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
+import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { hostOf } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { groupBy } from './findings.ts'
@@ -41,7 +41,7 @@ export function possiblyRunning(
   const { instances, wallNow } = ring.view
   const memberOf = memberFinder(ring, members)
   const matched = new Set(instances.map(memberOf))
-  const spare = members.filter(({ name, incarnation }) => !matched.has(name) && !isClockIncarnation(incarnation))
+  const spare = members.filter(({ name, incarnation }) => !matched.has(name) && !runsHearsay(incarnation))
   const spareByHost = groupBy(spare, ({ address }) => hostOf(address))
   const candidates = instances
     .filter((each) => memberOf(each) === undefined && !each.isDead && each.state !== 'LEAVING')

@@ -3,7 +3,7 @@
  * instances from {@link evaluateRing}, which is the only place that assumes settings.
  */
 import type { InstanceView, PartitionRingDesc, Reading, ReplicationStrategy, RingDesc } from '@hearsay/ring'
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+import { runsHearsay } from '@hearsay/runtime/internal'
 import { baseName, isAuxiliaryRing, isIngesterRing, isQuorumRing, productOf } from './components.ts'
 import type { MemberFacts, RingFacts, RingRole, ServerFacts } from './facts.ts'
 import { partitionRingOf, usesPartitions } from './partition-checks.ts'
@@ -53,7 +53,7 @@ export function evaluateRing(ring: RingInput, cluster: ClusterFacts): RingFacts 
   const hasOwnInstance = strict.instances.some(isMarked)
   // A hearsay member gives no evidence about a server, even if they share a host or a name.
   const witnesses = cluster.liveMembers.filter(
-    (member) => !isClockIncarnation(member.incarnation) || (gossiped && hasOwnInstance),
+    (member) => !runsHearsay(member.incarnation) || (gossiped && hasOwnInstance),
   )
   const extendedMs = extendedTimeoutMs({ key, role, configured, view: strict, baseTimeoutMs }, witnesses, {
     requiresMember: gossiped !== undefined,
@@ -116,7 +116,7 @@ const areAllOfHearsay = ({ instances }: RingFacts['view'], members: readonly Mem
   instances.every(
     (instance) =>
       isMarked(instance) ||
-      members.some((member) => member.address === instance.address && isClockIncarnation(member.incarnation)),
+      members.some((member) => member.address === instance.address && runsHearsay(member.incarnation)),
   )
 
 /** Whether reads and writes need a majority of each key's replicas. */

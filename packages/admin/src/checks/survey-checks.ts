@@ -1,5 +1,5 @@
 /** All checks of `hearsay doctor`. */
-import { isClockIncarnation } from '@hearsay/runtime/internal'
+import { runsHearsay } from '@hearsay/runtime/internal'
 import { duration, names } from '../text.ts'
 import type { MemberView, Survey } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
@@ -32,7 +32,7 @@ export const checkSurvey = (survey: Survey): readonly Finding[] =>
  */
 const mayBeOfGo = ({ name, isIdentified, members }: MemberView): boolean =>
   members.some(
-    (each) => !isClockIncarnation(each.incarnation) && (isIdentified ? each.name === name : isListedAsRunning(each)),
+    (each) => !runsHearsay(each.incarnation) && (isIdentified ? each.name === name : isListedAsRunning(each)),
   )
 
 /**

@@ -1,7 +1,7 @@
 /** Converts the members' responses to the input of the checks. */
 import { isIngesterRing, liveMembersOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
-import { startedAtMs } from '@hearsay/membership/internal'
+import { runsHearsay } from '@hearsay/membership/internal'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
@@ -34,9 +34,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   const [crawled, stored] = await Promise.all([crawling, readStored(config, gossiped)])
   const { views, silences, unaskedCount } = crawled
   if (views.length === 0 && !stored.isConfigured) throw noAnswer(seeds, silences)
-  const hasGoMember = views.some(({ members }) =>
-    members.some(({ incarnation }) => startedAtMs(incarnation) === undefined),
-  )
+  const hasGoMember = views.some(({ members }) => members.some(({ incarnation }) => !runsHearsay(incarnation)))
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
   const found = ringsInUse(stored, crawled.rings)
   // Mimir configures its partition ring separately, so it may be in memberlist even if another store's prefix covers

@@ -27,7 +27,6 @@ export interface MembershipPort extends HandoverMembers {
     readonly system: TimeLimit['timers']
     readonly maxGossipedBytes: number
     readonly maxStateBytes: number | undefined
-    startedAtMs(incarnation: number): number | undefined
   }
   use(delegate: KvDelegate & { ownsMessage(payload: Uint8Array): boolean; onPing?(member: Member): void }): unknown
   skipSilentSeeds(): void

@@ -1,5 +1,5 @@
 /** The life cycle of a replicated store: attaching it, waiting for the seeds' state, and leaving the cluster. */
-import { abortSignal, assertOptions, type Checks, must, pause, TimeLimit } from '@hearsay/runtime/internal'
+import { abortSignal, assertOptions, type Checks, must, pause, startedAtMs, TimeLimit } from '@hearsay/runtime/internal'
 import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
 import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
@@ -175,7 +175,7 @@ export class StoreReplication implements Replication {
   #memberChanged(delegate: Required<KvDelegate>, { type, member }: MemberEvent): void {
     if (type !== 'join' && type !== 'fail' && type !== 'leave') return
     delegate.peersChanged()
-    const startMs = this.#support.startedAtMs(member.incarnation)
+    const startMs = startedAtMs(member.incarnation)
     this.#store.replicator?.departures.memberChanged(type, member.name, startMs)
     if (type === 'fail' && !this.#connections && this.#isAlone) this.#probed.lastPeerFailed(member.name)
     if (type !== 'join' || member.isSelf) return

@@ -1,5 +1,5 @@
 /** Follows the dskit members in the member list, and fetches a server's state when they return. */
-import { isClockIncarnation, pause, stableName } from '@hearsay/runtime/internal'
+import { pause, runsHearsay, stableName } from '@hearsay/runtime/internal'
 import type { KvHost } from '../contract/delegate.ts'
 import type { KvSystem } from '../contract/system.ts'
 import type { KvMachine } from '../replication/machine.ts'
@@ -82,7 +82,7 @@ export class DskitServers {
     // Only hearsay members can tell which entries are hearsay's, and in a deploy they are about to leave.
     this.#hasAskedPeers = true
     exchangeWithSome(
-      host.memberNames!().filter((name) => isClockIncarnation(host.incarnationOf!(name) ?? 0)),
+      host.memberNames!().filter((name) => runsHearsay(host.incarnationOf!(name) ?? 0)),
       ASKED_PEERS,
     )
   }

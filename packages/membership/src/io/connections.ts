@@ -4,10 +4,9 @@
  */
 
 import { unlessAborted } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { messageOf, runsHearsay } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { formatAddress, labelHeader, MAX_HELLO_BYTES, type Ping, parseAddress } from '@hearsay/wire'
-import { startedAtMs } from '../contract/clock-incarnation.ts'
 import type { Member } from '../contract/members.ts'
 import type { Policy } from '../contract/policy.ts'
 import { MAX_NAME_BYTES } from '../contract/tuning.ts'
@@ -238,7 +237,7 @@ export class Connections {
   }
 
   #isOfHearsay(member: string): boolean {
-    return startedAtMs(this.#live(member)?.incarnation ?? 0) !== undefined
+    return runsHearsay(this.#live(member)?.incarnation ?? 0)
   }
 
   /** Returns whether another member can have the name that the sender claims. */

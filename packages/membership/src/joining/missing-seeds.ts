@@ -1,7 +1,6 @@
 /** Contacts the seeds that are not among the live members, for as long as the process runs. */
-import { stableName } from '@hearsay/runtime/internal'
+import { runsHearsay, stableName, startedAtMs } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
-import { startedAtMs } from '../contract/clock-incarnation.ts'
 import type { JoinPurpose } from '../contract/inputs-effects.ts'
 import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
@@ -226,13 +225,13 @@ export class MissingSeeds {
   }
 
   #isOfHearsay(peer: PeerIndex): boolean {
-    return startedAtMs(this.#context.table.incarnation(peer)) !== undefined
+    return runsHearsay(this.#context.table.incarnation(peer))
   }
 
   /** Returns the hearsay members that a state lists as alive at an address. */
   #hearsayNamesAt({ nodes }: PushPull, address: string): string[] {
     return Array.from(nodes)
-      .filter(({ state, incarnation }) => state === StateNumber.alive && startedAtMs(incarnation) !== undefined)
+      .filter(({ state, incarnation }) => state === StateNumber.alive && runsHearsay(incarnation))
       .filter((entry) => this.#inquiries.isAt(entry, address))
       .map(({ name }) => name)
   }

@@ -2,11 +2,11 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 import { droppable, ThrottledLogger } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
+import { pause, startedAtMs } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
-import { clockIncarnation, startedAtMs } from '../contract/clock-incarnation.ts'
+import { clockIncarnation } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
 import { isLive, isLivePeer, type Member, type MemberEvent, NO_PEER } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'

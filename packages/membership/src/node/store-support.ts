@@ -1,7 +1,7 @@
 /** What `replicate` and `MemberRings` need from a memberlist, since their packages do not depend on this one. */
 import type { ProblemLogger } from '@hearsay/runtime'
+import { startedAtMs } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES, parseAddress, parseIp } from '@hearsay/wire'
-import { startedAtMs } from '../contract/clock-incarnation.ts'
 import { MAX_BURST_BYTES } from '../dissemination/outbox.ts'
 import type { MemberlistSettings } from '../io/options.ts'
 
@@ -18,6 +18,7 @@ export interface StoreSupport {
   /** Whether the transport is dskit's, so that Go programs can share the store. */
   readonly isDskitTransport: boolean
   isWildcard(address: string): boolean
+  /** Only earlier versions of `@hearsay/kv` call this. */
   startedAtMs(incarnation: number): number | undefined
 }
 

@@ -3,7 +3,7 @@
  * cause it.
  */
 
-import { startedAtMs } from '../contract/clock-incarnation.ts'
+import { startedAtMs } from '@hearsay/runtime/internal'
 import { indices, isLive } from '../contract/members.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import type { Context } from './context.ts'

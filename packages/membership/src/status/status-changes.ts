@@ -3,8 +3,8 @@
  * application. The messages come from gossip, push/pulls and the local failure detector.
  */
 
+import { runsHearsay } from '@hearsay/runtime/internal'
 import { type Alive, type Dead, formatAddress, type NodeState, nameSize, Part, type Suspect } from '@hearsay/wire'
-import { startedAtMs } from '../contract/clock-incarnation.ts'
 import {
   type CompleteAlive,
   type Evidence,
@@ -186,9 +186,9 @@ export class StatusChanges {
     if (verdict === 'note') return out.ignored('repeated-dead', from)
     const left = message.from === message.node
     const suspicion = suspicions.get(peer)
-    const isHearsay = source === 'gossip' && !left && policy.verifiedDeaths && tuning.probe.intervalMs > 0
+    const isUnverified = source === 'gossip' && !left && policy.verifiedDeaths && tuning.probe.intervalMs > 0
     // The accuser's own network may have failed, so the member first gets a chance to answer a probe from here.
-    if (isHearsay && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
+    if (isUnverified && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
       return this.suspect({ ...message, type: 'suspect' }, source, now, from, true)
     // mutant: extend-if-heard
     if (suspicion && !left && suspicions.extendIfHeard(suspicion, now)) return
@@ -388,9 +388,8 @@ export class StatusChanges {
    */
   #isAmongGoMembers(isIncluded: typeof isAlivePeer = isLive): boolean {
     const { table } = this.#context
-    const isOfHearsay = (peer: PeerIndex): boolean => startedAtMs(table.incarnation(peer)) !== undefined
-    if (!isOfHearsay(table.selfIndex)) return false
-    for (const peer of indices(table)) if (isIncluded(table, peer) && !isOfHearsay(peer)) return true
+    if (!runsHearsay(table.incarnation(table.selfIndex))) return false
+    for (const peer of indices(table)) if (isIncluded(table, peer) && !runsHearsay(table.incarnation(peer))) return true
     return false
   }
 
@@ -403,7 +402,7 @@ export class StatusChanges {
     // Another cluster may have reused a dead member's address, and would treat the alive message as a new member.
     if (policy.guardedGossip && !isLive(table, peer)) return
     // Skip Go members, which would only log the conflict.
-    if (startedAtMs(table.incarnation(peer)) === undefined) return
+    if (!runsHearsay(table.incarnation(peer))) return
     const copy = { ...message, address: message.address.slice(), meta: null }
     this.#claimReminders.send(copy, table.endpoint(peer), now)
   }
@@ -414,7 +413,7 @@ export class StatusChanges {
    */
   #requestTakeover(peer: PeerIndex, claim: CompleteAlive, endpoint: string, now: number): void {
     const { table } = this.#context
-    if (startedAtMs(claim.incarnation) === undefined) return
+    if (!runsHearsay(claim.incarnation)) return
     const listed = { incarnation: table.incarnation(peer), address: this.#addressOf(peer), port: table.port(peer) }
     this.#claimantReminders.send({ ...claim, ...listed, meta: null }, endpoint, now)
   }

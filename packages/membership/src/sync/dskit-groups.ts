@@ -4,7 +4,7 @@
  * the other's rings.
  */
 import { OrderedMap } from '@hearsay/runtime'
-import { isClockIncarnation, stableName } from '@hearsay/runtime/internal'
+import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { formatAddress, type NodeState, type PushPull } from '@hearsay/wire'
 import { indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
@@ -50,7 +50,7 @@ const endpointOf = (context: Context, { address, port }: NodeState): string =>
 export function serversIn(context: Context, { nodes }: PushPull): Server[] {
   return Array.from(context.isDskitTransport ? nodes : []).flatMap((node) => {
     const isAlive = node.state === StateNumber.alive
-    if (isClockIncarnation(node.incarnation) || !(isAlive || node.state === StateNumber.suspect)) return []
+    if (runsHearsay(node.incarnation) || !(isAlive || node.state === StateNumber.suspect)) return []
     return { name: node.name, endpoint: endpointOf(context, node), isAlive }
   })
 }
@@ -62,7 +62,7 @@ export function isServerJoin(context: Context, request: PushPull, from: string):
   const others = [...request.nodes].filter(({ name }) => name !== context.self.name)
   const atHost = others.filter((node) => hostOf(endpointOf(context, node)) === hostOf(from))
   const candidates = atHost.length > 0 ? atHost : others
-  return candidates.length > 0 && !candidates.some(({ incarnation }) => isClockIncarnation(incarnation))
+  return candidates.length > 0 && !candidates.some(({ incarnation }) => runsHearsay(incarnation))
 }
 
 /** Returns the servers for which `by` gives the same key as for one of `others`. */
@@ -99,14 +99,14 @@ export class DskitGroups {
   servers(): Server[] {
     const { table, isDskitTransport } = this.#context
     return Array.from(isDskitTransport ? indices(table) : [])
-      .filter((peer) => isLivePeer(table, peer) && !isClockIncarnation(table.incarnation(peer)))
+      .filter((peer) => isLivePeer(table, peer) && !runsHearsay(table.incarnation(peer)))
       .map((peer) => ({ name: table.name(peer), endpoint: table.endpoint(peer), isAlive: isAlivePeer(table, peer) }))
   }
 
   /** Call before a member is marked as dead or left. */
   beforeDeparture(peer: PeerIndex, now: number): void {
     const { table, tuning, isDskitTransport } = this.#context
-    if (!isDskitTransport || isClockIncarnation(table.incarnation(peer))) return
+    if (!isDskitTransport || runsHearsay(table.incarnation(peer))) return
     const [name, endpoint] = [table.name(peer), table.endpoint(peer)]
     const unnoticedMs = UNNOTICED_PROBES * tuning.probe.intervalMs
     const lastContactMs = isAlivePeer(table, peer) ? now : table.statusSinceMs(peer) - unnoticedMs

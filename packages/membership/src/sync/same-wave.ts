@@ -1,5 +1,5 @@
 /** Tells the replicas that start together with the local member from established members. */
-import { startedAtMs } from '../contract/clock-incarnation.ts'
+import { startedAtMs } from '@hearsay/runtime/internal'
 import type { PeerIndex } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
 

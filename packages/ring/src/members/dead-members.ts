@@ -1,5 +1,5 @@
 /** Maps ring instances to the members that run them, and tracks whether those members are dead. */
-import { stableName } from '@hearsay/runtime/internal'
+import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { type ClusterView, ENDED_MARK, markOfMember } from '../instances/marks.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { Disarm, RingSystem } from '../system.ts'
@@ -56,7 +56,6 @@ export class DeadMembers {
   readonly #byHost = new Map<string, Set<Known>>()
   readonly #byMark = new Map<number, Known>()
   readonly #watchers = new Set<() => void>()
-  readonly #runsHearsay: (incarnation: number) => boolean
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   #ownAddress: string | undefined
   #deadCount = 0
@@ -68,9 +67,7 @@ export class DeadMembers {
   #graceTimer: { readonly endsAtMs: number; readonly disarm: Disarm } | undefined
   #isClosed = false
 
-  /** `runsHearsay` distinguishes hearsay members from Go programs by their incarnation. */
-  constructor(runsHearsay: (incarnation: number) => boolean, system: Pick<RingSystem, 'wallNow' | 'arm'>) {
-    this.#runsHearsay = runsHearsay
+  constructor(system: Pick<RingSystem, 'wallNow' | 'arm'>) {
     this.#system = system
   }
 
@@ -89,7 +86,7 @@ export class DeadMembers {
       mark: former?.address === address ? former.mark : markOfMember(member),
       status: isDead ? 'dead' : type === 'suspect' ? 'suspect' : 'alive',
       sinceMs: this.#system.wallNow(),
-      isOurs: this.#runsHearsay(incarnation),
+      isOurs: runsHearsay(incarnation),
     }
     const host = hostOf(address)
     const neighbours = this.#byHost.get(host) ?? new Set()

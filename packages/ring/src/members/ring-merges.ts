@@ -1,4 +1,5 @@
 /** Detects from ring contents that a cluster of Go members has merged with another cluster. */
+import { runsHearsay } from '@hearsay/runtime/internal'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
@@ -31,7 +32,6 @@ const MAX_NAMED = 5
 export interface RingMergesOptions {
   /** The name of the local member. */
   readonly name: string
-  readonly runsHearsay: (incarnation: number) => boolean
   readonly system: Pick<RingSystem, 'now' | 'arm'>
   /** Logs that two clusters have merged. `instances` lists some instances of the other cluster. */
   readonly warnOfMerge: (message: string, fields: { readonly instances: string }) => void
@@ -72,7 +72,7 @@ export class RingMerges {
   }
 
   memberChanged({ type, member: { name, incarnation } }: MemberEvent): void {
-    const { system, runsHearsay } = this.#options
+    const { system } = this.#options
     if (name === this.#options.name) return
     if (type === 'fail' || type === 'leave') this.#joinedAt.delete(name)
     if (type === 'fail') this.#lost.add(name)

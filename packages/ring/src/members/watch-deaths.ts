@@ -7,7 +7,6 @@ import {
   flag,
   hasMethods,
   internal,
-  isClockIncarnation,
   loggerWith,
   mustWithoutValue,
   required,
@@ -115,7 +114,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     )
   const system = (options.system ?? nodeSystem) as RingSystem
   const logger = ringLoggerOf(options)
-  const dead = new DeadMembers(isClockIncarnation, system)
+  const dead = new DeadMembers(system)
   const own = new OwnInstances(store, system, () => {
     const self = writesMarks ? memberlist.member(memberlist.name) : undefined
     return self && markOfMember(self)
@@ -124,7 +123,6 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   const late = probe && new LateHeartbeats(dead, probe, system)
   const merges = new RingMerges({
     name: memberlist.name,
-    runsHearsay: isClockIncarnation,
     system,
     warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })

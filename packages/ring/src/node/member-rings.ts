@@ -7,9 +7,9 @@ import {
   checkedLater,
   hasMethods,
   internal,
-  isClockIncarnation,
   mustWithoutValue,
   required,
+  runsHearsay,
   type TimeLimit,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
@@ -182,7 +182,7 @@ export class MemberRings {
 
   /** Whether other programs may have ring entries: true if the ring store is external or the cluster has Go members. */
   readonly #sharesRings = (): boolean =>
-    this.#isExternal || this.#options.memberlist.members().some(({ incarnation }) => !isClockIncarnation(incarnation))
+    this.#isExternal || this.#options.memberlist.members().some(({ incarnation }) => !runsHearsay(incarnation))
 
   #withDefaults(key: string, options: NodeRingOptions): RingInit {
     const { memberlist, logger, system, node } = this.#options
