@@ -694,6 +694,18 @@ importers:
         specifier: workspace:*
         version: link:../runtime
     devDependencies:
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../membership
+      '@hearsay/messaging':
+        specifier: workspace:*
+        version: link:../messaging
+      '@hearsay/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@hearsay/wire':
+        specifier: workspace:*
+        version: link:../wire
       msgpackr:
         specifier: 'catalog:'
         version: 2.1.3
