@@ -151,6 +151,8 @@ describe('leave() under load', () => {
     await cluster.wait(300)
     await leave(cluster, b)
     const outcomes = await stop()
+    // The last request may be in flight when the member closes its connections.
+    if (outcomes.at(-1) === 'CONNECTION_LOST') outcomes.pop()
     // One request may cross the leave message, so that its refusal arrives too late.
     const answered = outcomes.filter((_, index) => index !== outcomes.indexOf('MEMBER_GONE'))
     expect(new Set(answered)).toEqual(new Set(['ok', 'UNKNOWN_MEMBER']))
