@@ -1,5 +1,5 @@
 /** The application's part of the overview: sharded states, topics, presence and requests. */
-import type { NodeActivity } from '@hearsay/runtime/internal'
+import type { NodeActivity, NodeInternals } from '@hearsay/runtime/internal'
 import type { AdminNode, MessagingCounters } from '../admin-node.ts'
 import type { AdminSystem } from '../system.ts'
 import { perSecond, Rate, Recent } from './recent.ts'
@@ -45,7 +45,7 @@ export class Application {
   readonly #counters = new Recent<MessagingCounters>()
   #topicRates = new Map<string, Rate>()
 
-  constructor(node: AdminNode & { readonly activity?: NodeActivity }, system: AdminSystem) {
+  constructor(node: AdminNode & NodeInternals, system: AdminSystem) {
     this.#activity = node.activity
     this.#system = system
     this.#states = node.activity && new ShardedStates(node.name, node.activity, system)

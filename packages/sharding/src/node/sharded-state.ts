@@ -1,7 +1,7 @@
 /** Composes a sharded state from a node's ring, membership and requests. */
 import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
 import { shown } from '@hearsay/runtime'
-import { detached, type NodeActivity } from '@hearsay/runtime/internal'
+import { detached, type NodeInternals } from '@hearsay/runtime/internal'
 import { Caller } from '../calls/caller.ts'
 import { ShardingError } from '../errors.ts'
 import { listKeys } from '../keys/key-list.ts'
@@ -55,14 +55,6 @@ export interface ShardedState<M> {
    */
   keys(): Promise<string[]>
   metrics(): ShardingMetrics
-}
-
-/** The internal members of a node. Those of earlier releases and test doubles lack them. */
-interface NodeInternals {
-  readonly isLeaving?: boolean
-  readonly isGossipOnly?: boolean
-  readonly activity?: NodeActivity
-  addProblemSource?(source: () => readonly Problem[]): void
 }
 
 /**
@@ -142,7 +134,10 @@ const anyMethods = (call: (method: string, args: unknown[]) => unknown): object 
     },
   )
 
-async function start(node: HearsayNode & NodeInternals, settings: Settings): Promise<{ caller: Caller; host: Host }> {
+async function start(
+  node: HearsayNode & NodeInternals<Problem>,
+  settings: Settings,
+): Promise<{ caller: Caller; host: Host }> {
   const ring = node.ring(`sharding/${settings.name}`, { instanceId: node.name })
   const closed = new AbortController()
   const placement = new Placement(node, ring, settings.minMembers)
