@@ -108,14 +108,14 @@ describe('the replicas of a key', () => {
   it('replace a LEAVING instance with one from the same zone for writes', () => {
     const leaving = even(2, (zone, index) => (zone === 'zone-c' && index === 0 ? 'LEAVING' : 'ACTIVE'))
     const view = new RingView(leaving, now, { zoneAwareness: true })
+    // A lookup in a ring with only this zone shows whether the LEAVING instance is the zone's first candidate for the
+    // key.
+    const inZone = new RingView(RingDesc.of([...leaving].filter(([, { zone }]) => zone === 'zone-c')), now)
     let replaced = 0
     for (let key = 0; key < 300; key++) {
       const { instances, maxErrors } = view.get(key)
       expect(new Set(instances.map(({ zone }) => zone))).toEqual(new Set(zoneList))
       expect(instances).toHaveLength(3)
-      // A lookup in a ring with only this zone shows whether the LEAVING instance is the zone's first candidate for the
-      // key.
-      const inZone = new RingView(RingDesc.of([...leaving].filter(([, { zone }]) => zone === 'zone-c')), now)
       const isMet = inZone.owner(key)!.instance.state === 'LEAVING'
       expect(maxErrors).toBe(isMet ? 0 : 1)
       replaced += Number(isMet)

@@ -5,7 +5,7 @@ import { MAX_RING_INSTANCES } from '../src/instances/decode.ts'
 import { InstanceDesc, type InstanceInit } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
-import { spreadMinimizingTokens } from '../src/tokens/tokens.ts'
+import { SpreadTable, spreadMinimizingTokens } from '../src/tokens/tokens.ts'
 import { at, I, ring } from './rings.ts'
 
 const now = at(1000)
@@ -156,15 +156,16 @@ describe('a shuffle shard', () => {
   })
 
   it("overlaps little with another tenant's shard", () => {
+    const table = new SpreadTable(0)
     const fifty = Array.from({ length: 50 }, (_, index): [string, InstanceDesc] => {
-      const tokens = spreadMinimizingTokens(`i-${index}`, 'z', ['z']).generate(512, { has: () => false })
+      const tokens = table.tokensOf(index)
       return [`i-${index}`, new InstanceDesc({ timestamp: 1000, tokens })]
     })
     const view = new RingView(RingDesc.of(fifty), now)
-    const shards = Array.from({ length: 1000 }, (_, tenant) => new Set(ids(view.shard(`tenant-${tenant}`, 4))))
+    const shards = Array.from({ length: 1000 }, (_, tenant) => ids(view.shard(`tenant-${tenant}`, 4)))
     const shared = [0, 0, 0, 0, 0]
     for (let a = 0; a < shards.length; a++)
-      for (let b = 0; b < a; b++) shared[[...shards[a]!].filter((id) => shards[b]!.has(id)).length]!++
+      for (let b = 0; b < a; b++) shared[shards[a]!.filter((id) => shards[b]!.includes(id)).length]!++
     const share = shared.map((count) => count / (500 * 999))
     for (const [members, expected] of [0.71, 0.26, 0.027].entries()) {
       expect(share[members]!).toBeGreaterThan(expected * 0.9)
