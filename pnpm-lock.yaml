@@ -802,6 +802,12 @@ importers:
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.13.0
+      '@hearsay/membership':
+        specifier: workspace:*
+        version: link:../membership
+      '@hearsay/messaging':
+        specifier: workspace:*
+        version: link:../messaging
 
   packages/ring-stores:
     dependencies:

@@ -34,7 +34,7 @@ function cluster(hasMessaging = true) {
     await replication.ready()
     return { memberlist, messaging, store, replication, rings, seeds: [memberlist.address] }
   }
-  return { parts, start, warnings, node: (join: string[]) => createNode({ transport, logger, join }) }
+  return { start, warnings, node: (join: string[]) => createNode({ transport, logger, join }) }
 }
 
 const write = (store: KvStore, count: number) =>
@@ -76,19 +76,6 @@ describe('replicate', () => {
 })
 
 describe('MemberRings', () => {
-  it('must be created before the memberlist starts', async () => {
-    const { memberlist, store } = cluster().parts()
-    await memberlist.start()
-    expect(() => new MemberRings({ memberlist, store })).toThrow(/before memberlist.start\(\)/)
-  })
-
-  it('says that a ring must be left before the cluster', async () => {
-    const { rings, replication } = await cluster().start('a')
-    await rings.get('jobs').join()
-    await replication.leave()
-    await expect(rings.get('jobs').leave()).rejects.toThrow(/Leave the ring before/)
-  })
-
   it('routes requests to the owner of a key, from and to a node', async () => {
     const { start, node } = cluster()
     const a = await start('a')

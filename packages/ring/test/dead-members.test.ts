@@ -1,7 +1,7 @@
 // Goal: a ring instance is dead when the member that runs it is. Method: membership events, and instances as daemons
 // and Go programs register them.
 import { expect, it } from 'vitest'
-import { markOfMember } from '../src/instances/marks.ts'
+import { ENDED_MARK, markOfMember } from '../src/instances/marks.ts'
 import { DeadMembers } from '../src/members/dead-members.ts'
 import { VirtualSystem } from './virtual-store.ts'
 
@@ -107,4 +107,48 @@ it('when a live member changes address, rings are notified and the instances tha
   members.watch(() => answers.push(isDead('x', 'app:80', mark, 0)))
   tell('join', 'a', '10.0.0.2:7946')
   expect(answers).toEqual([false, true])
+})
+
+it.each([
+  ['alive', { isDead: false, isAlive: true }],
+  ['suspect', { isDead: false, isAlive: false }],
+  ['fail', { isDead: true, isAlive: false }],
+  ['leave', { isDead: true, isAlive: false }],
+])('after the event %s, a member and its instance are %j', (type, { isDead, isAlive }) => {
+  const { tell, members, ...instances } = membership()
+  const address = '10.0.0.1:7946'
+  const mark = markOfMember({ name: 'a', address })
+  for (const name of ['a', 'twin']) tell('join', name, address)
+  tell('join', 'neighbour', '10.0.0.1:7947')
+  tell(type, 'a', address)
+  expect([instances.isDead('x', 'app:80', mark), members.sharesAddress('twin')]).toEqual([isDead, !isDead])
+  expect([members.isAlive(mark), members.nameIfAlive(mark)]).toEqual([isAlive, isAlive ? 'a' : undefined])
+  expect(members.member('a')).toEqual({ address, isLive: !isDead, isOurs: true })
+  expect(instances.isDead('x', 'app:80', ENDED_MARK)).toBe(true)
+})
+
+it('an instance on an application port stays alive while any member with its name is', () => {
+  const { tell, isDead } = membership()
+  tell('fail', 'web-00000001', '10.0.0.1:7001')
+  tell('join', 'web-00000002', '10.0.0.1:7002')
+  expect(isDead('web', '10.0.0.1:80')).toBe(false)
+})
+
+it('requests for an unmarked instance go to the live member with its name, its address, or alone on its host', () => {
+  const { tell, members } = membership()
+  const memberOf = (id: string, address: string) =>
+    members.memberOf({ id, address, heartbeatAtMs: 0, memberMark: undefined })
+  tell('join', 'a', 'host:1')
+  tell('join', 'b', 'host:2')
+  expect([memberOf('a', 'host:2'), memberOf('x', 'host:2'), memberOf('x', 'host:80')]).toEqual(['a', 'b', 'x'])
+  tell('fail', 'a', 'host:1')
+  expect(memberOf('a', 'host:1')).toBe('b')
+})
+
+it('the last 10 000 dead members are remembered, not counting those that returned', () => {
+  const { tell, members } = membership()
+  for (const type of ['fail', 'leave', 'join']) tell(type, 'returned', 'returned:1')
+  for (let index = 0; index < 10_002; index++) tell('fail', `m${index}`, `m${index}:1`)
+  const isKnown = (name: string) => members.member(name) !== undefined || members.isHearsayMember(name, `${name}:1`)
+  expect(['returned', 'm0', 'm1', 'm2'].filter(isKnown)).toEqual(['returned', 'm2'])
 })

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
-import { RingMerges } from '../src/members/ring-merges.ts'
+import { MAX_LOST_MEMBERS, RingMerges } from '../src/members/ring-merges.ts'
 
 interface Story {
   readonly ownAgeSeconds?: number
@@ -11,6 +11,7 @@ interface Story {
   readonly afterMs?: number
   readonly runsHearsay?: boolean
   readonly lostMemberReturns?: boolean
+  readonly laterFailures?: number
 }
 
 /**
@@ -41,6 +42,7 @@ function warningsOf(story: Story): unknown[] {
   }
   for (const id of ['a1', 'a2']) arrive(id, ownAgeSeconds)
   tell('fail', 'a2')
+  for (let index = 0; index < (story.laterFailures ?? 0); index++) tell('fail', `lost-${index}`)
   now += afterMs
   for (const id of ['b1', 'b2', 'b3']) arrive(id, otherAgeSeconds)
   if (story.lostMemberReturns) tell('join', 'a2')
@@ -50,6 +52,11 @@ function warningsOf(story: Story): unknown[] {
 
 it('cluster merge detection warns once when Go members arrive with long-registered instances', () => {
   expect(warningsOf({})).toEqual(['b1, b2, b3'])
+})
+
+it('cluster merge detection remembers a limited number of lost members', () => {
+  expect(warningsOf({ lostMemberReturns: true, laterFailures: MAX_LOST_MEMBERS - 1 })).toEqual([])
+  expect(warningsOf({ lostMemberReturns: true, laterFailures: MAX_LOST_MEMBERS })).toHaveLength(1)
 })
 
 it.each<[string, Story]>([

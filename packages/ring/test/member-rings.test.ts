@@ -1,0 +1,156 @@
+// Goal: `MemberRings` gives a member's rings their defaults, and routes their requests. Method: real members on virtual
+// time.
+import { decodeBody, defineRequest, encodeBody } from '@hearsay/messaging'
+import { TimeLimit } from '@hearsay/runtime/internal'
+import { describe, expect, it, vi } from 'vitest'
+import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
+import { MemberRings } from '../src/node/member-rings.ts'
+import { listed, Members, savedTokens, working } from './members.ts'
+import { I } from './rings.ts'
+
+describe('MemberRings', () => {
+  it('must be created before the memberlist starts', async () => {
+    const members = new Members()
+    const { memberlist, store } = members.parts('a')
+    await members.join(memberlist)
+    expect(() => new MemberRings({ memberlist, store })).toThrow(/before memberlist.start\(\)/)
+  })
+
+  it('says that a ring must be left before the cluster', async () => {
+    const members = new Members()
+    const { rings, replication } = await members.start('a')
+    await members.finish(rings.get('jobs').join())
+    await members.finish(replication.leave())
+    await expect(members.finish(rings.get('jobs').leave())).rejects.toThrow(/Leave the ring before/)
+  })
+
+  it('names an instance after its member, unless the options say otherwise', async () => {
+    const { rings, memberlist } = await new Members().start('a')
+    const instance = { id: 'mine', address: '10.0.0.9:80', zone: 'east' }
+    expect(rings.get('jobs').instance).toEqual({ id: 'a', address: memberlist.address, zone: '' })
+    expect(rings.get('jobs', { instance }).instance).toEqual(instance)
+    expect(rings.get('jobs', { instanceId: 'mine', address: '10.0.0.9:80', zone: 'east' }).instance).toEqual(instance)
+  })
+
+  it('rejects invalid ring options, and warns of a wildcard address', async () => {
+    const members = new Members()
+    const { rings } = await members.start('a')
+    for (const [name, value] of Object.entries({ zoen: 'a', instanceId: '', replicationFactor: 0, tokensFile: 'f' }))
+      expect(() => rings.get('jobs', { [name]: value })).toThrow(name)
+    rings.get('jobs', { address: '0.0.0.0:80' })
+    expect(members.warnings).toEqual(['HEARSAY_RING_ADDRESS_WILDCARD'])
+  })
+
+  it('returns one ring for equal options, and without options the joined ring, or else the newest', async () => {
+    const members = new Members()
+    const { rings } = await members.start('a')
+    const first = rings.get('jobs', { zone: 'a', replicationFactor: 1 })
+    const second = rings.get('jobs', { zone: 'b' })
+    expect(rings.get('jobs', { replicationFactor: 1, address: undefined, zone: 'a' })).toBe(first)
+    expect(rings.get('other', { zone: 'b' })).not.toBe(second)
+    expect(rings.get('jobs')).toBe(second)
+    await members.finish(first.join())
+    expect(rings.get('jobs')).toBe(first)
+    expect(rings.partitionRing('partitions')).toBe(rings.partitionRing('partitions'))
+  })
+
+  it.each([
+    [false, 'a'],
+    [true, '(default)'],
+  ])('loads saved tokens under an id that the next process knows (random name: %s)', async (hasRandomName, id) => {
+    const members = new Members()
+    const tokenStore = vi.fn(() => savedTokens([1, 2]))
+    const { rings, store } = await members.start('a', { tokenStore, node: { hasRandomName } })
+    await members.finish(rings.get('jobs').join({ tokens: 2 }))
+    expect(tokenStore).toHaveBeenCalledWith('jobs', id)
+    expect([...store.get('jobs', ringDesc)!.get('a')!.tokens]).toEqual([1, 2])
+  })
+
+  it.each([
+    [false, ['a']],
+    [true, ['a', 'b']],
+  ])('forgets a crashed instance after ten timeouts, except like Mimir: %s', async (followsMimir, remaining) => {
+    const members = new Members()
+    const [a, b] = [await members.start('a', { node: { followsMimir } }), await members.start('b')]
+    for (const { rings } of [a, b]) await members.finish(rings.get('jobs', { heartbeatTimeoutMs: 4000 }).join())
+    await members.wait(1000)
+    b.process.crash()
+    await members.wait(36_000)
+    expect([working(a.rings.get('jobs')), listed(a.rings.get('jobs'))]).toEqual([['a'], ['a', 'b']])
+    await members.wait(10_000)
+    expect(listed(a.rings.get('jobs'))).toEqual(remaining)
+  })
+
+  it("gives a restarted member with a random name its predecessor's tokens", async () => {
+    const members = new Members()
+    await members.start('seed')
+    const run = async (name: string) => {
+      const { rings, store, process } = await members.start(name, { host: 'web', node: { hasRandomName: true } })
+      await members.finish(rings.get('jobs').join({ tokens: 4 }))
+      const joined = store.get('jobs', ringDesc)!
+      expect(joined.names()).toEqual([name])
+      await members.wait(1000)
+      process.crash()
+      return joined.get(name)!.tokens
+    }
+    expect(await run('web-00000001')).toEqual(await run('web-00000002'))
+    expect(members.warnings).toEqual([])
+  })
+
+  it('leaves every ring within the limit even if a hook hangs, and returns a failure instead of throwing', async () => {
+    const members = new Members()
+    const { rings, system, store } = await members.start('a')
+    const [slow, quick] = [rings.get('slow'), rings.get('quick')]
+    await members.finish(Promise.all([slow.join({ onDrain: () => new Promise(() => {}) }), quick.join()]))
+    const leave = () => members.finish(rings.leaveWithin(new TimeLimit(system, 4000)), 3500)
+    expect([await leave(), listed(slow), listed(quick)]).toEqual([undefined, [], []])
+    await members.finish(quick.join())
+    store.close()
+    expect(await leave()).toMatchObject({ code: 'LEAVE_FAILED' })
+  })
+
+  it('keeps the entries and leaves no timer when it is closed', async () => {
+    const members = new Members()
+    const { rings, store, messaging, memberlist, process } = await members.start('a')
+    await members.finish(rings.get('jobs').join())
+    await members.finish(rings.close())
+    expect(listed(rings.get('jobs'))).toEqual(['a'])
+    await members.finish(Promise.all([store.close(), messaging.close(), memberlist.close()]))
+    expect(process.resources().timers).toBe(0)
+  })
+
+  it('routes requests to the member that runs the owner of a key', async () => {
+    const members = new Members()
+    const [a, b] = [await members.start('a'), await members.start('b')]
+    for (const { rings, messaging, memberlist } of [a, b]) {
+      const instanceId = `on-${memberlist.name}`
+      await members.finish(rings.get('jobs', { instanceId, address: 'app:80' }).join())
+      messaging.handle('who', (body) => encodeBody([instanceId, decodeBody(body)]))
+    }
+    const ring = a.rings.get('jobs')
+    await members.until(() => [a, b].every(({ rings }) => working(rings.get('jobs')).length === 2), 5000)
+    const who = ring.rpc(defineRequest<number, unknown>('who'))
+    for (let token = 2 ** 28; token < 2 ** 32; token += 2 ** 28)
+      expect(await members.finish(who.request(token, token))).toEqual([ring.owner(token)?.instance.id, token])
+    expect(() => ring.rpc('who' as never)).toThrow(/defineRequest/)
+  })
+
+  it('retries a request until the receiver owns the key in its own copy of the ring', async () => {
+    const members = new Members()
+    const stale = members.externalStore()
+    const [a, b] = [await members.start('a', { node: { ringStore: stale } }), await members.start('b')]
+    const entry = (state: 'ACTIVE' | 'JOINING') =>
+      I(Math.floor(b.system.wallNow() / 1000), state, [1], { addr: b.memberlist.address })
+    const write = (store: typeof stale, state: 'ACTIVE' | 'JOINING') =>
+      members.finish(store.update('jobs', ringDesc, (ring) => ring.with([['worker', entry(state)]])))
+    await write(stale, 'ACTIVE')
+    await write(b.store, 'JOINING')
+    const handler = vi.fn(() => encodeBody('done'))
+    b.messaging.handle('work', handler)
+    const answer = a.rings.get('jobs').request('key', 'work')
+    await members.wait(1000)
+    expect(handler).not.toHaveBeenCalled()
+    await write(b.store, 'ACTIVE')
+    expect(await members.finish(answer)).toBe('done')
+  })
+})
