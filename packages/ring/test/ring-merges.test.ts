@@ -12,6 +12,10 @@ interface Story {
   readonly runsHearsay?: boolean
   readonly lostMemberReturns?: boolean
   readonly laterFailures?: number
+  /** The events of nine further members of the local cluster. */
+  readonly ofNineOthers?: readonly string[]
+  readonly arrivalGapMs?: number
+  readonly isClosed?: boolean
 }
 
 /**
@@ -43,8 +47,13 @@ function warningsOf(story: Story): unknown[] {
   for (const id of ['a1', 'a2']) arrive(id, ownAgeSeconds)
   tell('fail', 'a2')
   for (let index = 0; index < (story.laterFailures ?? 0); index++) tell('fail', `lost-${index}`)
+  for (const type of story.ofNineOthers ?? []) for (let index = 0; index < 9; index++) tell(type, `other-${index}`)
+  if (story.isClosed) merges.close()
   now += afterMs
-  for (const id of ['b1', 'b2', 'b3']) arrive(id, otherAgeSeconds)
+  for (const id of ['b1', 'b2', 'b3']) {
+    arrive(id, otherAgeSeconds)
+    now += story.arrivalGapMs ?? 0
+  }
   if (story.lostMemberReturns) tell('join', 'a2')
   for (const run of timers) run()
   return warnings
@@ -59,7 +68,17 @@ it('cluster merge detection remembers a limited number of lost members', () => {
   expect(warningsOf({ lostMemberReturns: true, laterFailures: MAX_LOST_MEMBERS })).toHaveLength(1)
 })
 
+it.each(['fail', 'leave'])(
+  "cluster merge detection leaves members out of the cluster's size after a %s event",
+  (type) => {
+    expect(warningsOf({ ofNineOthers: ['join', type] })).toHaveLength(1)
+  },
+)
+
 it.each<[string, Story]>([
+  ['new members that are less than a quarter of the cluster', { ofNineOthers: ['join', 'suspect'] }],
+  ['members that arrive more than a minute apart', { arrivalGapMs: 61_000 }],
+  ['a merge after it is closed', { isClosed: true }],
   ['instances that have just registered', { otherAgeSeconds: 10 }],
   ['a group that has just started and finds its cluster', { ownAgeSeconds: 10 }],
   ['instances that arrive with the first join', { afterMs: 1000 }],
