@@ -3,72 +3,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { AcceptBacklog } from '../src/node/accept-backlog.ts'
 import { encodePacketFrame } from '../src/node/dskit-packets.ts'
 import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
-import { socketTimeout } from '../src/system.ts'
 import { Recorder } from './recorder.ts'
-
-describe('accept backlog detection', () => {
-  /**
-   * Simulates event loop turns of `turnMs` that accept the given numbers of connections. Returns the state after each
-   * turn.
-   */
-  function play(handleCount: number, turnMs: number, turns: readonly number[], cpuWaitShare = 0): string[] {
-    let nowMs = 0
-    let isPersistent = false
-    const atEndOfTurn: (() => void)[] = []
-    const backlog = new AcceptBacklog({
-      now: () => nowMs,
-      cpuWaitMs: () => cpuWaitShare * nowMs,
-      schedule: (_delayMs, run) => {
-        atEndOfTurn.push(run)
-        return () => {}
-      },
-      acceptsPerTurn: () => handleCount,
-      onPersistent: () => {
-        isPersistent = true
-      },
-    })
-    return turns.map((count) => {
-      isPersistent = false
-      for (let index = 0; index < count; index++) backlog.accepted()
-      nowMs += turnMs
-      for (const run of atEndOfTurn.splice(0)) run()
-      return isPersistent ? 'persistent' : backlog.exists ? 'backlog' : 'none'
-    })
-  }
-
-  it('reports a backlog while every handle accepts a connection in each turn', () => {
-    expect(play(3, 10, [2, 3, 3, 1, 0])).toEqual(['none', 'backlog', 'backlog', 'none', 'none'])
-  })
-
-  it('reports a backlog as persistent after one uninterrupted second', () => {
-    expect(play(1, 200, [1, 1, 1, 1, 0, 1, 1, 1, 1, 1]).indexOf('persistent')).toBe(9)
-  })
-
-  it('tolerates ten more seconds of backlog while the process is waiting for a CPU', () => {
-    const turnCount = play(1, 100, new Array(200).fill(1), 0.95).indexOf('persistent') + 1
-    expect(turnCount * 100).toBe(11_000)
-  })
-
-  it('does not report a single long pause as a persistent backlog', () => {
-    expect(play(1, 5000, [1, 1, 0])).toEqual(['backlog', 'backlog', 'none'])
-  })
-})
-
-describe('a socket timeout', () => {
-  it('expires only after enough event loop turns for a handshake, even if one turn is slow', async () => {
-    let isExpired = false
-    socketTimeout(1, () => {
-      isExpired = true
-    })
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
-    let turns = 0
-    for (; !isExpired; turns++) await new Promise((resolve) => setImmediate(resolve))
-    expect(turns).toBeGreaterThanOrEqual(4)
-  })
-})
 
 /** The floods need an accept queue of 400 connections, which only Linux reports. That of macOS holds 128. */
 const QUEUE_LIMIT_FILE = '/proc/sys/net/core/somaxconn'

@@ -1,23 +1,21 @@
-// The contract tests for every transport of this package.
+// The contract tests for every transport of this package, without the cases that contract.test.ts runs.
 import { describe, it } from 'vitest'
 import { transportContract } from '../src/contract.ts'
 import { memoryNetwork } from '../src/memory-network.ts'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import type { BindOptions } from '../src/node/socket-transport.ts'
 import { udpTcpTransport } from '../src/node/udp-tcp.ts'
+import { loadCases } from './contract-split.ts'
 import { hasIpv6 } from './host-network.ts'
 
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0 }
 const nothing = async () => {}
 
 describe('in-memory', () => {
-  transportContract(
-    async () => {
-      const network = memoryNetwork()
-      return { a: network.transport(), b: network.transport(), cleanup: nothing }
-    },
-    { describe, it },
-  )
+  transportContract(async () => {
+    const network = memoryNetwork()
+    return { a: network.transport(), b: network.transport(), cleanup: nothing }
+  }, loadCases)
 })
 
 describe('in-memory, with variable delays', () => {
@@ -32,17 +30,14 @@ describe('in-memory, with variable delays', () => {
 })
 
 describe('UDP and TCP', () => {
-  transportContract(async () => ({ a: udpTcpTransport(loopback), b: udpTcpTransport(loopback), cleanup: nothing }), {
-    describe,
-    it,
-  })
+  transportContract(
+    async () => ({ a: udpTcpTransport(loopback), b: udpTcpTransport(loopback), cleanup: nothing }),
+    loadCases,
+  )
 })
 
 describe('TCP with dskit framing', () => {
-  transportContract(async () => ({ a: tcpTransport(loopback), b: tcpTransport(loopback), cleanup: nothing }), {
-    describe,
-    it,
-  })
+  transportContract(async () => ({ a: tcpTransport(loopback), b: tcpTransport(loopback), cleanup: nothing }), loadCases)
 })
 
 const ipv6Pairs: Readonly<Record<string, readonly [BindOptions, BindOptions]>> = {

@@ -123,4 +123,17 @@ describe('datagrams', () => {
     sender.close()
     expect(counters.stats().drops).toEqual({ closed: 2 })
   })
+
+  it.each([{ maxWaitingBytes: 20 }, { maxWaitingPackets: 2 }, { maxWaitingPacketsPerPeer: 2 }])(
+    'no longer count towards %o once they are sent or have failed',
+    (limit) => {
+      sender = new DatagramSender({ send: socket.send.bind(socket) }, counters, { ...datagramSenderLimits, ...limit })
+      socket.refuses = true
+      for (const [round, error] of [null, new Error('no route'), null].entries()) {
+        for (let i = 0; i < 4; i++) sender.send(peer, new Uint8Array(10), 'gossip')
+        while (socket.queue.length > 0) socket.queue.shift()!.onSettled(error)
+        expect(counters.stats()).toMatchObject({ packetsSent: 3 * (round + 1), drops: { 'queue-full': round + 1 } })
+      }
+    },
+  )
 })

@@ -128,6 +128,25 @@ describe('sending packets', () => {
     expect([detail('packets_dropped_total'), detail('packets_sent_total')]).toEqual([1, 1])
   })
 
+  it('closes a connection that its peer leaves open for five seconds after the packet', async () => {
+    let onEnd = () => {}
+    const peer = await rawListener((socket) => socket.resume().once('end', onEnd))
+    const { transport, detail } = await start()
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    open.push(() => vi.useRealTimers())
+    const openAfter = async (ms: number) => {
+      vi.advanceTimersByTime(ms)
+      for (let turn = 0; turn < 3; turn++) await new Promise(setImmediate)
+      return detail('open_connections')
+    }
+    await new Promise<void>((resolve) => {
+      onEnd = resolve
+      transport.send(peer.address, Uint8Array.of(1), 'gossip')
+    })
+    expect([await openAfter(0), await openAfter(4999), await openAfter(1)]).toEqual([1, 1, 0])
+    expect(transport.stats().drops).toEqual({})
+  })
+
   it('writes the packets that were sent just before close', async () => {
     const peer = await rawListener()
     // The timeouts are generous for a busy machine. `close` returns as soon as all packets are written.
@@ -341,6 +360,22 @@ describe('streams', () => {
 })
 
 describe('stats', () => {
+  it('include the packets that persistent streams carry', async () => {
+    const { transport } = await start()
+    transport.carriedPackets!.sent(3)
+    transport.carriedPackets!.received(5)
+    expect(transport.stats()).toMatchObject({
+      packetBytesSent: 3,
+      packetBytesReceived: 5,
+      detail: {
+        packets_sent_total: 1,
+        packets_sent_bytes_total: 3,
+        packets_received_total: 1,
+        packets_received_bytes_total: 5,
+      },
+    })
+  })
+
   it('report every counter that dskit has', async () => {
     const { transport } = await start()
     expect(Object.keys(transport.stats().detail ?? {})).toEqual(

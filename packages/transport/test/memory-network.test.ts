@@ -260,7 +260,8 @@ describe('a memory network', () => {
     await clock.advance(20)
     const near = receive(await dialling)
     const half = new Uint8Array(64 * 1024 * 1024)
-    near.stream.write(half)
+    // Delivered bytes no longer count, so the whole limit remains.
+    near.stream.write(one)
     await clock.advance(10)
     network.cut('a:1', 'b:1')
     near.stream.write(half)
@@ -281,5 +282,45 @@ describe('a memory network', () => {
     near.stream.destroy()
     await clock.advance(100)
     expect(near.events).toEqual(['close with error'])
+  })
+
+  it.each([{}, { loss: 1 }, { duplicate: 1 }, { maxPacketBytes: 1 }])(
+    'subtracts a packet once from those in flight with the options %o',
+    async (options) => {
+      const { clock, a } = await world(options)
+      for (let i = 0; i < 2; i++) {
+        a.send('b:1', new Uint8Array(2), 'gossip')
+        await clock.advance(5)
+      }
+      // The second packet is still in flight.
+      for (let i = 0; i < 4096; i++) a.send('b:1', one, 'gossip')
+      expect(a.stats().drops).toEqual({ 'queue-full': 1 })
+    },
+  )
+
+  it('limits the open streams of a transport, and does not count those that have closed', async () => {
+    const { clock, a, b, atB } = await world()
+    const open = async (count: number) => {
+      const dials = Array.from({ length: count }, () => a.dial('b:1', { timeoutMs: 500 }))
+      await clock.advance(20)
+      return (await Promise.all(dials)).map((stream) => receive(stream).stream)
+    }
+    const [finished, reset] = await open(3)
+    finished!.end()
+    atB.streams[0]!.stream.end()
+    reset!.destroy()
+    atB.streams[2]!.stream.destroy()
+    for (let batch = 0; batch < 64; batch++) await open(64)
+    expect(b.stats().drops).toEqual({})
+    await open(1)
+    expect(b.stats().drops).toEqual({ 'too-many-connections': 1 })
+  })
+
+  it('resets a stream whose handler does not call receive', async () => {
+    const { clock, a, atB } = await world()
+    atB.onStream = () => {}
+    const dialling = a.dial('b:1', { timeoutMs: 500 }).then(receive)
+    await clock.advance(30)
+    expect((await dialling).events).toEqual(['close with error'])
   })
 })

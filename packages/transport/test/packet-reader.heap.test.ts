@@ -119,4 +119,28 @@ describe('an inbound packet', () => {
     await turn()
     expect(vi.getTimerCount()).toBe(0)
   })
+
+  it.each<[string, (socket: PassThrough) => unknown]>([
+    ['packet 10.0.0.7:7946 113', (socket) => socket.end()],
+    ['dropped digest-mismatch', (socket) => socket.end('x')],
+    ['dropped packet-too-large', (socket) => socket.write(new Uint8Array(10_000))],
+    ['dropped receive-timeout', () => vi.advanceTimersByTime(10_000)],
+    ['dropped frame-malformed', (socket) => socket.on('error', () => {}).destroy(new Error('reset'))],
+    ['dropped closed', (socket) => socket.destroy()],
+  ])('frees exactly its memory after the outcome: %s', async (outcome, finish) => {
+    const { accept, log } = reader()
+    const socket = accept()
+    socket.write(v5)
+    await turn()
+    finish(socket)
+    await turn()
+    expect(log.splice(0).at(-1)).toBe(outcome)
+    // With 256 bytes of overhead each, these two reach the limit.
+    for (const each of [accept(), accept()]) each.write(new Uint8Array(7500 - 256).fill(1))
+    await turn()
+    expect(log).toEqual(['begun', 'begun'])
+    accept().write(Uint8Array.of(1))
+    await turn()
+    expect(log.at(-1)).toBe('dropped queue-full')
+  })
 })

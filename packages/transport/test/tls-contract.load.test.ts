@@ -4,6 +4,7 @@ import { transportContract } from '../src/contract.ts'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import type { TlsOptions } from '../src/node/tls-options.ts'
 import { authority } from './certificates.ts'
+import { loadCases } from './contract-split.ts'
 
 const ca = await authority('Test authority')
 const [alice, bob] = [await ca.issue({ name: 'alice' }), await ca.issue({ name: 'bob' })]
@@ -22,6 +23,7 @@ for (const [title, options] of Object.entries(cases))
         b: tcpTransport({ ...loopback, tls: { ...bob, ca: ca.cert, ...options } }),
         cleanup: async () => {},
       }),
-      { describe, it },
+      // contract.test.ts runs the quick cases with client certificates.
+      options.clientAuth ? loadCases : { describe, it },
     )
   })

@@ -1,14 +1,13 @@
 /** A manually advanced clock that implements `schedule`. */
 export class VirtualClock {
   nowMs = 0
-  readonly #timers: { at: number; order: number; run: () => void }[] = []
-  #order = 0
+  readonly #timers: { at: number; run: () => void }[] = []
 
   readonly now = () => this.nowMs
 
   readonly schedule = (delayMs: number, run: () => void): (() => void) => {
-    const timer = { at: this.nowMs + Math.max(0, delayMs), order: this.#order++, run }
-    this.#timers.push(timer)
+    const timer = { at: this.nowMs + Math.max(0, delayMs), run }
+    this.#timers.splice(this.#timers.findLastIndex(({ at }) => at <= timer.at) + 1, 0, timer)
     return () => {
       const index = this.#timers.indexOf(timer)
       if (index >= 0) this.#timers.splice(index, 1)
@@ -24,7 +23,6 @@ export class VirtualClock {
     const end = this.nowMs + ms
     for (;;) {
       await settle()
-      this.#timers.sort((a, b) => a.at - b.at || a.order - b.order)
       const next = this.#timers[0]
       if (next === undefined || next.at > end) break
       this.#timers.shift()

@@ -196,4 +196,35 @@ describe('WriterPool', () => {
     expect(log).toEqual(['0 dial dead-1', '0 closed a'])
     expect(clock.pending).toBe(1)
   })
+
+  it.each([
+    ['are written', 'alive', 250, false],
+    ['fail', 'dead-1', 60_000, false],
+    ['expire', 'dead-1', 250, false],
+    ['are dropped by close', 'dead-1', 250, true],
+  ])('has its full capacity again after queued packets %s', async (_outcome, to, acquireWriterTimeoutMs, closes) => {
+    const writers = pool({ maxConcurrentWrites: 1, acquireWriterTimeoutMs })
+    // From the second round on, a dead peer also needs the one slot for slow peers.
+    for (let round = 0; round < 3; round++) {
+      log.length = 0
+      for (const sizeBytes of [1, 600, 400]) writers.send(to, new Uint8Array(sizeBytes))
+      writers.send('surplus', one)
+      expect(log).toEqual([`${clock.nowMs} dial ${to}`, `${clock.nowMs} queue-full surplus`])
+      if (closes) writers.close()
+      await clock.advance(6000)
+      expect([await Promise.race([writers.idle(), 'busy']), clock.pending]).toEqual([undefined, 0])
+    }
+  })
+
+  it('forgets the oldest of more than 1024 slow peers', async () => {
+    const writers = pool({ slowPeerMs: Number.POSITIVE_INFINITY })
+    dead = new Set(Array.from({ length: 1025 }, (_, index) => `dead-${index}`))
+    for (const to of dead) {
+      writers.send(to, one)
+      await clock.advance(2000)
+    }
+    log.length = 0
+    for (const to of ['dead-2', 'dead-1', 'dead-0']) writers.send(to, one)
+    expect(log).toEqual([`${clock.nowMs} dial dead-2`, `${clock.nowMs} dial dead-0`])
+  })
 })
