@@ -1,5 +1,6 @@
 // Whole packets recorded from members of five versions of memberlist, in both directions, for all combinations of
-// settings.
+// settings. The loops over thousands of packets use `assert`, which is much faster than `expect`.
+import assert from 'node:assert/strict'
 import { fromHex, toHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { ENCRYPTION_OVERHEAD_BYTES } from '../../src/encryption.ts'
@@ -60,7 +61,8 @@ function packetOf(parts: readonly Part[], { settings }: Vector, checksum: boolea
 
 // A heuristic distinguishes an undecryptable body from plaintext. Rarely, a nonce looks like plaintext, so either
 // reason is valid.
-const refused = { ok: false, drop: { reason: expect.stringMatching(/^(decrypt-failed|not-encrypted)$/) } }
+const refused = /^(decrypt-failed|not-encrypted)$/
+const outcomeOf = (opened: ReturnType<typeof openPacket>): string => (opened.ok ? 'opened' : opened.drop.reason)
 
 describe.each(libraries)('$vectors', (library) => {
   const scenarios = [...new Set(of(library, 'packet').map(({ in: { scenario } }) => scenario as string))]
@@ -80,15 +82,14 @@ describe.each(libraries)('$vectors', (library) => {
       const content = contentOf(library, line)
       const where = JSON.stringify(settings)
       const opened = openPacket(packet, readingFrom(line))
-      expect(opened, where).toMatchObject({ ok: true })
-      if (!opened.ok) continue
+      assert.ok(opened.ok, `${where}: ${outcomeOf(opened)}`)
       const { messages, drops } = decodePacket(opened.payload)
-      expect(drops, where).toEqual([])
+      assert.deepEqual({ where, drops }, { where, drops: [] })
       const parts = messages.map((message) => new Part(message))
-      expect(
-        parts.map(({ bytes }) => toHex(bytes)),
-        where,
-      ).toEqual(content.map((each) => toHex(new Part(each).bytes)))
+      assert.deepEqual(
+        [where, ...parts.map(({ bytes }) => toHex(bytes))],
+        [where, ...content.map((each) => toHex(new Part(each).bytes))],
+      )
       const checksum = settings.recipientProtocolMax >= 5 && toMembers.has(scenario)
       const again = packetOf(parts, line, checksum, nonceOf(packet, settings.label))
       expectSameBytes(again, out, { kind: 'packet', label: settings.label, keys: keysOf(settings) }, where)
@@ -102,13 +103,16 @@ describe.each(libraries)('$vectors', (library) => {
       const ours = readingFrom(line)
       const packet = fromHex(line.out)
       const others = { ...ours, encryption: encryptionOf({ ...line.settings, keyBytes: 24 })! }
-      expect(openPacket(packet, others)).toMatchObject(refused)
+      assert.match(outcomeOf(openPacket(packet, others)), refused)
       const stripped = packet.subarray(labelOverheadBytes(ours.label))
-      expect(openPacket(stripped, { ...ours, label: 'other', labelMode: 'stripped-by-proxy' })).toMatchObject(refused)
+      assert.match(
+        outcomeOf(openPacket(stripped, { ...ours, label: 'other', labelMode: 'stripped-by-proxy' })),
+        refused,
+      )
     }
     for (const line of of(library, 'packet').filter(({ settings }) => settings.verifyOutgoing === false)) {
       const insisting = { ...readingFrom(line), encryption: encryptionOf(line.settings)! }
-      expect(openPacket(fromHex(line.out), insisting)).toMatchObject({ ok: false, drop: { reason: 'not-encrypted' } })
+      assert.equal(outcomeOf(openPacket(fromHex(line.out), insisting)), 'not-encrypted')
     }
   })
 

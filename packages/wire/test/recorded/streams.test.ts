@@ -54,7 +54,7 @@ function compare(library: Library, line: Vector, request: StreamMessage, reply?:
   const { id, settings, out } = line
   const [first, second] = out.nonces as string[]
   const asked = written(library, request, settings, first ? [first] : [])
-  const whole = new Uint8Array([...labelHeader(settings.label), ...asked])
+  const whole = Buffer.concat([labelHeader(settings.label), asked])
   const where = `${id} ${JSON.stringify(settings)}`
   expect(formOf(whole), where).toEqual(out.request)
   const answered = reply ? written(library, reply, settings, second ? [second] : []) : new Uint8Array(0)

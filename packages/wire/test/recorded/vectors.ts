@@ -63,9 +63,13 @@ export function vectorsOf({ vectors }: Library, file: string): readonly Vector[]
   return lines
 }
 
+const byType = new Map<string, readonly Vector[]>()
+
 /** Returns the vectors with the given input type. Throws if there are none, since the test would then be vacuous. */
 export function vectorsOfType(library: Library, file: string, type: string): readonly Vector[] {
-  const lines = vectorsOf(library, file).filter(({ in: { type: each } }) => each === type)
+  const key = `${library.vectors}/${file}/${type}`
+  const lines = byType.get(key) ?? vectorsOf(library, file).filter(({ in: { type: each } }) => each === type)
+  byType.set(key, lines)
   if (lines.length === 0) throw new Error(`${library.vectors} has no recording of ${type}`)
   return lines
 }

@@ -326,4 +326,57 @@ describe('the entries of a push/pull', () => {
     expect(nodes.length).toBe(100)
     expect([...(nodes.kinds ?? [])]).toHaveLength(1)
   })
+
+  describe('that repeat a known member', () => {
+    const versions = {
+      protocolMin: 1,
+      protocolMax: 5,
+      protocolCurrent: 2,
+      delegateMin: 0,
+      delegateMax: 4,
+      delegateCurrent: 3,
+    }
+    const alive = {
+      address: Uint8Array.of(10, 1, 2, 3),
+      port: 7946,
+      meta: null,
+      incarnation: 70_000,
+      state: 0,
+      versions,
+    }
+    const names = ['a', 'b', 'c']
+    const known: KnownNames = {
+      find: (name) => names.indexOf(name),
+      name: (index) => names[index],
+      repeats: (_index, address, port, incarnation) =>
+        toHex(address) === '0a010203' && port === alive.port && incarnation === alive.incarnation,
+    }
+    function visit(change: Partial<NodeState>) {
+      const pieces = names.map((name) => bySchema({ ...alive, name, ...(name === 'c' && change) }))
+      const { nodes } = (streamed(message(pieces, new Uint8Array(0)), 100_000) as { message: PushPull }).message
+      const seen: string[] = []
+      return { skipped: nodes.visit!(known, ({ name }) => seen.push(name)), seen }
+    }
+
+    it('are skipped and counted, except for the first', () => {
+      expect(visit({})).toEqual({ skipped: 2, seen: ['a'] })
+    })
+
+    it.each<[string, Partial<NodeState>]>([
+      ['name', { name: 'd' }],
+      ['name length', { name: 'cc' }],
+      ['address', { address: Uint8Array.of(10, 1, 2, 4) }],
+      ['address family', { address: join(alive.address, new Uint8Array(12)) }],
+      ['port', { port: 7947 }],
+      ['incarnation', { incarnation: 70_001 }],
+      ['state', { state: 1 }],
+      ['metadata size', { meta: new Uint8Array(513) }],
+      ...Object.keys(versions).map((key): [string, Partial<NodeState>] => [
+        key,
+        { versions: { ...versions, [key]: 9 } },
+      ]),
+    ])('are visited if they differ in %s', (_field, change) => {
+      expect(visit(change)).toEqual({ skipped: 1, seen: ['a', change.name ?? 'c'] })
+    })
+  })
 })
