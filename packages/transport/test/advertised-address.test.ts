@@ -1,13 +1,19 @@
 // Tests the choice of the advertised address on hosts with various network interfaces.
-import { describe, expect, it } from 'vitest'
+import { Socket } from 'node:dgram'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
+  advertiseAddressProblem,
   chooseAdvertiseIp,
   defaultBindIp,
   hostIpTowards,
   ipProblem,
+  isLoopbackIp,
   toldIpProblem,
 } from '../src/node/advertised-address.ts'
+import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import type { InterfaceTable } from '../src/node/interface-address.ts'
+import { TcpListener } from '../src/node/tcp-listener.ts'
+import { Recorder } from './recorder.ts'
 
 const up = (cidr: string) => ({
   address: cidr.split('/')[0]!,
@@ -199,4 +205,40 @@ it('the error for a mistyped IP address suggests the corrected address', () => {
 it('hostIpTowards returns the source address of the route to an IP address', async () => {
   expect(await hostIpTowards('127.0.0.1')).toBe('127.0.0.1')
   expect(await hostIpTowards('not an address')).toBeUndefined()
+})
+
+it('a transport on all interfaces advertises the source of its route to the seeds, and looks up 16 at most', async () => {
+  // Stand-ins replace the listener and the routing table.
+  onTestFinished(() => void vi.restoreAllMocks())
+  vi.spyOn(TcpListener, 'listen').mockResolvedValue({ port: 7946, close: async () => {} } as TcpListener)
+  const towardsSeeds = new Set<Socket>()
+  vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, _port: number, ip: unknown) {
+    if (ip === '10.9.0.1') towardsSeeds.add(this)
+    this.emit('connect')
+  })
+  vi.spyOn(Socket.prototype, 'address').mockImplementation(function (this: Socket) {
+    return { address: towardsSeeds.has(this) ? '10.9.0.2' : '10.1.0.2', family: 'IPv4', port: 1 }
+  })
+  const transport = tcpTransport({ bindAddress: '0.0.0.0', seedIps: async () => Array(17).fill('10.9.0.1') })
+  onTestFinished(() => transport.close())
+  expect([(await transport.listen(new Recorder())).advertised, towardsSeeds.size]).toEqual(['10.9.0.2:7946', 16])
+})
+
+it('without a list of interfaces, loopback is advertised only if no route leaves the host', () => {
+  const choose = (defaultRouteIp: string) =>
+    chooseAdvertiseIp({ bindAddress: '0.0.0.0', interfaces: {}, defaultRouteIp })
+  expect(choose('::1')).toBe('127.0.0.1')
+  expect(() => choose('fd00::1')).toThrow('same IP version')
+})
+
+it('isLoopbackIp knows both address families', () => {
+  expect(['127.1.2.3', '::1', '169.254.0.1', 'fe80::1'].filter(isLoopbackIp)).toEqual(['127.1.2.3', '::1'])
+})
+
+it('advertiseAddressProblem accepts an IP address or a local network, but no port', () => {
+  expect(['10.0.0.1', '127.0.0.1/32', '10.0.0.1:80'].map(advertiseAddressProblem)).toEqual([
+    undefined,
+    undefined,
+    expect.stringContaining('write 10.0.0.1'),
+  ])
 })

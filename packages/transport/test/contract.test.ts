@@ -1,6 +1,7 @@
 // The quick cases of the transport contract, on loopback sockets and in memory.
-import { describe } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { transportContract } from '../src/contract.ts'
+import { eventually, streamPair, withPair } from '../src/contract-kit.ts'
 import { memoryNetwork } from '../src/memory-network.ts'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import { udpTcpTransport } from '../src/node/udp-tcp.ts'
@@ -18,5 +19,17 @@ describe.concurrent.each([
   ['TCP with dskit framing', () => tcpTransport(loopback)],
   ['mutual TLS', () => tcpTransport({ ...loopback, tls })],
 ])('%s', (_title, make) => {
-  transportContract(async () => ({ a: make(), b: make(), cleanup: async () => {} }), quickCases)
+  const pair = async () => ({ a: make(), b: make(), cleanup: async () => {} })
+  transportContract(pair, quickCases)
+
+  it('the side that dialled can still write after its peer has ended', () =>
+    withPair(pair, async (a, b) => {
+      const [near, far] = await streamPair(a, b)
+      far.stream.end()
+      await eventually('the end arrives', () => near.ends === 1)
+      near.stream.write(Uint8Array.of(1, 2))
+      near.stream.end()
+      await eventually('both are closed', () => near.closes.length + far.closes.length === 2)
+      expect([far.receivedBytes, near.closes, far.closes]).toEqual([2, [undefined], [undefined]])
+    }))
 })

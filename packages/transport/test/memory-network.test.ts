@@ -323,4 +323,22 @@ describe('a memory network', () => {
     await clock.advance(30)
     expect((await dialling).events).toEqual(['close with error'])
   })
+
+  it('stalls a stream at a write above maxPacketBytes, each time until the limit is lifted', async () => {
+    const { clock, network, a, atB } = await world()
+    const dialling = a.dial('b:1', { timeoutMs: 500 })
+    await clock.advance(20)
+    const near = receive(await dialling)
+    await clock.advance(0)
+    for (let round = 0; round < 2; round++) {
+      network.link('a:1', 'b:1', { maxPacketBytes: 1 })
+      expect(clock.pending).toBe(0)
+      for (const chunk of ['a', 'bc', 'd']) near.stream.write(Buffer.from(chunk))
+      await clock.advance(100)
+      expect(atB.streams[0]!.events.splice(0)).toEqual(['data a'])
+      network.link('a:1', 'b:1', {})
+      await clock.advance(0)
+      expect(atB.streams[0]!.events.splice(0)).toEqual(['data bc', 'data d'])
+    }
+  })
 })

@@ -2,10 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connect } from 'node:tls'
+import nodeTls, { connect } from 'node:tls'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
-import { type TlsOptions, tlsProblems } from '../src/node/tls-options.ts'
+import { TlsIdentity } from '../src/node/tls.ts'
+import { type TlsOptions, tlsProblems, unsupportedTls } from '../src/node/tls-options.ts'
 import { authority, type Certificate } from './certificates.ts'
 import { Recorder } from './recorder.ts'
 
@@ -75,6 +76,15 @@ describe('tlsProblems', () => {
     ['a key where a certificate should be', { cert: first.key, key: first.key }, 'cert', /no PEM certificate/],
     ['a corrupt certificate', { cert: damage(first.cert), key: first.key }, 'cert', /^certificate 1 of 1 .* malformed/],
     ['a corrupt CA certificate after a valid one', { ca: ca.cert + damage(ca.cert) }, 'ca', /^certificate 2 of 2/],
+    ['a number as PEM data', { ca: 1 as never }, 'ca', /PEM text/],
+    ['a number as a path', { caPath: 1 as never }, 'caPath', /path of a file/],
+    ['one cipher suite instead of a list', { cipherSuites: 'x' as never }, 'cipherSuites', /array of names/],
+    [
+      'an encrypted key',
+      { cert: first.cert, key: first.key.replace('BEGIN', 'BEGIN ENCRYPTED') },
+      'key',
+      /is encrypted/,
+    ],
     ['a corrupt key', { cert: first.cert, key: damage(first.key) }, 'key', /malformed/],
     ['both PEM data and a path for one option', { ca: ca.cert, caPath: 'ca.pem' }, 'ca', /not both/],
     [
@@ -105,6 +115,15 @@ describe('tlsProblems', () => {
     })
     await transport.close()
   })
+})
+
+it('unsupportedTls lists the settings that only Go supports', () => {
+  const rc4 = 'TLS_RSA_WITH_RC4_128_SHA'
+  for (const minVersion of ['TLSv1', 'TLSv1.1'] as const)
+    expect(unsupportedTls({ minVersion })).toEqual({ minVersion, cipherSuites: [] })
+  expect(
+    unsupportedTls({ minVersion: 'TLSv1.2', cipherSuites: [rc4, 'TLS_NONSENSE', 'TLS_AES_128_GCM_SHA256'] }),
+  ).toEqual({ cipherSuites: [rc4] })
 })
 
 describe('changed TLS files', () => {
@@ -156,6 +175,22 @@ describe('changed TLS files', () => {
     expect([await shown(), reloads()]).toEqual(['second', [1, 1]])
     rmSync(join(folder, 'cert.pem'))
     expect([await shown(), reloads()]).toEqual(['second', [1, 2]])
+  })
+
+  it('are loaded again one second after a temporary failure', () => {
+    const identity = new TlsIdentity(files(first), () => {})
+    const now = vi.spyOn(performance, 'now')
+    const create = vi.spyOn(nodeTls, 'createSecureContext').mockImplementationOnce(() => {
+      throw new Error('out of memory')
+    })
+    open.push(now.mockRestore, create.mockRestore)
+    files(second, `${ca.cert}\n`)
+    const reloadsAt = (nowMs: number) => {
+      now.mockReturnValue(nowMs)
+      identity.current()
+      return identity.reloads
+    }
+    expect([0, 999, 1000, 5000].map(reloadsAt)).toEqual([0, 0, 1, 1])
   })
 
   it('also update the trusted CAs', async () => {

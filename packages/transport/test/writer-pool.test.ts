@@ -227,4 +227,18 @@ describe('WriterPool', () => {
     for (const to of ['dead-2', 'dead-1', 'dead-0']) writers.send(to, one)
     expect(log).toEqual([`${clock.nowMs} dial dead-2`, `${clock.nowMs} dial dead-0`])
   })
+
+  it('gives a free writer to a queued packet even if an earlier one must still wait', async () => {
+    const writers = pool({ maxConcurrentWrites: 2 })
+    for (const to of ['dead-1', 'a', 'dead-1', 'b']) writers.send(to, one)
+    await clock.advance(5)
+    expect(log.at(-1)).toBe('5 dial b')
+  })
+
+  it('with a separate limit for dials, still limits the connected writers', async () => {
+    const writers = pool({ maxConcurrentWrites: 1, maxConcurrentDials: 5 })
+    for (const to of ['a', 'a']) writers.send(to, one)
+    await clock.advance(5)
+    expect(log).toEqual(['0 dial a', '5 done a', '5 dial a'])
+  })
 })

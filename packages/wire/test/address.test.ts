@@ -3,7 +3,7 @@ import { fromHex, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { canonicalIp, formatAddress, isAddressText, parseAddress } from '../src/address.ts'
+import { canonicalIp, formatAddress, isAddressText, mappedIp, parseAddress } from '../src/address.ts'
 
 describe('an address', () => {
   it.each([
@@ -127,4 +127,9 @@ describe('an address', () => {
       { numRuns: runs(500) },
     )
   })
+})
+
+it('mappedIp widens only IPv4 addresses', () => {
+  const mapped = '00000000000000000000ffff0a000001'
+  for (const hex of ['0a000001', mapped]) expect(toHex(mappedIp(fromHex(hex)))).toBe(mapped)
 })

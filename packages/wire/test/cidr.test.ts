@@ -51,3 +51,7 @@ describe('CidrList', () => {
     expect(cidrProblem('10.0.0.0/8')).toBeUndefined()
   })
 })
+
+it('a CidrList is empty only without networks', () => {
+  expect([new CidrList([]).isEmpty, new CidrList(['::/0']).isEmpty]).toEqual([true, false])
+})

@@ -3,10 +3,11 @@ import { createHash } from 'node:crypto'
 import { concatBytes, fromHex, toHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { MAX_DUMP_ENTRIES } from '../src/dump/entries.ts'
+import { formatDump } from '../src/dump/format.ts'
 import { dumpPacket } from '../src/dump/packet.ts'
 import { dumpStream } from '../src/dump/stream.ts'
 import { sealBody } from '../src/encryption.ts'
-import { MAX_WRAPPER_DEPTH } from '../src/limits.ts'
+import { MAX_STREAM_BYTES, MAX_WRAPPER_DEPTH } from '../src/limits.ts'
 import type { NodeState } from '../src/messages.ts'
 import { encodeStreamMessage } from '../src/stream.ts'
 import { ackReplyHex, K16, lines, named, nonce, pushPullStreamHex, reasons, sha256, values } from './dump-samples.ts'
@@ -189,4 +190,17 @@ describe('a dump', () => {
     expect(dump.problems).toEqual([])
     expect(reasons(dumpStream(stream.subarray(0, -1)))).toEqual([`truncated at ${stream.length - 1}`])
   })
+})
+
+it('a dump lists 1000 problems, and says how much it omits', () => {
+  const emptyParts = compound(...Array(255).fill(new Uint8Array(0)))
+  const dump = dumpPacket(compound(...Array(4).fill(emptyParts)))
+  expect(dump.problems.length).toBe(1000)
+  expect(formatDump({ ...dump, entries: [], problems: [], omittedEntries: 3 })).toMatch(
+    /3 more entries.*\n20 more problems/,
+  )
+})
+
+it('a dump rejects a stream above the size limit', () => {
+  expect(reasons(dumpStream(new Uint8Array(MAX_STREAM_BYTES + 1)))).toEqual(['too-large at 0'])
 })

@@ -1,7 +1,14 @@
 // Tests that encrypted packets and streams match Go's recordings, and that corrupt ones are rejected.
 import { fromHex, toHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
-import { type Encryption, Keyring, openBody, sealBody } from '../src/encryption.ts'
+import {
+  type Encryption,
+  encryptionOverheadBytes,
+  isFrameTooLarge,
+  Keyring,
+  openBody,
+  sealBody,
+} from '../src/encryption.ts'
 import { MAX_FRAME_BYTES } from '../src/limits.ts'
 import type { Ping } from '../src/messages.ts'
 import { openPacket, sealPacket } from '../src/packet.ts'
@@ -291,4 +298,23 @@ describe('an encrypted frame', () => {
     new DataView(header.buffer).setUint32(1, MAX_FRAME_BYTES)
     expect(read(header, reader('acceptor', ''))).toEqual({ kind: 'need-more' })
   })
+})
+
+it("the overhead is memberlist's, and zero unless outgoing packets are encrypted", () => {
+  const keyring = new Keyring([new Uint8Array(16)])
+  const settings = [
+    { keyring },
+    { keyring, version: 0 },
+    { keyring, verifyOutgoing: false },
+    { keyring: new Keyring() },
+    undefined,
+  ] as const
+  expect(settings.map(encryptionOverheadBytes)).toEqual([29, 45, 0, 0, 0])
+})
+
+it('a message is too large a frame only if it is encrypted and its body exceeds the limit', () => {
+  const bytes = new Uint8Array(5 + MAX_FRAME_BYTES + 1)
+  expect(isFrameTooLarge(bytes)).toBe(false)
+  bytes[0] = 10
+  expect([bytes, bytes.subarray(0, -1)].map(isFrameTooLarge)).toEqual([true, false])
 })

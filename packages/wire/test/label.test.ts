@@ -137,3 +137,21 @@ describe('a label', () => {
     expect(drops).toMatchObject([{ reason: 'checksum-mismatch' }])
   })
 })
+
+it.each(['theirs', 'ours'])(
+  'a stream that ignores labels reports the one that authenticated the request: %s',
+  (label) => {
+    const encryption = { keyring: new Keyring([new Uint8Array(16)]) }
+    const reader = acceptor({ label: 'ours', labelMode: 'ignore', encryption })
+    reader.push(labelHeader('theirs'))
+    reader.push(encodeStreamMessage({ type: 'user', payload: Uint8Array.of(1) }, { label, encryption }))
+    expect([reader.next().kind, reader.label]).toEqual(['message', label])
+  },
+)
+
+it('label headers are cached, but not without a bound', () => {
+  const first = labelHeader('first')
+  expect(labelHeader('first')).toBe(first)
+  for (let index = 0; index < 65; index++) labelHeader(`other-${index}`)
+  expect(labelHeader('first')).not.toBe(first)
+})

@@ -59,3 +59,9 @@ describe('a packet', () => {
     expect([messages.length, drops.length]).toEqual([2, 2])
   })
 })
+
+it('each packet has the whole decompression limit, and reports how much it used', () => {
+  const packet = repeat(2, wrap(compressLzw(new Uint8Array(100).fill(8))))
+  for (let round = 0; round < 2; round++)
+    expect(decodePacket(packet, { maxDecompressedBytes: 250 })).toMatchObject({ expandedBytes: 200, drops: [] })
+})
