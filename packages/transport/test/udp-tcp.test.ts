@@ -205,6 +205,18 @@ describe('packets', () => {
     await until(() => expect(b.seen.packets[0]?.bytes.length).toBe(65_507))
   })
 
+  it.each(hasIpv6 ? ['127.0.0.1', '::1'] : ['127.0.0.1'])(
+    'that are queued on %s are dropped by close',
+    async (bindAddress) => {
+      const { transport, bound } = await start({ bindAddress })
+      const queued = vi.spyOn(Socket.prototype, 'getSendQueueCount').mockReturnValue(1)
+      open.push(() => queued.mockRestore())
+      transport.send(bound, Uint8Array.of(1), 'gossip')
+      await transport.close()
+      expect(transport.stats().drops).toEqual({ closed: 1 })
+    },
+  )
+
   it('that cannot be sent are counted and reported', async () => {
     const { transport, seen } = await start()
     // An IPv4 socket cannot send to an IPv6 address.

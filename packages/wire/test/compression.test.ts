@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto'
 import { concatBytes } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { compressMessage, looksRandom } from '../src/compression.ts'
-import { encodeCompound, Part } from '../src/packet.ts'
+import { encodeCompound, encodePacket, Part } from '../src/packet.ts'
+import { encodeStreamMessage } from '../src/stream.ts'
 import { aliveMessage, utf8 } from './samples.ts'
 
 const noise = (seed: number, sizeBytes: number): Buffer =>
@@ -47,5 +48,15 @@ describe('looksRandom', () => {
       expect(compressMessage(message, 'lzw').length >= message.length).toBe(isRandom)
       expect(looksRandom(message)).toBe(isRandom)
     }
+  })
+
+  it('makes packets and streams skip LZW, but not snappy', () => {
+    // Repeated noise looks random although it shrinks, so the size shows whether compression was tried.
+    const message = { type: 'user', payload: concatBytes(Array(40).fill(noise(1, 500))) } as const
+    const part = new Part(message)
+    expect(compressMessage(part.bytes, 'lzw').length).toBeLessThan(part.sizeBytes)
+    for (const compression of ['lzw', 'snappy'] as const)
+      for (const bytes of [encodePacket([part], { compression }), encodeStreamMessage(message, { compression })])
+        expect(bytes.length < part.sizeBytes).toBe(compression === 'snappy')
   })
 })
