@@ -1,71 +1,14 @@
 // Tests that the fast path for push/pull entries gives the same results as the schema-based codec.
-import { ByteReader, ByteWriter, DecodeError, toHex } from '@hearsay/encoding'
+import { ByteReader, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import type { KnownNames, NodeState, NodeStates, PushPull } from '../src/messages.ts'
-import { nodeState, pushPullHeader } from '../src/messages.ts'
+import { nodeState } from '../src/messages.ts'
 import { entryAt, entryEnd, maxEntrySize, PackedStates, putEntry, wordsOf } from '../src/push-pull-entries.ts'
-import { StreamReader } from '../src/stream.ts'
 import { join, nodeStates } from './property-samples.ts'
-import { edges, uint16, uint32, versions } from './samples.ts'
-
-const lengths = fc.constantFrom(0, 1, 4, 16, 24, 31, 32, 255, 256, 2000)
-const filled = lengths.chain((length) => fc.uint8Array({ minLength: length, maxLength: length }))
-const entries: fc.Arbitrary<NodeState> = fc.oneof(
-  nodeStates.map((node) => ({ ...node, state: node.state < 250 ? node.state % 4 : node.state })),
-  fc.record({
-    name: lengths.map((length) => 'member-'.repeat(300).slice(0, length)),
-    address: fc.option(filled, { nil: null }),
-    port: uint16,
-    meta: fc.option(filled, { nil: null }),
-    incarnation: uint32,
-    state: edges(4),
-    versions: fc.oneof(versions, fc.constant(null)),
-  }),
-)
-
-function bySchema(node: NodeState): Uint8Array {
-  const writer = new ByteWriter()
-  nodeState.write(writer, node)
-  return writer.finish()
-}
-
-/** Rewrites an entry in equivalent non-canonical encodings, which only old or unusual peers produce. */
-const otherForms: readonly ((hex: string) => string)[] = [
-  (hex) => `de0007${hex.slice(2)}`,
-  (hex) => hex.replace('a4506f7274', 'd904506f7274'),
-  (hex) => hex.replace('a4506f7274cd', 'a4506f7274ce0001'),
-  (hex) => hex.replace(/a44e616d65a5.{10}/, 'a44e616d65c0'),
-  (hex) => hex.replace('a5537461746500', 'a55374617465cc00'),
-  (hex) => hex.replace('a356736ea6', 'a356736ec406'),
-  (hex) => hex.replace('ab496e6361726e6174696f6e', 'ab496e6361726e6174696f6ed3000000'),
-  (hex) => `88a3466f6fc0${hex.slice(2)}`,
-  (hex) => `86${hex.slice(2).replace(/a441646472(c0|a4.{8})/, '')}`,
-]
-const harms: readonly ((bytes: Uint8Array, at: number, value: number) => Uint8Array)[] = [
-  (bytes) => bytes,
-  (bytes, at, value) => bytes.with(at % bytes.length, value),
-  (bytes, at, value) =>
-    join(bytes.subarray(0, at % bytes.length), Uint8Array.of(value), bytes.subarray(at % bytes.length)),
-  (bytes, at) => join(bytes.subarray(0, at % bytes.length), bytes.subarray((at % bytes.length) + 1)),
-  (bytes, at) => bytes.slice(0, at % bytes.length),
-]
-// Replacement bytes for mutations, biased towards MessagePack tags and small changes.
-const strange = fc.oneof(
-  fc.nat(255),
-  fc.constantFrom(0x7f, 0x80, 0x87, 0xa0, 0xa6, 0xbf, 0xc0, 0xc4, 0xcc, 0xcd, 0xce, 0xcf, 0xd1, 0xd9, 0xda, 0xdb, 0xff),
-)
-const forms = fc.oneof(
-  { weight: 3, arbitrary: fc.constant(undefined) },
-  { weight: 1, arbitrary: fc.constantFrom(...otherForms) },
-)
-const formed: fc.Arbitrary<Uint8Array> = fc
-  .tuple(entries, forms)
-  .map(([node, form]) => (form ? Uint8Array.from(Buffer.from(form(toHex(bySchema(node))), 'hex')) : bySchema(node)))
-const damaged: fc.Arbitrary<Uint8Array> = fc
-  .tuple(formed, fc.constantFrom(...harms), fc.nat(3000), strange)
-  .map(([bytes, harm, at, value]) => harm(bytes, at, value))
+import { bySchema, damaged, entries, forms, message, streamed } from './push-pull-samples.ts'
+import { versions } from './samples.ts'
 
 describe('a push/pull entry', () => {
   it('is encoded identically by the fast path and the schema codec, within its estimated size', () => {
@@ -123,56 +66,6 @@ describe('a push/pull entry', () => {
   })
 })
 
-interface Read {
-  readonly nodes: NodeStates
-  readonly userState: Uint8Array
-}
-
-/** The test oracle, which decodes a whole message with the schema-based codec. Returns the DecodeError if it fails. */
-function plainly(bytes: Uint8Array): Read | DecodeError {
-  const reader = new ByteReader(bytes, 1)
-  try {
-    const { nodeCount, userStateBytes } = pushPullHeader.read(reader)
-    const nodes = Array.from({ length: nodeCount }, () => nodeState.read(reader))
-    return { nodes, userState: reader.take(userStateBytes) }
-  } catch (error) {
-    if (error instanceof DecodeError) return error
-    throw error
-  }
-}
-
-function message(pieces: readonly Uint8Array[], userState: Uint8Array): Uint8Array {
-  const writer = new ByteWriter()
-  writer.u8(6)
-  const header = { join: false, nodeCount: pieces.length, userStateBytes: userState.length }
-  pushPullHeader.write(writer, { ...header, clock: 0, processId: 0, withoutUserState: 0, brokenLinks: '' })
-  return join(writer.since(0), ...pieces, userState)
-}
-
-function streamed(bytes: Uint8Array, pieceBytes: number): ReturnType<StreamReader['next']> {
-  const reader = new StreamReader({ role: 'initiator', label: '', labelMode: 'strict' })
-  for (let at = 0; at < bytes.length; at += pieceBytes) {
-    reader.push(bytes.subarray(at, at + pieceBytes))
-    if (reader.next().kind !== 'need-more') break
-  }
-  reader.end()
-  return reader.next()
-}
-
-const wholeMessages = fc
-  .tuple(
-    fc.array(fc.oneof({ weight: 4, arbitrary: formed }, { weight: 1, arbitrary: damaged }), { maxLength: 6 }),
-    filled,
-  )
-  .map(([pieces, userState]) => message(pieces, userState))
-// A damaged entry truncates only 2% of the messages, too few to reach the required count of each outcome with every
-// seed.
-const cutMessages = fc
-  .tuple(wholeMessages, fc.nat())
-  .map(([bytes, at]) => bytes.slice(0, 1 + (at % (bytes.length - 1))))
-const messages = fc.oneof({ weight: 9, arbitrary: wholeMessages }, { weight: 1, arbitrary: cutMessages })
-const pieceBytes = fc.constantFrom(1, 7, 64, 100_000)
-
 function visited(nodes: NodeStates, known: KnownNames): NodeState[] {
   const seen: NodeState[] = []
   nodes.visit?.(known, (node) => seen.push(node))
@@ -190,34 +83,6 @@ describe('the entries of a push/pull', () => {
         expect([...packed]).toEqual(nodes.map((node) => nodeState.read(new ByteReader(bySchema(node)))))
       }),
     )
-  })
-
-  it('decode to the same values as with the schema codec, or fail with the same reason and offset', () => {
-    const outcomes = { message: 0, truncated: 0, malformed: 0 } as Record<string, number>
-    fc.assert(
-      fc.property(messages, pieceBytes, (bytes, size) => {
-        const expected = plainly(bytes)
-        const result = streamed(bytes, size)
-        const outcome = result.kind === 'failed' ? result.drop.reason : result.kind
-        outcomes[outcome] = (outcomes[outcome] ?? 0) + 1
-        if (expected instanceof DecodeError) {
-          expect(outcome).toBe(expected.reason)
-          // For a truncated message, only the reason is compared.
-          if (outcome !== 'truncated')
-            expect(result).toMatchObject({ drop: { offset: expected.offset, detail: expected.message } })
-          return
-        }
-        expect(outcome).toBe('message')
-        const { nodes, userState } = (result as { message: PushPull }).message
-        expect(nodes.length).toBe(expected.nodes.length)
-        expect([...nodes]).toEqual(expected.nodes)
-        // The entries can be iterated repeatedly.
-        expect([...nodes]).toEqual(expected.nodes)
-        expect(userState).toEqual(expected.userState)
-      }),
-      { numRuns: 1000 },
-    )
-    for (const count of Object.values(outcomes)) expect(count).toBeGreaterThan(30)
   })
 
   it('expose a subset that covers every combination of state and versions', () => {
