@@ -1,0 +1,115 @@
+// A leaving member hands its store to one that stays, or reports the loss.
+import { describe, expect, it } from 'vitest'
+import { register, replicate } from '../src/index.ts'
+import { ComposedMembers } from './composed-members.ts'
+
+const LOSS = 'HEARSAY_STORE_NOT_TRANSFERRED'
+
+describe.each([
+  ['with messaging', true],
+  ['without messaging', false],
+])('leave() %s', (_, hasMessaging) => {
+  async function pair(flushTimeoutMs?: number) {
+    const cluster = new ComposedMembers(hasMessaging)
+    const memberlist = { compression: 'none' } as const
+    const stayer = await cluster.start('stayer', undefined, { memberlist })
+    const leaver = await cluster.start('leaver', stayer, { memberlist, flushTimeoutMs })
+    await cluster.wait(1000)
+    return { cluster, stayer, leaver }
+  }
+
+  it.each(['alone', 'after memberlist.leave()'])('hands over more writes than gossip can carry, %s', async (order) => {
+    const { cluster, stayer, leaver } = await pair()
+    await cluster.write(leaver, 100, 1000)
+    if (order !== 'alone') await cluster.finish(leaver.memberlist.leave())
+    await cluster.leave([leaver])
+    await cluster.finish(stayer.store.idle())
+    expect([stayer.store.keys().length, stayer.memberlist.member('leaver')?.status]).toEqual([100, 'left'])
+    expect([...leaver.warnings, ...stayer.warnings]).toEqual([])
+  })
+
+  it('is announced only after a slow transfer has ended', async () => {
+    const { cluster, stayer, leaver } = await pair()
+    leaver.sidecar.bytesPerMs = 50
+    await cluster.write(leaver, 100, 1000)
+    void leaver.replication.leave()
+    await cluster.until(() => stayer.memberlist.member('leaver')?.status === 'left', 20_000)
+    expect(stayer.store.keys()).toHaveLength(100)
+  })
+
+  it('hands over the writes made during its announcement, and then rejects writes', async () => {
+    const { cluster, stayer, leaver } = await pair()
+    void leaver.replication.leave()
+    await cluster.until(() => leaver.memberlist.member('leaver')?.status === 'left', 5000)
+    leaver.sidecar.bytesPerMs = 50
+    await cluster.write(leaver, 100, 1000)
+    await cluster.leave([leaver])
+    await cluster.finish(stayer.store.idle())
+    expect([stayer.store.keys().length, leaver.warnings]).toEqual([100, []])
+    await expect(cluster.write(leaver)).rejects.toMatchObject({ code: 'STOPPED' })
+  })
+
+  it.each([
+    { limit: 'a timeout of 0', options: { timeoutMs: 0 }, maxMs: 10 },
+    { limit: 'an aborted signal', options: { signal: AbortSignal.abort() }, maxMs: 10 },
+    { limit: 'flushTimeoutMs', flushTimeoutMs: 500, maxMs: 3000 },
+    { limit: 'the limit for a stalled transfer', maxMs: 25_000 },
+  ])('keeps to $limit, and reports the loss', async ({ options, flushTimeoutMs, maxMs }) => {
+    const { cluster, leaver } = await pair(flushTimeoutMs)
+    leaver.sidecar.stop('dropped', true)
+    await cluster.write(leaver, 1, 5000)
+    expect(await cluster.leave([leaver], options)).toBeLessThan(maxMs)
+    expect(leaver.warnings).toContain(LOSS)
+  })
+
+  it('resolves without a warning if the member is closed meanwhile', async () => {
+    const { cluster, leaver } = await pair()
+    leaver.sidecar.stop('dropped', true)
+    await cluster.write(leaver)
+    const left = leaver.replication.leave()
+    await cluster.wait(50)
+    leaver.store.close()
+    await cluster.finish(Promise.all([leaver.messaging?.close(), leaver.memberlist.close(), left]), 1000)
+    expect(leaver.warnings).toEqual([])
+  })
+
+  it('reports no loss when the whole cluster stops', async () => {
+    const { cluster, stayer, leaver } = await pair()
+    await cluster.write(leaver)
+    await cluster.leave([leaver, stayer])
+    expect([...leaver.warnings, ...stayer.warnings]).toEqual([])
+  })
+
+  it.each([false, true])('reports the last copy unless the crashed peer was replaced: %s', async (isReplaced) => {
+    const { cluster, stayer, leaver } = await pair()
+    await cluster.write(leaver)
+    stayer.process.crash()
+    await cluster.until(() => leaver.memberlist.member('stayer')?.status === 'dead', 30_000)
+    if (isReplaced) await cluster.leave([await cluster.start('replacement', leaver)])
+    await cluster.leave([leaver])
+    expect(leaver.warnings.includes(LOSS)).toBe(!isReplaced)
+  })
+
+  it('reports the values whose type the remaining member lacks', async () => {
+    const { cluster, leaver } = await pair()
+    const custom = { ...register, codecId: 'custom' }
+    leaver.store.declare(custom)
+    await cluster.finish(leaver.store.update('k', custom, (old) => old.set(1)))
+    await cluster.leave([leaver])
+    expect(leaver.warnings).toContain(LOSS)
+  })
+
+  it('does not remove the live member whose name it has tried to use', async () => {
+    const { cluster, stayer } = await pair()
+    const { store, memberlist, messaging } = cluster.parts('leaver')
+    const replication = replicate(store, { memberlist, messaging })
+    await cluster.finish(memberlist.start())
+    await cluster.finish(Promise.allSettled([memberlist.join([stayer.memberlist.address])]))
+    await cluster.until(() => memberlist.isNameInUse, 30_000)
+    const events: string[] = []
+    stayer.memberlist.on('member', ({ type }) => void events.push(type))
+    await cluster.finish(replication.leave(), 100)
+    await cluster.wait(1000)
+    expect(events).not.toContain('leave')
+  })
+})
