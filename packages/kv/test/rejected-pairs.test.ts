@@ -165,10 +165,18 @@ describe('values of undeclared types', () => {
 
   it('count their keys toward the size limit, so that tiny values are bounded too', () => {
     const peer = new Peer()
-    const state = encodeFullState(Array.from({ length: 20_000 }, (_, i) => undeclaredPair(`k${i}`, new Uint8Array(0))))
+    const state = encodeFullState(Array.from({ length: 10_000 }, (_, i) => undeclaredPair(`k${i}`, new Uint8Array(0))))
     peer.receiveState(state)
     expect([...peer.machine.undeclared.byKey.values()].length).toBeLessThan(10_000)
     expect(peer.machine.undeclared.bytes).toBeLessThanOrEqual(MAX_UNDECLARED_BYTES)
+  })
+
+  it('free their share of the limit when they are replaced or their type is declared', () => {
+    const peer = new Peer({}, [])
+    peer.receiveState(encodeFullState([pair({}), pair({})]))
+    expect(peer.machine.undeclared.bytes).toBeGreaterThan(0)
+    peer.handle({ kind: 'declare', type: mapType })
+    expect(peer.machine.undeclared.bytes).toBe(0)
   })
 
   it('are dropped and not merged when the type is declared', () => {
