@@ -1,3 +1,4 @@
+/** Helpers shared by the quick and the long tests of the same name. */
 import type { PeerNetwork } from './peer-network.ts'
 
 export const HOUR = 3_600_000

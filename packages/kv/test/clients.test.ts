@@ -1,5 +1,5 @@
 // Tests of the store wrappers `prefixed` and `MultiClient`.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type KvClient, MultiClient, prefixed } from '../src/clients/clients.ts'
 import { KvError } from '../src/contract/errors.ts'
 import { KvStore } from '../src/store/kv-store.ts'
@@ -192,4 +192,17 @@ it('update through prefixed or MultiClient returns the new value, even if the pr
   multi.configure({ primary: 'withoutValue' })
   expect(await add(multi, 'c')).toEqual(['c'])
   await Promise.all([first.close(), second.close()])
+})
+
+it.each([
+  [undefined, 2000],
+  [50, 50],
+  [0, undefined],
+])('MultiClient with mirrorTimeoutMs %s abandons a mirrored write after %s ms', async (mirrorTimeoutMs, expectedMs) => {
+  // Fake timers do not reach AbortSignal.timeout, so this stand-in expires at once.
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(AbortSignal.abort())
+  onTestFinished(() => timeout.mockRestore())
+  const stores = { a: new KvStore(), b: new KvStore() }
+  await set(new MultiClient({ stores, primary: 'a', mirror: true, mirrorTimeoutMs, logger: false }), 'k', 'x')
+  expect([timeout.mock.lastCall?.[0], names(stores.b, 'k')]).toEqual([expectedMs, expectedMs ? [] : ['x']])
 })

@@ -1,3 +1,4 @@
+/** Helpers shared by the quick and the long tests of the same name. */
 import type { KvStoreOptions } from '../src/contract/options.ts'
 import { decodeFullState } from '../src/replication/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'

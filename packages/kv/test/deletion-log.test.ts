@@ -262,3 +262,15 @@ describe('a store with a deletion log', () => {
     expect(network.passed.filter(({ payload }) => payload[0]! >= 8)).toEqual([])
   })
 })
+
+it('the deletion log hands out each unsaved record once, and needs a full save after a removal', () => {
+  const log = logOf([])
+  expect(log.takeChanges()).toBeUndefined()
+  for (const name of [1, 2]) {
+    const change = logOf([[name, NOW]]).encode()
+    log.merge(change, NOW)
+    expect(log.takeChanges()).toEqual(change)
+  }
+  log.remove('k', '1')
+  expect([log.takeChanges(), log.size, log.sizeBytes]).toEqual([undefined, 1, log.encode().length])
+})

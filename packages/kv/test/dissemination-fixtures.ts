@@ -1,3 +1,4 @@
+/** Helpers shared by the quick and the long tests of the same name. */
 import { register } from '../src/values/register.ts'
 import type { PeerNetwork } from './peer-network.ts'
 

@@ -1,3 +1,4 @@
+// The value codec encodes and decodes only plain data, even if the input is hostile.
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, it } from 'vitest'

@@ -118,4 +118,18 @@ describe('no discarded-edit warning is logged', () => {
       Promise.all([store.update('k', map, async (m) => m), store.update('k', map, slowly)])
     expect(await warningsOf(map, both)).toEqual([])
   })
+
+  it.each([0, 1])(
+    'for an edit that could belong to either of two suspended updates, made by number %i',
+    async (editor) => {
+      const update = (store: KvStore, index: number) =>
+        store.update('k', counter, async (c) => {
+          await null
+          const next = index === editor ? c.add(1) : c
+          for (let turn = 0; turn < (index === editor ? 20 : 5); turn++) await null
+          return next
+        })
+      expect(await warningsOf(counter, (store) => Promise.all([update(store, 0), update(store, 1)]))).toEqual([])
+    },
+  )
 })
