@@ -1,4 +1,5 @@
 // The value codec encodes and decodes only plain data, even if the input is hostile.
+import { MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS } from '@hearsay/encoding/plain-data'
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, it } from 'vitest'
@@ -57,6 +58,17 @@ describe('the decoder rejects hostile MessagePack', () => {
   it('nested 100,000 levels deep, without overflowing the stack', () => {
     expect(() => decodeValue(new Uint8Array(100_001).fill(0x91))).toThrowError(refusal)
     expect(() => decodeValue(Buffer.concat([Buffer.alloc(100_000, 0x91), Buffer.of(0x01)]))).toThrowError(refusal)
+  })
+
+  it.each([
+    ['numbers', MAX_VALUE_FIELDS + 1, 0x01],
+    ['objects', MAX_VALUE_OBJECTS, 0x80],
+    ['lists', MAX_VALUE_OBJECTS, 0x90],
+  ])('with more %s than the limit', (_, items, token) => {
+    const bytes = Buffer.alloc(5 + items, token)
+    bytes[0] = 0xdd
+    bytes.writeUInt32BE(items, 1)
+    expect(() => decodeValue(bytes)).toThrowError(refusal)
   })
 
   it('in any form, always with a KvError', () => {

@@ -1,6 +1,6 @@
 // A value that readers would reject is rejected on write, with the limit in the message, so that no accepted write is
 // lost.
-import { MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS } from '@hearsay/encoding/plain-data'
+import { MAX_VALUE_FIELDS } from '@hearsay/encoding/plain-data'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
@@ -74,15 +74,3 @@ describe('a value with more items than the decoder accepts', () => {
 
 const itemsOf = (value: PlainValue): number =>
   Array.isArray(value) ? value.reduce((total: number, item: PlainValue) => total + itemsOf(item), 1) : 1
-
-it.each([
-  ['numbers', MAX_VALUE_FIELDS + 1, 0x01],
-  ['objects', MAX_VALUE_OBJECTS, 0x80],
-  ['lists', MAX_VALUE_OBJECTS, 0x90],
-])('decodeValue rejects a value with more %s than the limit', (_, items, token) => {
-  const refusal = expect.objectContaining({ code: 'VALUE_INVALID' })
-  const bytes = Buffer.alloc(5 + items, token)
-  bytes[0] = 0xdd
-  bytes.writeUInt32BE(items, 1)
-  expect(() => decodeValue(bytes)).toThrowError(refusal)
-})
