@@ -7,7 +7,7 @@
 // everything before the `&` as the assignment of an unused variable.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { readdirSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
 import { callersFolder } from './caller.mjs'
@@ -53,6 +53,10 @@ const benchmarksWithoutGo = ['--messaging', '--scaling', '--deletion-log', '--ch
 const [command, ...args] = process.argv.slice(2)
 // With some versions of npm, PowerShell drops the `--` of `npm run demo -- --once`. npm then passes a variable.
 if (command === 'demo' && process.env.npm_config_once === 'true') args.push('--once')
+// Vitest matches substrings, so without the slash, `packages/ring` would also select `packages/ring-stores`.
+if (/^(test|coverage)/.test(command))
+  for (const [index, arg] of args.entries())
+    if (/^packages\/[^/]+$/.test(arg) && existsSync(join(root, arg))) args[index] += '/'
 if (command === 'coverage') args.push(...coverageFlags(args))
 await main()
 
