@@ -6,7 +6,10 @@ import {
   type Alive,
   defaultVersions,
   formatAddress,
+  type IndirectPing,
+  type NodeState,
   type PacketMessage,
+  type Ping,
   type PushPull,
   type StreamMessage,
   type Versions,
@@ -97,6 +100,25 @@ export function aliveOf(host: number, incarnation: number, changes: Partial<Aliv
   }
 }
 
+/** Builds the push/pull entry of the alive member `nNN`. */
+export function entryOf(host: number, incarnation: number, changes: Partial<NodeState> = {}): NodeState {
+  const { node: name, address, port, meta, versions } = aliveOf(host, incarnation)
+  return { name, address, port, meta, versions, incarnation, state: 0, ...changes }
+}
+
+/** Builds a suspect or dead message about member `nNN`. */
+export const accusation = <Type extends 'suspect' | 'dead'>(
+  type: Type,
+  host: number,
+  incarnation: number,
+  from = 'x',
+) => ({ type, incarnation, node: `n${host}`, from })
+
+/** A clock-based incarnation, by which hearsay members are told from Go members. */
+export const HEARSAY = 200_000_000
+
+export const range = (length: number, first = 0): number[] => Array.from({ length }, (_, index) => first + index)
+
 export const versionsOf = (changes: Partial<Versions>): Versions => ({ ...defaultVersions, ...changes })
 
 /** One state machine, started at time 0, and its effects since the last `take`. */
@@ -159,13 +181,21 @@ export class Bench {
   }
 }
 
-export const pingFor = (node: string, seqNo = 7): PacketMessage => ({
+export const pingFor = (node: string, seqNo = 7): Ping => ({
   type: 'ping',
   seqNo,
   node,
   sourceAddress: null,
   sourcePort: 0,
   sourceNode: '',
+})
+
+export const indirectPingFor = (host: number, seqNo: number, nack = false): IndirectPing => ({
+  ...pingFor(`n${host}`, seqNo),
+  type: 'indirect-ping',
+  target: ip(host),
+  port: 7946,
+  nack,
 })
 
 const only =
@@ -182,6 +212,11 @@ export const events = (effects: readonly Effect[]): MemberEvent[] =>
   only('event')(effects).map((effect) => effect.event)
 export const types = (effects: readonly Effect[]): string[] =>
   events(effects).map((event) => `${event.type} ${event.member.name}`)
+/** The sent messages of one type, each with its recipient. */
+export const sentOf = <Type extends PacketMessage['type']>(type: Type, effects: readonly Effect[]) =>
+  packets(effects)
+    .flatMap(({ to, parts }) => parts.map(({ message }) => ({ ...message, to })))
+    .filter((message): message is Extract<typeof message, { type: Type }> => message.type === type)
 /** Types of the messages of each packet. */
 export const contents = (effects: readonly Effect[]): string[][] =>
   packets(effects).map((packet) => packet.parts.map((part) => part.message.type))

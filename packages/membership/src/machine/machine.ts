@@ -72,7 +72,10 @@ export class Machine {
     this.#announce = options.announce ?? true
     this.#localMember = new LocalMember(context)
     this.#ackPayload = hooks?.ackPayload
-    this.#reaper = new Reaper(context, (peer) => this.#rejoins.contacts.beforeRemoval(peer))
+    this.#reaper = new Reaper(context, (peer) => {
+      this.#rejoins.contacts.beforeRemoval(peer)
+      this.#changes.beforeRemoval(peer)
+    })
     this.#addressChanges = new AddressChanges(context)
     this.#previousAddress = new PreviousAddress(context, this.#localMember, this.#addressChanges)
     this.#clusterMerges = new ClusterMerges(context)

@@ -259,6 +259,11 @@ export class StatusChanges {
     this.#claims.settle(peer, true)
   }
 
+  /** Drops a claim that was made after the member's death, since no probe will settle it. */
+  beforeRemoval(peer: PeerIndex): void {
+    this.#claims.settle(peer, false)
+  }
+
   /** Declares the suspect dead when its suspicion times out. */
   expireSuspicion(now: number): void {
     const { suspicions, table, self } = this.#context
