@@ -288,13 +288,15 @@ describe('a packet flood', () => {
     expect(machine.heard).toHaveLength(1000)
   })
 
-  it('drops and counts the newest packets when the inbound queue is full', () => {
+  it('drops and counts the newest packets each time the inbound queue is full', () => {
     const overload = vi.fn()
     const { host, machine, driver } = scripted([], 400, { fault() {}, overload })
-    for (let count = 0; count < PACKETS_PER_TURN + WAITING_PACKETS_LIMIT + 7; count++) driver.input(packet())
-    expect(overload).toHaveBeenCalledTimes(7)
-    host.rounds()
-    expect(machine.heard).toHaveLength(PACKETS_PER_TURN + WAITING_PACKETS_LIMIT)
+    for (const round of [1, 2]) {
+      for (let count = 0; count < PACKETS_PER_TURN + WAITING_PACKETS_LIMIT + 7; count++) driver.input(packet())
+      expect(overload).toHaveBeenCalledTimes(7 * round)
+      host.rounds()
+      expect(machine.heard.splice(0)).toHaveLength(PACKETS_PER_TURN + WAITING_PACKETS_LIMIT)
+    }
   })
 })
 

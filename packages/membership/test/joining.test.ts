@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../src/contract/tuning.ts'
 import { MemberlistError } from '../src/errors.ts'
 import { joinSeeds } from '../src/seeds/join-seeds.ts'
+import { World } from './virtual-world.ts'
 
 const pods = (count: number, from = 0) => Array.from({ length: count }, (_, index) => `10.0.0.${from + index}`)
 
@@ -47,6 +48,31 @@ describe('a join over many addresses', () => {
     expect(log.length).toBe(253)
     expect(result.reachedCount).toBe(250)
     expect(most()).toBe(JOIN_CONCURRENCY)
+  })
+
+  it('skips known members after the first contacts, except the oldest and one of unknown age', async () => {
+    const { host, log } = counting(() => pods(14))
+    const addresses = pods(14).map((ip) => `${ip}:7946`)
+    const startsMs = [...Array(JOIN_CONCURRENCY).fill(9), 5, 3, 4, undefined, undefined, 9]
+    const introduced: string[] = []
+    const known = {
+      maySkip: () => true,
+      introduce: (address: string) => void introduced.push(address),
+      startedAtMs: (address: string) => startsMs[addresses.indexOf(address)],
+    }
+    await joinSeeds([seed], { ...host, known }, undefined)
+    expect(log.slice(1 + JOIN_CONCURRENCY)).toEqual([addresses[9], addresses[11]])
+    expect(introduced).toEqual(addresses.slice(JOIN_CONCURRENCY))
+  })
+
+  it('frees the slot of a silent address once, after 250 ms', async () => {
+    const world = new World()
+    const dialsAtMs: number[] = []
+    const contact = () => new Promise<never>(() => dialsAtMs.push(world.now))
+    const silent = { timers: world.system(), isDialling: () => true, areEnough: () => true }
+    await world.finish(joinSeeds([seed], { ...counting(() => pods(32)).host, contact, silent }, undefined))
+    expect(dialsAtMs).toEqual([0, 250, 500, 750].flatMap((atMs) => Array(JOIN_CONCURRENCY).fill(atMs)))
+    expect(world.now).toBe(750 + 1500)
   })
 
   it('looks names up once when all addresses fit one batch', async () => {

@@ -200,14 +200,14 @@ describe('many incomplete stream requests', () => {
     for (let index = 0; index < 4; index++) {
       const stream = await world.finish(stranger.dial(a.address, { timeoutMs: 100 }))
       stream.receive({ ...ignore, onClose: () => void closed.push(index) })
-      stream.write(unfinished)
+      stream.write(index === 1 ? unfinished : unfinished.subarray(0, -1))
       await world.pass(5)
     }
-    expect(closed).toEqual([0])
+    expect(closed).toEqual([1])
     expect(a.metrics().drops['too-many-unfinished-bytes']).toBe(1)
     // The memory of the other requests is released once their streams have closed.
     await world.pass(2000)
-    expect(closed).toEqual([0, 1, 2, 3])
+    expect(closed).toEqual([1, 0, 2, 3])
     const stream = await world.finish(stranger.dial(a.address, { timeoutMs: 100 }))
     stream.receive(ignore)
     stream.write(unfinished)

@@ -154,6 +154,14 @@ describe('a changed incarnation', () => {
     await world.finish(member.close())
   })
 
+  it('is not written again if the store already has it', async () => {
+    const store = new MemoryStore(MAX_INCARNATION)
+    const { world, member } = await started(store)
+    await world.pass(2 * SAVE_INTERVAL_MS)
+    await world.finish(member.close())
+    expect(store.saves).toEqual([MAX_INCARNATION])
+  })
+
   it('is saved when the member closes', async () => {
     const store = new MemoryStore()
     const { world, member } = await started(store)

@@ -525,7 +525,7 @@ describe('foreign peers', () => {
     await world.until(() => closed, 100)
   })
 
-  it('are limited to 127 concurrent push/pulls', async () => {
+  it('are limited to 127 concurrent push/pulls, whose slots are free again after an end, a reset or a timeout', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -536,16 +536,22 @@ describe('foreign peers', () => {
       6,
       ...[0x83, 0xa5, ...text('Nodes'), 0, 0xac, ...text('UserStateLen'), 0, 0xa4, ...text('Join'), 0xc2],
     )
-    const dials = Array.from({ length: 130 }, () => other.dial(a.address, { timeoutMs: 100 }))
-    const answered = new Set<number>()
-    for (const [index, stream] of (await world.finish(Promise.all(dials))).entries()) {
-      stream.receive({ onData: () => void answered.add(index), onEnd: () => {}, onClose: () => {} })
-      stream.write(request)
+    for (const round of [1, 2]) {
+      const dials = Array.from({ length: 130 }, () => other.dial(a.address, { timeoutMs: 100 }))
+      const answered = new Set<number>()
+      const streams = await world.finish(Promise.all(dials))
+      for (const [index, stream] of streams.entries()) {
+        stream.receive({ onData: () => void answered.add(index), onEnd: () => {}, onClose: () => {} })
+        stream.write(request)
+      }
+      await world.pass(100)
+      expect(answered.size).toBe(127)
+      expect(a.metrics().pushPullsServed).toBe(127 * round)
+      expect(a.metrics().drops['too-many-push-pulls']).toBe(3 * round)
+      streams[0]!.end()
+      streams[1]!.destroy()
+      await world.pass(2000)
     }
-    await world.pass(100)
-    expect(answered.size).toBe(127)
-    expect(a.metrics().pushPullsServed).toBe(127)
-    expect(a.metrics().drops['too-many-push-pulls']).toBe(3)
   })
 
   it('cannot exceed the push/pull limit by leaving requests incomplete', async () => {
@@ -563,6 +569,23 @@ describe('foreign peers', () => {
     await world.pass(100)
     expect(ended).toBe(1)
     expect(a.metrics().drops['too-many-push-pulls']).toBe(1)
+  })
+
+  it('lose the stalled push/pull with the least progress to a new one', async () => {
+    const world = new World()
+    const network = world.network()
+    const a = world.member('a', network)
+    const other = await stranger(network)
+    await world.finish(a.start())
+    const dials = Array.from({ length: 128 }, () => other.dial(a.address, { timeoutMs: 100 }))
+    const closed: number[] = []
+    for (const [index, stream] of (await world.finish(Promise.all(dials))).entries()) {
+      stream.receive({ onData: () => {}, onEnd: () => {}, onClose: () => void closed.push(index) })
+      if (index === 127) await world.pass(300)
+      stream.write(index === 5 ? Uint8Array.of(6) : Uint8Array.of(6, 0x83))
+    }
+    await world.pass(10)
+    expect(closed).toEqual([5])
   })
 
   it.each([

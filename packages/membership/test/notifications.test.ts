@@ -99,6 +99,8 @@ describe('the notification queue', () => {
     for (let count = 0; count < 6; count++) notices.push(() => void told.push(count), size)
     expect(told).toEqual([0, 1])
     expect(hurried()).toBe(7)
+    notices.flush()
+    expect(notices.sizeBytes).toBe(0)
   })
 })
 

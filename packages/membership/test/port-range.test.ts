@@ -4,6 +4,7 @@ import type { PortRange } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { lan } from '../src/contract/tuning.ts'
 import type { Memberlist } from '../src/node/memberlist.ts'
+import { MAX_PENDING_RANGE_CONTACTS, PortRangeJoiner } from '../src/seeds/port-range.ts'
 import { World } from './virtual-world.ts'
 
 const portRange: PortRange = { first: 8000, last: 8015 }
@@ -138,4 +139,20 @@ it('a port range join ends when it is aborted or closed during the scan', async 
   await expect(closed).rejects.toMatchObject({ code: 'CLOSED' })
   await world.pass(10)
   expect(world.pendingCount).toBe(0)
+})
+
+it('a scan contacts every port, however many contacts have ended before', async () => {
+  const world = new World()
+  const size = 2 * MAX_PENDING_RANGE_CONTACTS + 10
+  let count = 0
+  const contact = async (address: string) =>
+    ++count % 2
+      ? ({ address, ok: true, confirmed: true } as const)
+      : ({ address, ok: false, reason: 'refused' } as const)
+  const member = { address: '10.0.0.1:1', isOwnEndpoint: () => false, isLivePeer: () => false, contact }
+  const joiner = new PortRangeJoiner({ first: 2, last: size + 1 }, member, world.system())
+  const resolver = { addresses: async () => [], services: async () => [] }
+  await world.finish(joiner.join([], { resolver, defaultPort: 1, resolved() {}, contact }, undefined))
+  await world.pass(1000)
+  expect(count).toBe(size)
 })

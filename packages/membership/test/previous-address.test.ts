@@ -4,7 +4,21 @@ import type { Dead, PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { ACCUSATION_CEILING } from '../src/contract/tuning.ts'
-import { aliveOf, Bench, type BenchOptions, endpoint, ip, packets, quiet, reasons, stateOf, types } from './harness.ts'
+import {
+  aliveOf,
+  Bench,
+  type BenchOptions,
+  endpoint,
+  entryOf,
+  ip,
+  packets,
+  quiet,
+  range,
+  reasons,
+  sentOf,
+  stateOf,
+  types,
+} from './harness.ts'
 
 const seed = endpoint(99)
 const { timeoutMs } = quiet.probe
@@ -195,6 +209,71 @@ describe('the previous address of the local member', () => {
     bench.runTo(timeoutMs)
     expect(told(bench.take())).toEqual([])
     expect(bench.machine.self.status).toBe('left')
+  })
+
+  it.each([
+    ['is not allowed', ip(66), false],
+    ['is malformed', Uint8Array.of(10, 0, 0), false],
+    ['is listed after the local member has left', ip(50), true],
+  ])('is not checked if it %s', (_, address, hasLeft) => {
+    const bench = back({ isAllowed: (bytes) => bytes[3] !== 66 })
+    if (hasLeft) bench.give({ kind: 'leave', request: 1, timeoutMs: 0 })
+    const message = stateOf([entryOf(50, 7, { name: 'me', state: 2, address })])
+    expect(sent(bench.give({ kind: 'stream-request', exchange: -1, from: seed, message }))).toEqual([])
+  })
+
+  it('is not reported as left by a member that has left since the check', () => {
+    const bench = back()
+    bench.hear(seed, former(7))
+    bench.runTo(3 * timeoutMs)
+    bench.give({ kind: 'leave', request: 1, timeoutMs: 0 })
+    expect(told(bench.hear(seed, aliveOf(3, 50, { address: ip(78) })))).toEqual([])
+  })
+
+  it('is no longer reported as left after a late ack', () => {
+    const bench = back()
+    const [seqNo] = seqNos(bench.hear(seed, former(7)))
+    bench.runTo(timeoutMs)
+    bench.take()
+    for (const _ of range(2)) bench.hear(endpoint(50), { type: 'ack', seqNo: seqNo!, payload: null })
+    for (const _ of range(2)) bench.hear(seed, former(7))
+    bench.runTo(10 * timeoutMs)
+    const effects = bench.take()
+    expect([sentOf('dead', effects), warnings(effects), seqNos(effects).length]).toEqual([[], [endpoint(50)], 1])
+  })
+
+  it('gets three new pings at the next join if it has responded, without a leave message to refute', () => {
+    const bench = back()
+    const [seqNo] = seqNos(bench.hear(endpoint(4), former(7)))
+    bench.hear(endpoint(50), { type: 'ack', seqNo: seqNo!, payload: null })
+    bench.give({ kind: 'join', request: 1, addresses: [seed] })
+    bench.take()
+    bench.hear(seed, former(7))
+    bench.runTo(timeoutMs - 1)
+    const effects = bench.take()
+    expect([seqNos(effects).length, sentOf('dead', effects)]).toEqual([3, []])
+    bench.runTo(timeoutMs)
+    expect(told(bench.take()).map(({ to }) => to)).toEqual([2, 3, 99].map(endpoint))
+  })
+
+  it('is announced as alive before its leave if gossip has accused it', () => {
+    const bench = back()
+    bench.hear(seed, { type: 'suspect', incarnation: 7, node: 'me', from: 'n2' }, former(7))
+    bench.runTo(timeoutMs)
+    expect(told(bench.take())[0]!.messages).toMatchObject([{ type: 'alive', address: ip(50) }, goodbye(97)])
+  })
+
+  it.each([true, false])('keeps the member from counting as joined until it is free (responds: %s)', (responds) => {
+    const bench = back()
+    const message = stateOf([entryOf(2, 1), entryOf(50, 7, { name: 'me' })])
+    const [seqNo] = seqNos(bench.give({ kind: 'stream-request', exchange: -1, from: seed, message }))
+    const state = () => [bench.machine.hasJoined, bench.machine.isMoving(bench.now)]
+    expect(state()).toEqual([false, true])
+    bench.hear(endpoint(50), { type: 'ack', seqNo: responds ? seqNo! : seqNo! + 1, payload: null })
+    bench.runTo(3 * timeoutMs)
+    expect(state()).toEqual([!responds, !responds])
+    bench.runTo(4 * timeoutMs)
+    expect(state()).toEqual([!responds, false])
   })
 
   it('is treated as a conflict with provenTakeover off', () => {

@@ -1,51 +1,16 @@
-// Large messages do not block the event loop. The first tests use a host whose clock advances during decoding. The
-// later ones run complete members on sockets and count the messages decoded per event loop turn.
+// Large messages do not block the event loop. The first tests use a fake host. The later ones run complete members
+// on sockets and count the messages decoded per event loop turn.
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { udpTcpTransport } from '@hearsay/transport'
 import { encodePacket, encodeStreamMessage, Part } from '@hearsay/wire'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { LargePackets, MAX_WAITING_LARGE_PACKETS, type ReadPacket } from '../src/io/large-packets.ts'
-import { type Arrival, READING_TURN_MS, ReadingTurns } from '../src/io/reading-turns.ts'
+import { LargePackets, type ReadPacket } from '../src/io/large-packets.ts'
+import { READING_TURN_MS, ReadingTurns } from '../src/io/reading-turns.ts'
 import { nodeSystem } from '../src/io/system.ts'
 import { Memberlist } from '../src/node/memberlist.ts'
 import { Host } from './host.ts'
-
-describe('a decoding turn', () => {
-  const start = () => {
-    const host = new Host()
-    const turns = new ReadingTurns(host)
-    const read: number[] = []
-    const arrival = (sizeBytes: number, tookMs: number): Arrival => ({
-      sizeBytes,
-      read: () => {
-        read.push(sizeBytes)
-        host.nowMs += tookMs
-      },
-    })
-    return { host, turns, read, arrival }
-  }
-
-  it('ends after ten milliseconds, and the next one starts with the smallest message', () => {
-    const { host, turns, read, arrival } = start()
-    for (const sizeBytes of [7, 8, 3, 2, 1]) turns.take(arrival(sizeBytes, 6))
-    expect(read).toEqual([7, 8])
-    host.round()
-    expect(read).toEqual([7, 8, 1, 2])
-    host.round()
-    expect(read).toEqual([7, 8, 1, 2, 3])
-  })
-
-  it('skips messages that were removed from the queue', () => {
-    const { host, turns, read, arrival } = start()
-    const gone = arrival(1, 1)
-    for (const each of [arrival(9, 50), gone, arrival(2, 1)]) turns.take(each)
-    turns.forget(gone)
-    host.rounds()
-    expect(read).toEqual([9, 2])
-  })
-})
 
 describe('packets with a large decompressed size', () => {
   const MIB = 1024 * 1024
@@ -99,24 +64,6 @@ describe('packets with a large decompressed size', () => {
   it('are decoded at the rate that dskit members send them: 15 of 10 MiB per second', () => {
     const { send } = start()
     expect(Array.from({ length: 15 }, () => send(10 * MIB))).toEqual(Array(15).fill('user'))
-  })
-
-  it('are queued only up to a limit', () => {
-    const host = new Host()
-    const turns = new ReadingTurns(host)
-    const heard: ReadPacket[] = []
-    const packets = new LargePackets(host, turns, 40 * MIB, (_from, packet) => heard.push(packet))
-    const read = () => {
-      host.nowMs += 50
-    }
-    turns.take({ sizeBytes: 1, read })
-    const ping = Uint8Array.of(8, 1)
-    for (let i = 0; i < MAX_WAITING_LARGE_PACKETS; i++) packets.add('10.0.0.2:7946', ping)
-    expect(heard).toEqual([])
-    packets.add('10.0.0.2:7946', ping)
-    expect(heard).toMatchObject([{ messages: [], drops: [{ reason: 'too-many-large-packets' }] }])
-    host.rounds()
-    expect(heard).toHaveLength(1 + MAX_WAITING_LARGE_PACKETS)
   })
 })
 

@@ -1,12 +1,28 @@
 // A probe tries every route before it accuses a member. One state machine runs on virtual time, and the test answers
 // for 40 peers, of which only n2 can reach n3 and n4.
-import type { IndirectPing, PacketMessage } from '@hearsay/wire'
+import { defaultVersions, type IndirectPing, type PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { faithful } from '../src/contract/policy.ts'
-import { Bench, type BenchOptions, endpoint, ip, packets, probing, streams, types } from './harness.ts'
+import { lan } from '../src/contract/tuning.ts'
+import { MAX_SEARCHED_RELAYS, RelayRoutes } from '../src/detection/relay-routes.ts'
+import { makeContext } from '../src/status/context.ts'
+import {
+  Bench,
+  type BenchOptions,
+  endpoint,
+  HEARSAY,
+  ip,
+  packets,
+  probing,
+  range,
+  recordOf,
+  seeded,
+  sentOf,
+  streams,
+  types,
+} from './harness.ts'
 
-const HEARSAY = 200_000_000
 const hosts = Array.from({ length: 40 }, (_, index) => index + 2)
 const ROUND_MS = 1000 * (hosts.length + 1)
 
@@ -198,5 +214,86 @@ describe('a member that is asked in a search', () => {
     expect(ask(3, 3, { sourceNode: 'successor' })).toBeDefined()
     ask(3, 2)
     expect(ask()).toBeDefined()
+  })
+})
+
+describe('the relay routes', () => {
+  /** The index of each member is its host number. */
+  function routesOf(size = 33, tuning = lan) {
+    const context = makeContext({
+      self: { ...recordOf(0), versions: defaultVersions },
+      tuning,
+      packet: { budgetBytes: 1400, overheadBytes: () => 0 },
+      initialIncarnation: 1,
+      random: seeded(1),
+      localState: () => new Uint8Array(0),
+    })
+    for (const host of range(size - 1, 1)) context.table.add(recordOf(host))
+    const exchanges: string[] = []
+    const routes = new RelayRoutes(context, (to) => exchanges.push(to))
+    const search = (target: number, now = 0): number => {
+      routes.search(target, 7, now)
+      return sentOf('indirect-ping', context.out.drain()).length
+    }
+    return { routes, search, exchanges, table: context.table }
+  }
+
+  it('ask a limited number of members', () => {
+    expect(routesOf(200).search(1)).toBe(MAX_SEARCHED_RELAYS)
+  })
+
+  it.each([
+    ['only the first relay that answers', 7, [2, 3], [2]],
+    ['no sender of an unrelated ack', 8, [2], []],
+    ['no relay if the target answers first', 7, [1, 2], []],
+    ['no stranger', 7, [77], []],
+  ])('remember %s', (_, seqNo, senders, known) => {
+    const { routes, search } = routesOf()
+    search(1)
+    for (const host of senders) routes.acked(seqNo, endpoint(host), 0)
+    expect(routes.known(9, 0)).toEqual(known)
+  })
+
+  it('offer the latest two relays, unless one is the target or is not alive', () => {
+    const { routes, table } = routesOf()
+    for (const relay of [2, 3, 4, 4]) routes.remember(relay, 0)
+    expect([routes.known(1, 0), routes.known(4, 0)]).toEqual([[4, 3], [3]])
+    table.setStatus(3, 'suspect', 0)
+    expect(routes.known(1, 0)).toEqual([4])
+  })
+
+  it.each([
+    ['stop searching after two targets answered late', 33, 2, 14_999, 0],
+    ['keep searching after one target answered late twice', 33, 1, 0, 31],
+    ['keep searching if the late answers are 15 s apart', 33, 2, 15_000, 31],
+    ['keep searching in a small cluster', 32, 2, 0, 30],
+  ])('%s', (_, size, second, atMs, asked) => {
+    const { routes, search } = routesOf(size)
+    search(1)
+    routes.acked(7, endpoint(1), 0)
+    search(second, atMs)
+    routes.acked(7, endpoint(second), atMs)
+    expect(search(3, atMs)).toBe(asked)
+  })
+
+  it.each([
+    ['late on a fast network', 1, 100, 750],
+    ['early if any member is slow', 1, 101, 625],
+    ['early if the target has never answered', 3, 100, 625],
+  ])('start a search %s', (_, target, rttMs, atMs) => {
+    const { routes, table } = routesOf()
+    table.setRtt(1, 1)
+    table.setRtt(2, rttMs)
+    expect(routes.searchAtMs(target, 0, 1000)).toBe(atMs)
+  })
+
+  it.each([
+    ['with a relay that no search has found', 3, lan],
+    ['if push/pull is off', 2, probing],
+  ])('exchange no member lists %s', (_, host, tuning) => {
+    const { routes, exchanges } = routesOf(4, tuning)
+    routes.remember(2, 0)
+    routes.relayed(1, endpoint(host), 0)
+    expect(exchanges).toEqual([])
   })
 })

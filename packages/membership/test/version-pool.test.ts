@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { MAX_VERSION_KINDS, VersionPool } from '../src/table/version-pool.ts'
-import { versionsOf } from './harness.ts'
+import { range, versionsOf } from './harness.ts'
 
 const RECORDS = 6
 const kindOf = (kind: number): Versions =>
@@ -43,7 +43,7 @@ describe('VersionPool', () => {
 
   it('is full with too many distinct versions, and has capacity again when fewer are in use', () => {
     const pool = new VersionPool()
-    for (let kind = 0; kind < MAX_VERSION_KINDS; kind++) expect(pool.put(kindOf(kind))).toBe(kind + 1)
+    expect(range(MAX_VERSION_KINDS).find((kind) => pool.put(kindOf(kind)) !== kind + 1)).toBeUndefined()
     expect(pool.put(kindOf(MAX_VERSION_KINDS))).toBe(0)
     expect(pool.put(kindOf(40_000))).toBe(40_001)
     // Two records use this combination.
