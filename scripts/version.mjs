@@ -1,23 +1,22 @@
 // Turns the changesets into a version and changelogs. Also sets that version where Changesets does not: in the root
 // manifest, which installs from git read, and in the manual.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { install } from './install.mjs'
 import { root } from './lock.mjs'
-import { published } from './packages/published.mjs'
 import { runAttached } from './packages/run.mjs'
 import { sourceFiles } from './source-files.mjs'
 
 await install()
 runAttached('changeset', ['version'])
-// Changesets formats differently, and the release workflow publishes only if lint passes.
-const written = published(root).flatMap(({ folder }) => [join(folder, 'CHANGELOG.md'), join(folder, 'package.json')])
-runAttached('biome', ['format', '--write', ...written.filter(existsSync)])
 const { version } = JSON.parse(readFileSync(join(root, 'apps/node/package.json'), 'utf8'))
 setVersion('package.json', /(?<="version": ")[^"]+/)
 for (const page of sourceFiles(root).filter((file) => /(?<!CHANGELOG)\.md$/.test(file)))
   setVersion(page, /(?<=hearsay-[a-z.-]+)\d+\.\d+\.\d+[\w.-]*(?=\.tgz)/g)
+// The release workflow publishes only if lint passes. Changesets formats differently, and a longer version rewraps
+// text.
+runAttached('biome', ['format', '--write', '.'])
 
 /**
  * @param {string} file

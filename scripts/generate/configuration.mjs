@@ -4,6 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../lock.mjs'
+import { formatted } from './format.mjs'
 import { importSource } from './source.mjs'
 
 const page = join(root, 'docs', 'reference', 'configuration.md')
@@ -17,7 +18,7 @@ const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await imp
   'flag.ts',
   'flags.ts',
 )
-const text = `${introduction}\n\n${sections()}`
+const text = formatted(`${introduction}\n\n${sections()}`)
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {
   console.error('docs/reference/configuration.md is not what the source says: run npm run generate')

@@ -4,6 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../lock.mjs'
+import { formatted } from './format.mjs'
 import { importSource } from './source.mjs'
 import { aligned } from './table.mjs'
 
@@ -19,7 +20,7 @@ const common = [
   ...['host-refused', 'origin-refused', 'token-required', 'loopback-only', 'not-started', 'internal'],
   ...['json-malformed', 'body-too-large', 'path-malformed'],
 ]
-const text = `# HTTP API
+const text = formatted(`# HTTP API
 
 The routes of a member, as \`hearsayd\` and \`@hearsay/admin\` serve them. Each member serves the full OpenAPI 3.1 description at
 \`/api/v1/openapi.json\`. This page is generated from it by \`npm run generate\`.
@@ -31,7 +32,7 @@ ${routes().join('\n')}
 
 The HTML pages are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`. The last two match dskit's, and with \`Accept: application/json\` they return dskit's JSON.
 As on dskit's page, a \`POST\` of \`forget=ID\` to \`/rings/{key}\` removes any instance. With \`force=false\`, which the page's own form sends, it refuses a running one with 409.
-`
+`)
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {
   console.error('docs/reference/http-api.md is not what the source says: run npm run generate')

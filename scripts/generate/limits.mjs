@@ -4,13 +4,14 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { root } from '../lock.mjs'
+import { formatted } from './format.mjs'
 import { aligned } from './table.mjs'
 
 const page = join(root, 'docs', 'reference', 'limits.md')
 const bound = /\/\*\*((?:(?!\*\/)[\s\S])*)\*\/\n(?:export )?const ([A-Z][A-Z0-9_]+)(?:: number)? = ([\d_*+\-. ]+)\n/g
 const isBound = (name) => /MAX_|LIMIT|CEILING|CONCURRENCY|_PER_/.test(name)
 
-const table = render()
+const table = formatted(render())
 if (!process.argv.includes('--check')) writeFileSync(page, table)
 else if (readFileSync(page, 'utf8') !== table) {
   console.error('docs/reference/limits.md is not what the source says: run npm run generate')

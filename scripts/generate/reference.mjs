@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../lock.mjs'
 import { publicApi } from '../public-api.mjs'
+import { formatted } from './format.mjs'
 import { errorsPage } from './reference/errors.mjs'
 import { optionPages } from './reference/option-pages.mjs'
 import { collectOptions } from './reference/options.mjs'
@@ -17,7 +18,7 @@ for (const name of readdirSync(join(folder, 'options')))
   if (!pages.has(`options/${name}`)) problems.push(`docs/reference/options/${name} belongs to no package: delete it`)
 for (const [name, lines] of pages) {
   const page = join(folder, name)
-  const text = `${lines.join('\n')}\n`
+  const text = formatted(lines.join('\n'))
   if (!process.argv.includes('--check')) writeFileSync(page, text)
   else if (!existsSync(page) || readFileSync(page, 'utf8') !== text)
     problems.push(`docs/reference/${name} is not what the source says: run npm run generate`)
