@@ -1,0 +1,157 @@
+// The tables that remember peers, deletions and changes keep to their limits, and forget what has ended.
+import { describe, expect, it, vi } from 'vitest'
+import { asUnixMs, register } from '../src/index.ts'
+import { ProbedMembers } from '../src/node/probed-members.ts'
+import { AntiEntropy, type ComparedStore, type ComparisonInput } from '../src/peers/anti-entropy.ts'
+import { MAX_MISSING_MEMBERS } from '../src/peers/departures.ts'
+import { encodePair } from '../src/replication/codec.ts'
+import { digestOf } from '../src/replication/digests.ts'
+import { Deletions } from '../src/replication/unknown-deletions.ts'
+import { PairQueue } from '../src/store/pair-queue.ts'
+import { Receiver } from '../src/store/receiver.ts'
+import { MAX_RETRY_HOLD_MS, RetryQueues } from '../src/store/retry-queues.ts'
+import { Counters } from '../src/telemetry/metrics.ts'
+import { START } from './machine-peer.ts'
+import { VirtualSystem } from './virtual-system.ts'
+
+const keys = (count: number) => Array.from({ length: count }, (_, index) => `${index}`)
+const now = asUnixMs(START)
+
+describe('anti-entropy', () => {
+  const members = (...names: string[]): ComparisonInput => ({ kind: 'members', names })
+  const totals = (member: string): ComparisonInput => ({
+    kind: 'message',
+    member,
+    message: { kind: 'totals', totals: new Map() },
+  })
+
+  /** Runs anti-entropy on a stand-in for an empty store. */
+  function start() {
+    const store = {
+      entries: () => [],
+      types: () => [register],
+      digests: { update: () => [], of: () => [] },
+      unapplied: { differsByTime: () => false },
+    } as unknown as ComparedStore
+    const machine = new AntiEntropy({ store, receiptOffset: 0, random: () => 0 })
+    const run = (inputs: ComparisonInput[], atMs = 0) => {
+      const effects = inputs.flatMap((input) => machine.handle(input, atMs, now))
+      while (machine.isWorking) effects.push(...machine.handle({ kind: 'work' }, atMs, now))
+      return effects
+    }
+    run([members('a')])
+    return { machine, run }
+  }
+
+  it('queues 4096 requests, and as many again once they are answered', () => {
+    const { run } = start()
+    for (const round of 'ab') expect(run(keys(4097).map((key) => totals(round + key))).length).toBe(4096)
+  })
+
+  it.each<[string, ComparisonInput[]]>([
+    ['departs', [members(), members('a')]],
+    ['reconnects and agrees', [{ kind: 'greeted', member: 'a' }, totals('a')]],
+  ])('forgets the disagreements and repair attempts of a member that %s', (_, inputs) => {
+    const { machine, run } = start()
+    const buckets = [{ codec: digestOf(register.codecId), bucket: 0, digests: new Map([[0, 1]]) }]
+    const differ = () => {
+      run([{ kind: 'message', member: 'a', message: { kind: 'keys', isLossy: false, buckets } }])
+      return machine.disagreementCount
+    }
+    for (let round = 0; round < 2; round++) {
+      expect(keys(4).map(differ)).toEqual([0, 0, 0, 1])
+      run(inputs)
+      expect(machine.disagreementCount).toBe(0)
+    }
+  })
+
+  it.each<ComparisonInput>([{ kind: 'lost', member: 'a' }, { kind: 'deadline' }])(
+    'turns to the next member if one departs after the input $kind',
+    (input) => {
+      const { run } = start()
+      run([input, members('b')], 2000)
+      expect(run([{ kind: 'deadline' }], 4000)[0]).toEqual({ kind: 'started', member: 'b' })
+    },
+  )
+})
+
+describe('deletions of unknown keys', () => {
+  it('are trimmed to the newest three quarters of their limit', () => {
+    const [deletions, all] = [new Deletions(0), keys(65_536)]
+    for (const key of all) deletions.add(key, now, now)
+    expect(deletions.has('0', now)).toBe(false)
+    expect(all.slice(16_384).every((key) => deletions.has(key, now))).toBe(true)
+  })
+
+  it.each([1999, 2000])('are discarded after two timeouts of a second: %i ms', (ageMs) => {
+    const [deletions, later] = [new Deletions(1000), asUnixMs(now + ageMs)]
+    deletions.add('old', now, now)
+    for (const key of keys(1024)) deletions.add(key, later, later)
+    expect([deletions.has('old', now), deletions.has('0', later)]).toEqual([ageMs < 2000, true])
+  })
+})
+
+it('the table of probed members has its whole capacity again after a join', () => {
+  const probed = new ProbedMembers()
+  for (const round of 'ab') {
+    const names = keys(MAX_MISSING_MEMBERS + 1).map((key) => round + key)
+    for (const name of names) probed.answered(name)
+    expect(names.filter((name) => probed.isReplaced(name))).toEqual(names.slice(-1))
+    probed.joined()
+  }
+})
+
+it.each(['end', 'hang'])('retries that %s run in turn, and leave no queue or timer', async (outcome) => {
+  const system = new VirtualSystem()
+  const queues = new RetryQueues(system)
+  const releases: (() => void)[] = []
+  // A leaked queue affects only memory, so the test captures the private table.
+  const set = vi.spyOn(Map.prototype, 'set')
+  for (let index = 0; index < 2; index++) void queues.acquire('k').then((release) => releases.push(release))
+  const table = set.mock.contexts[0] as Map<string, unknown>
+  set.mockRestore()
+  for (const count of [1, 2]) {
+    await system.settle()
+    expect([releases.length, table.size]).toEqual([count, 1])
+    if (outcome === 'end') releases.at(-1)!()
+    else await system.advance(MAX_RETRY_HOLD_MS)
+  }
+  expect([table.size, system.armedTimers]).toEqual([0, 0])
+})
+
+describe('the receiver', () => {
+  /** Returns a function that gossips one change for each key, and resolves with the keys that were not skipped. */
+  function start(isAccepted: boolean) {
+    const system = new VirtualSystem()
+    const merged: string[] = []
+    const receiver = new Receiver(new PairQueue(), {
+      system,
+      counters: new Counters(),
+      sliceMs: 4,
+      reading: () => undefined,
+      mayRepeat: () => true,
+      reject() {},
+      merge(batch) {
+        merged.push(...batch.map(({ pair }) => pair.key))
+        return isAccepted ? [] : batch
+      },
+    })
+    const pair = { codecId: 'c', value: Uint8Array.of(1), deleted: false, updateTimeMs: now }
+    return async (names: string[]) => {
+      for (const key of names) receiver.broadcast(encodePair({ ...pair, key }))
+      await system.settle()
+      return merged.splice(0)
+    }
+  }
+
+  it('skips duplicates of only the last 4096 changes', async () => {
+    const gossip = start(true)
+    await gossip(keys(4097))
+    expect(await gossip(['4096', '1', '0'])).toEqual(['0'])
+  })
+
+  it('skips the duplicate of a change in its backlog, until that change is rejected', async () => {
+    const gossip = start(false)
+    for (let round = 0; round < 2; round++) expect(await gossip([...keys(50), '49'])).toEqual(keys(50))
+  })
+})

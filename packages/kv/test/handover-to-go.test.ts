@@ -1,0 +1,59 @@
+// The handover to a Go member, which confirms only by push/pull. The store and the members are stand-ins.
+import type { TimeLimit } from '@hearsay/runtime/internal'
+import { expect, it, vi } from 'vitest'
+import type { KvStore } from '../src/index.ts'
+import { StoreHandover } from '../src/node/store-handover.ts'
+import { VirtualSystem } from './virtual-system.ts'
+
+it.each([
+  { peer: 'a Go member', pushPulls: [1, 0], isLost: false },
+  { peer: 'a hearsay member, which must answer again', incarnation: 2 ** 30, pushPulls: [1, 1], isLost: false },
+  { peer: 'a Go member, with a late edit', lateEdits: 1, pushPulls: [1, 1], isLost: false },
+  { peer: 'a Go member that does not answer', answers: false, pushPulls: [2, 0], isLost: true },
+  { peer: 'a Go member without the codec', hasCodec: false, pushPulls: [2, 0], isLost: true },
+  { peer: 'a Go member, of a value rejected elsewhere', rejecting: ['other'], pushPulls: [1, 0], isLost: true },
+])('the handover to $peer', async (row) => {
+  const { incarnation = 1, lateEdits = 0, answers = true, hasCodec = true, rejecting = [] } = row
+  const [done, none, codecs] = [async () => {}, () => [], () => ['ringDesc']]
+  const replicator = {
+    bulkBytes: 0,
+    dissemination: { editCount: 0 },
+    departures: { missing: none },
+    beginHandover: done,
+    requireTypes: done,
+    confirmLatestEdits: done,
+    compareNow: done,
+    haveTypes: () => false,
+    hasShownTypes: () => hasCodec,
+    copies: () => ({ staying: ['peer'], gossipOnly: ['peer'], holders: [], lacking: [], trailing: [], rejecting }),
+  }
+  const store = {
+    replicator,
+    closing: { aborted: false },
+    stateBytes: 1,
+    replicatedCodecIds: codecs,
+    codecIdsOfData: codecs,
+    flushed: done,
+    idle: done,
+    rejectWrites: done,
+    unsentKeys: none,
+    keys: () => ['ring'],
+  } as unknown as KvStore
+  const [before, after, warn] = [vi.fn(async () => answers), vi.fn(async () => answers), vi.fn()]
+  const members = {
+    mayBeJoined: false,
+    stateTransfers: none,
+    exchangeWith: before,
+    exchangeAfterLeave: after,
+    member: () => ({ status: 'alive', incarnation }),
+  }
+  const timers = new VirtualSystem()
+  const limit = { timers, atMost: (ms: number) => ms, allows: done } as unknown as TimeLimit
+  const handover = StoreHandover.begin(store, members, limit)!
+  await Promise.all([handover.wait(), timers.advance(100)])
+  replicator.dissemination.editCount += lateEdits
+  await Promise.all([handover.finish(), timers.advance(100)])
+  handover.reportLoss({ warn }, () => true)
+  expect([before.mock.calls.length, after.mock.calls.length]).toEqual(row.pushPulls)
+  expect(warn.mock.calls.map(([, { code }]) => code)).toEqual(row.isLost ? ['HEARSAY_STORE_NOT_TRANSFERRED'] : [])
+})
