@@ -76,11 +76,16 @@ function recovery(variant) {
 export const quotes = {
   'README.md': {
     'A ring change reaches the last of 24 processes, median': registrations('median to the last member', 'dskit '),
-    'False deaths when two zones of 30 lose their link and one member reaches both, summed over all members and 10 runs (simulated)':
-      [zoneDeaths('hearsay', '30/30/1'), `memberlist ${zoneDeaths('memberlist', '30/30/1')}`],
-    'A stream of one-way messages, 120-byte objects': messages('objects, one way', 'NATS'),
+    'False deaths when a link between zones fails (simulated)': [
+      zoneDeaths('hearsay', '30/30/1'),
+      `memberlist ${zoneDeaths('memberlist', '30/30/1')}`,
+    ],
+    'Throughput of one-way messages, 120-byte objects': messages('objects, one way', 'NATS'),
     'Memory per process': registrations('RSS per process', 'dskit '),
-    'CPU time of a write and its remote merge': cost('register: CPU of a write and its remote merge', YJS),
+    'CPU time to write a value and merge it on another member': cost(
+      'register: CPU of a write and its remote merge',
+      YJS,
+    ),
     'CPU time of a single publish to 3 subscribers': messages(PUBLISH, 'NATS'),
   },
   'docs/performance.md': {

@@ -14,34 +14,41 @@ const repository = process.env.HEARSAY_REPOSITORY?.replace(/\/$/, '')
 const isLayoutOnly = process.argv.includes('--mpa')
 
 const page = (text, link) => ({ text, link: `/${link}` })
-const manual = [
+const start = [
   page('Getting started', 'getting-started'),
   page('Install', 'install'),
-  page('Frameworks and test runners', 'frameworks'),
   page('Which call do I use?', 'which-call'),
-  page('Recipes', 'recipes'),
+  page('Glossary', 'glossary'),
+]
+const core = [
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
   page('Rings, leases and fencing', 'rings'),
   page('How changes spread', 'how-changes-spread'),
-  page('Guarantees', 'guarantees'),
-  page('Sharded state', 'sharding'),
-  page('Rings in etcd or Consul', 'ring-stores'),
+  page('Composing a member', 'composing'),
+  page('Configuring the daemon', 'configuration'),
+  page('Mimir, Loki, Tempo, Serf', 'go-programs'),
+]
+const builtOnCore = [
   page('Messages and requests', 'messages'),
   page('Topics', 'topics'),
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
+  page('Sharded state', 'sharding'),
+  page('Write your own save', 'custom-storage'),
+  page('Rings in etcd or Consul', 'ring-stores'),
+]
+const application = [
+  page('Frameworks and test runners', 'frameworks'),
+  page('Recipes', 'recipes'),
   page('Callbacks', 'callbacks'),
-  page('Observability', 'observability'),
-  page('Composing a member', 'composing'),
+  page('Guarantees', 'guarantees'),
 ]
 const operation = [
   page('Deployment', 'deployment'),
-  page('Configuration', 'configuration'),
+  page('Observability', 'observability'),
   page('Troubleshooting', 'troubleshooting'),
-  page('Mimir, Loki, Tempo, Serf', 'go-programs'),
   page('Compatibility', 'compatibility'),
-  page('Upgrading', 'upgrading'),
 ]
 const reference = [
   page('Options', 'reference/options'),
@@ -51,12 +58,12 @@ const reference = [
   page('Store semantics', 'reference/store'),
   page('Membership semantics', 'reference/membership'),
   page('Ring semantics', 'reference/rings'),
+  page('Protocol', 'protocol'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
 const insides = [
   page('Architecture', 'architecture'),
-  page('Protocol', 'protocol'),
   page('Testing', 'testing'),
   page('Performance', 'performance'),
   page('Measurements', 'measurements/'),
@@ -178,10 +185,14 @@ export default {
       { text: 'API', link: '/api/', target: '_blank' },
     ],
     sidebar: [
-      { text: 'Guides', items: manual },
+      { text: 'Start', items: start },
+      { text: 'The core', items: core },
+      { text: 'Built on the core', items: builtOnCore },
+      { text: 'In your application', items: application },
       { text: 'Operations', items: operation },
       { text: 'Reference', items: reference },
       { text: 'Internals', items: insides },
+      { text: 'Previews', items: [page('Upgrading', 'upgrading')] },
       { text: 'Packages', items: packages, collapsed: true },
     ],
     ...(repository ? { socialLinks: [{ icon: 'github', link: repository }] } : {}),
