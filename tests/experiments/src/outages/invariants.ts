@@ -151,7 +151,7 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome, each: OutageCase
     for (const { name, atMs } of observer.deaths)
       if (name === other.name && !(other instanceof Replica && atMs >= other.stoppedAtMs))
         add('no-false-death', [atMs, `${observer.name} declared ${name} dead`])
-  // docs/guarantees.md, "Limits": a sender that stops may cause no gap without a witness, or at a newcomer.
+  // docs/guarantees.md, "Limits": a sender that stops may cause no gap event without a witness, or at a newcomer.
   const hasWitness = near.some((member) => member instanceof Replica && member.state === 'running')
   const isReported = sender.state === 'running' || (hasWitness && each.churn?.receiver === 'member')
   if (isBeyondModel(each) || !isReported || wasWarned(sender)) return violations
@@ -232,7 +232,7 @@ function areSeparated({ case: { outage, complication }, replicas }: Outcome, a: 
   return outage !== undefined && cutOff.includes(a) !== cutOff.includes(b)
 }
 
-/** The causes that docs/reference/delivery.md lists under "Gaps". Within the model, each needs a broken link. */
+/** The causes that docs/reference/delivery.md lists for gap events. Within the model, each needs a broken link. */
 function mayHaveGap(outcome: Outcome, receiver: Replica, sender: Replica, atMs: number): boolean {
   const hasEnded = atMs >= sender.stoppingAtMs
   if (!areSeparated(outcome, receiver, sender)) return hasEnded && isBeyondModel(outcome.case)

@@ -64,7 +64,7 @@ export class Application {
   #stopTicking: (() => void) | undefined
   #lastId = 0
   #firstIncarnation = 0
-  /** docs/guarantees.md, "Limits": the only seed misses messages after a restart, until the others have found it. */
+  /** docs/guarantees.md, "List at least two seeds": a restarted only seed misses messages until it is found. */
   #isOnlySeed = false
   /** The senders whose messages have skipped it for that reason. */
   readonly #skippedBy = new Set<string>()
