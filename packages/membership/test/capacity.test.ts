@@ -1,12 +1,15 @@
 // Each limited table is filled twice. However the first round ends, the second finds the full capacity.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { MAX_RELAYS } from '../src/contract/tuning.ts'
+import { MAX_SWEEP_TARGETS } from '../src/detection/probe-sweep.ts'
+import { CarriedPackets, type CarryingMember, MAX_PROVEN_ADDRESSES } from '../src/io/carried-packets.ts'
 import { MAX_COUNTED_PEERS, PeerTally } from '../src/io/metrics.ts'
 import { MAX_FAILED_MEMBERS, RepeatedFailures } from '../src/io/repeated-failures.ts'
 import { MAX_PENDING_PINGS } from '../src/machine/commands.ts'
 import { MAX_ADDRESS_CHANGES, MAX_NAME_CLAIMS } from '../src/status/name-conflict.ts'
 import { MAX_HELD_MERGES } from '../src/sync/held-merges.ts'
+import { PeerColumns } from '../src/table/member-table.ts'
 import {
   accusation,
   aliveOf,
@@ -14,8 +17,11 @@ import {
   endpoint,
   entryOf,
   indirectPingFor,
+  ip,
+  pingFor,
   probing,
   range,
+  recordOf,
   sentOf,
   stateOf,
   streams,
@@ -116,4 +122,70 @@ it('the failure counts evict the oldest member at their limit', () => {
   const failures = new RepeatedFailures()
   for (const host of [0, 0, 1, ...range(MAX_FAILED_MEMBERS, 1)]) failures.add(`n${host}`, 0)
   expect([failures.add('n1', 0), failures.add('n0', 0)]).toEqual([true, false])
+})
+
+it('the verified addresses are forgotten each time they exceed their limit', () => {
+  const member = { transport: { packetBudgetBytes: 1400 }, recipientAt: (to: string) => to } as CarryingMember
+  const carried = new CarriedPackets({ send: () => true }, member, { sent() {}, received() {} })
+  const addresses = range(2 * MAX_PROVEN_ADDRESSES + 1).map(endpoint)
+  const packet = new Uint8Array(1)
+  const counts = range(3).map((round) => {
+    for (const from of addresses.slice(round * MAX_PROVEN_ADDRESSES).slice(0, MAX_PROVEN_ADDRESSES))
+      carried.answered(from)
+    return addresses.filter((to) => carried.trySend(to, packet, 'probe', true)).length
+  })
+  expect(counts).toEqual([MAX_PROVEN_ADDRESSES, MAX_PROVEN_ADDRESSES, 1])
+})
+
+it('the cache of parsed endpoints starts again each time it exceeds 1,024 entries', () => {
+  const table = new PeerColumns(recordOf(1))
+  const findAt = vi.spyOn(table, 'findAt')
+  // A cache hit shows only in the reuse of the parsed bytes.
+  const parseOwn = () => {
+    expect(table.findEndpoint(endpoint(1))).toBe(table.selfIndex)
+    return findAt.mock.lastCall![0]
+  }
+  table.findEndpoint(endpoint(2))
+  for (const firstHost of [1000, 3000]) {
+    const cached = parseOwn()
+    for (const host of range(1022, firstHost)) table.findEndpoint(endpoint(host))
+    expect(parseOwn()).toBe(cached)
+    table.findEndpoint(endpoint(firstHost - 1))
+    expect(parseOwn()).not.toBe(cached)
+  }
+})
+
+it('an address change is sent to 1,024 outdated members, none of them from an abandoned check', () => {
+  const bench = new Bench({ initialIncarnation: 100 })
+  const report = (hosts: number[]) =>
+    hosts.flatMap((host) => bench.hear(endpoint(host), aliveOf(50, 5, { node: 'me' })))
+  ackPings(bench, report(range(1025, 1000)))
+  bench.give({ kind: 'join', request: 1, addresses: [other] })
+  report(range(1025, 3000))
+  bench.take()
+  bench.runTo(probing.probe.timeoutMs + 1)
+  const notified = new Set(sentOf('dead', bench.take()).map(({ to }) => to))
+  notified.delete(endpoint(50))
+  expect([...notified]).toEqual(range(1024, 3000).map(endpoint))
+})
+
+it('the death of each predecessor is sent to the sender of the ping and 64 members', () => {
+  const bench = new Bench({ initialIncarnation: 10 })
+  const predecessors = [2, 3].map((host) => entryOf(host, 5, { address: ip(1) }))
+  const message = stateOf([...range(70, 100).map((host) => entryOf(host, 1)), ...predecessors], true)
+  const { exchange } = streams(bench.give({ kind: 'join', request: 1, addresses: [other] }))[0]!
+  bench.give({ kind: 'stream-reply', exchange, message })
+  for (const { name } of predecessors) expect(sentOf('dead', bench.hear(other, pingFor(name)))).toHaveLength(65)
+})
+
+it.each(['acks', 'timeouts'])('the capacity for sweep targets is free again after %s', (end) => {
+  const bench = new Bench({ tuning: probing })
+  const hosts = range(MAX_SWEEP_TARGETS + 1, 100)
+  for (const host of hosts) bench.known(host, 'alive', 1)
+  const sweep = () => bench.give({ kind: 'check-members', names: hosts.map((host) => `n${host}`) })
+  const [first, concurrent] = [sweep(), sweep()]
+  if (end === 'acks') ackPings(bench, first)
+  bench.runTo(end === 'acks' ? probing.probe.timeoutMs : 2 * probing.probe.intervalMs)
+  const counts = [first, concurrent, sweep()].map((effects) => sentOf('ping', effects).length)
+  expect(counts).toEqual([MAX_SWEEP_TARGETS, 0, MAX_SWEEP_TARGETS])
 })
