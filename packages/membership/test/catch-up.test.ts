@@ -26,10 +26,13 @@ function settled(options: BenchOptions = {}): Bench {
   return bench
 }
 
-/** Replies to each push/pull with `known` for ten seconds. Returns the time and peer of each. */
+/**
+ * Replies to each push/pull with `known`, and returns the time and peer of each. Its 15 s leave room for seven
+ * push/pulls at the largest jitter.
+ */
 function follow(bench: Bench, known: (to: string) => readonly NodeState[]): { at: number; to: string }[] {
   const all: { at: number; to: string }[] = []
-  const end = bench.now + 10_000
+  const end = bench.now + 15_000
   for (let due = bench.machine.nextDeadline(); due && due.at <= end; due = bench.machine.nextDeadline()) {
     bench.runTo(due.at)
     for (const { exchange, to } of streams(bench.take())) {
