@@ -100,7 +100,7 @@ describe('docs/reference/differences.md', () => {
   })
 
   it('is linked from compatibility.md and protocol.md', () => {
-    for (const file of ['docs/compatibility.md', 'docs/protocol.md'])
+    for (const file of ['docs/compatibility.md', 'docs/reference/protocol.md'])
       expect(readFileSync(join(root, file), 'utf8'), file).toContain('differences.md')
   })
 })

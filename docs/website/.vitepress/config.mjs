@@ -58,7 +58,7 @@ const reference = [
   page('Store semantics', 'reference/store'),
   page('Membership semantics', 'reference/membership'),
   page('Ring semantics', 'reference/rings'),
-  page('Protocol', 'protocol'),
+  page('Protocol', 'reference/protocol'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
