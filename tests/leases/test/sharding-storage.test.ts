@@ -450,7 +450,9 @@ it.each<[string, () => unknown]>([
 })
 
 describe('the sharding guide on PostgreSQL', () => {
-  const guide = readFileSync(join(import.meta.dirname, '../../../docs/sharding.md'), 'utf8')
+  const guide = ['sharding', 'custom-storage']
+    .map((page) => readFileSync(join(import.meta.dirname, `../../../docs/${page}.md`), 'utf8'))
+    .join('\n')
   const blockWith = (text: string): string =>
     Array.from(guide.matchAll(/^```\w+\n(.*?)^```$/gms), ([, code]) => code!).find((code) => code.includes(text))!
   /** Runs a sample, with `scope` in place of its imports. */
