@@ -36,7 +36,8 @@ const reasons: Readonly<Record<Refusal['refused'], string>> = {
   moved: 'the members disagree about its owner',
   order: 'an earlier call was refused',
   unclaimed: 'its owner has not got it yet, because another member holds it or does not answer',
-  unjoined: 'this member has not reached any of its seeds; see node.seeds(), or start the first member without seeds',
+  unjoined:
+    'this member has not reached any of its seeds; see node.seeds(), then start another member, or remove the seeds (the join option) to run alone in development or as the only host',
   minority: 'fewer hosts than minMembers are alive',
   full: 'its holder has maxKeys live keys, and is still unloading others',
 }

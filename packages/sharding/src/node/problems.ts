@@ -29,7 +29,7 @@ export function seedWarning(node: HearsayNode, { placement, settings }: Shards):
     if (hasWarned || placement.hasJoined || node.joined) return
     hasWarned = true
     settings.logger.warn(
-      `calls to the sharded state ${settings.name} are waiting until this member reaches one of its seeds; start another member, or remove the seeds (the join option) to run alone`,
+      `calls to the sharded state ${settings.name} are waiting until this member reaches one of its seeds; start another member, or remove the seeds (the join option) to run alone in development or as the only host`,
       { state: settings.name, code: 'HEARSAY_SHARDING_UNAVAILABLE' },
     )
   }
@@ -39,7 +39,7 @@ function refusal({ placement, settings, isLeaving }: Shards): string | undefined
   if (placement.hasQuorum || isLeaving) return undefined
   return placement.hasJoined
     ? `refuses calls, because minMembers is ${settings.minMembers} and the number of live hosts is ${placement.hosts.length}; start more hosts, or check the network`
-    : 'refuses calls, because this member has reached no seed; see node.seeds(), or start the first member without seeds'
+    : 'refuses calls, because this member has reached no seed; see node.seeds(), then start another member, or remove the seeds (the join option) to run alone in development or as the only host'
 }
 
 function overdueSaves({ checkpoints, settings, savedAtMs }: Shards): string | undefined {
