@@ -81,7 +81,10 @@ it.each([
   const { members, timeOf } = await service(size, { profile })
   members[0]!.process.crash()
   expect(await timeOf(members[1]!.node.topic('other').subscribe(() => {}))).toBeLessThan(100)
-  expect(await timeOf(members[1]!.node.leave())).toBeLessThan(1200)
+  // The leave message takes three gossip rounds: one at once, the next within 1.5 intervals, depending on a random
+  // phase, and one more. The 500 ms wait for the crashed member runs meanwhile, and the other steps are round trips.
+  const gossipMs = 2.5 * { lan: 200, wan: 500 }[profile]
+  expect(await timeOf(members[1]!.node.leave())).toBeLessThan(gossipMs + 100)
 })
 
 it('a Go member that crashes and restarts causes no gap', async () => {
