@@ -70,13 +70,15 @@ describe('a job that publishes its first message and leaves while a subscriber i
   // The third member takes note of the undelivered message, so that is no warning.
   const cutShort = ['HEARSAY_LEAVE_CUT_SHORT']
 
-  async function run(pauseAfterMs: number, pauseMs: number, timeoutMs?: number) {
+  async function run(pauseAfter: number | 'topics sent', pauseMs: number, timeoutMs?: number) {
     const { cluster, a, b } = await trio()
     await cluster.finish(Promise.all(upTo(10_000).map((id) => b.node.topic(`user/${id}`).subscribe(() => {}))))
     const heard = await cluster.listen(b, 'news')
     const job = await cluster.start('job', a)
     await cluster.wait(2000)
-    cluster.world.schedule(pauseAfterMs, () => b.process.pause(pauseMs))
+    // A publish without subscribers sends no message, but waits for the topics of every member.
+    if (pauseAfter === 'topics sent') await cluster.publish(job, 'unused', 0)
+    cluster.world.schedule(pauseAfter === 'topics sent' ? 0 : pauseAfter, () => b.process.pause(pauseMs))
     await cluster.publish(job, 'news', 'only', 3600)
     await cluster.finish(job.node.leave(timeoutMs === undefined ? {} : { timeoutMs }))
     const heardAtLeave = [...heard]
@@ -97,9 +99,9 @@ describe('a job that publishes its first message and leaves while a subscriber i
     expect([new Set(heard), warnings]).toEqual([new Set(['gap of job']), cutShort])
   })
 
-  // After 4 ms the subscriber has sent its topics, so the message is written, and waits in its socket unacknowledged.
+  // Once the subscriber has sent its topics, the message is written, and waits in its socket unacknowledged.
   it('causes a gap and a warning if it times out with the message in flight, which still arrives', async () => {
-    const { heard, warnings } = await run(4, 4500, 200)
+    const { heard, warnings } = await run('topics sent', 4500, 200)
     expect([heard, warnings]).toEqual([['only', 'gap of job'], cutShort])
   })
 })
