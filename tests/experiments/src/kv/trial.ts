@@ -40,16 +40,22 @@ export interface KvTrialOptions {
   readonly laws?: readonly KvLaw[]
   /** An additional observer, notified after the invariants. */
   readonly observer?: KvObserver
+  /** Ends the run once all of these invariants are violated, since a broken merge can forward changes without end. */
+  readonly untilViolated?: readonly string[] | undefined
 }
 
 /** Interval between joins, if members join in sequence. */
 const ARRIVAL_MS = 40
 const INTRODUCTION_MS = 1000
 const LOOK_MS = 2500
+const STOP_CHECK_MS = 100
 const SEEDS = 3
 
 /** Runs a case. The result is deterministic on every platform. */
-export async function kvTrial(each: KvCase, { laws = kvLaws, observer = {} }: KvTrialOptions = {}): Promise<KvResult> {
+export async function kvTrial(
+  each: KvCase,
+  { laws = kvLaws, observer = {}, untilViolated }: KvTrialOptions = {},
+): Promise<KvResult> {
   const history = new RunHistory({
     tombstoneMs: each.keptMs,
     obsoleteMs: each.keptMs,
@@ -82,7 +88,9 @@ export async function kvTrial(each: KvCase, { laws = kvLaws, observer = {} }: Kv
     }
   })
   every(world, each.snapshotMs, () => stores.save())
-  await world.advance(times.endsAtMs)
+  const isViolated = (law: string) => checkers.some(({ name, violations }) => name === law && violations.length > 0)
+  while (world.now < times.endsAtMs && !untilViolated?.every(isViolated))
+    await world.advance(Math.min(STOP_CHECK_MS, times.endsAtMs - world.now))
   cluster.end()
   observers.end(stores.up)
   counts.sum(stores)

@@ -13,7 +13,7 @@ export async function replay(
   for (const { name, invariants, seed, scenario } of mutants) {
     const label = scenario ? `${scenario}, seed ${seed}` : `seed ${seed}`
     cases.set(label, { seed, scenario })
-    const outcome = await runner.run({ simulation, seed, scenario, mutant: name })
+    const outcome = await runner.run({ simulation, seed, scenario, mutant: name, invariants })
     const title = `${simulation}: "${name}" violates ${invariants.join(', ')} (${label})`
     if ('violated' in outcome && invariants.every((each) => outcome.violated.includes(each))) tally.pass(title)
     else tally.fail(title, described(outcome))

@@ -31,7 +31,7 @@ const clockNames = Object.keys(clockScenarios) as (keyof typeof clockScenarios)[
 
 serveTrials({
   swarm: (seed) => guarded(() => trial(drawCase(seed, { profile: 'improved', maxNodes: 8 }))),
-  kv: (seed) => guardedTrial(drawKvCase(seed, { maxNodes: 8 })),
+  kv: (seed, _, untilViolated) => guardedTrial(drawKvCase(seed, { maxNodes: 8 }), { untilViolated }),
   dissemination: (seed) => check(drawDisseminationCase(seed, 40)),
   messaging: (seed) => guardedMessagingTrial(drawMessagingCase(seed, 4)),
   leases: (seed) => ({ violations: leaseTrial(drawLeaseCase(seed, 5)) }),
