@@ -39,9 +39,18 @@ const tests: Record<Exclude<ScenarioName, GeneratorName>, readonly [firstSeed: n
 /** Large clusters and long partitions cost several times as much as the rest, so they have fewer variants. */
 const costly = new Set(['verdict-to-many-go', 'deploys-in-partition'])
 
+/** Seeds that reach a rare situation, and therefore always run. */
+const recorded: Partial<Record<string, readonly number[]>> = {
+  // The gossip of a suspicion misses one survivor.
+  'half-vanish': [2314],
+  // A push/pull after the outage confirms a suspicion of the Go members, which gossip their verdict.
+  'go-minority': [2, 3],
+}
+
 describe('a simulated cluster', () => {
   for (const [name, [firstSeed, title]] of Object.entries(tests)) {
-    const seeds = Array.from({ length: runs(costly.has(name) ? 2 : 4, 1) }, (_, index) => firstSeed + index)
+    const variants = Array.from({ length: runs(costly.has(name) ? 2 : 4, 1) }, (_, index) => firstSeed + index)
+    const seeds = [...new Set([...variants, ...(recorded[name] ?? [])])]
     it.each(seeds)(`${title} (outages --scenario ${name} --seed %i)`, async (seed) => {
       const { violations } = await outageTrial(drawOutageCase(seed, name as ScenarioName))
       expect(violations).toEqual([])

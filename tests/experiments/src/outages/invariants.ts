@@ -11,6 +11,10 @@ import { Replica, type Sent } from './replica.ts'
 const RECOVERY_MS = 600
 /** docs/reference/delivery.md, "Faults": the time after which a member without a connection counts as unreachable. */
 const RECONNECT_MS = 3000
+/** docs/reference/memberlist.md, "Failure detection": the timeout of a confirmed suspicion among up to ten members. */
+const MIN_SUSPICION_MS = 4000
+/** Upper bound for the delay of one packet. */
+const PACKET_MS = 100
 
 export interface Outcome {
   readonly case: OutageCase
@@ -40,12 +44,16 @@ const invariants = {
         if (name === other.name && other.state !== 'crashed') yield [atMs, `${observer.name} declared ${name} dead`]
   },
 
-  /** Go members accept every death that they are told, so none may be sent before an ordinary suspicion has ended. */
-  *'no-early-death-gossiped'({ case: { size, outage, complication }, replicas }) {
+  /**
+   * Go members accept every death that they are told, so none may be sent before an ordinary suspicion has ended. Only
+   * hearsay members keep verdicts local, and they must not forward one from a Go member either.
+   */
+  *'no-early-death-gossiped'({ case: { size, outage, complication }, replicas, goMembers }) {
     if (outage === undefined || complication || !isBrief(size, outage)) return
     for (const [observer, other] of pairs(replicas.slice(0, -1)))
-      for (const { name, atMs } of observer.toldDeaths)
-        if (name === other.name) yield [atMs, `${observer.name} was told that ${name} is dead`]
+      for (const { name, senderAddress, atMs } of observer.toldDeaths)
+        if (name === other.name && !goMembers.some(({ address }) => address === senderAddress))
+          yield [atMs, `${observer.name} was told that ${name} is dead`]
   },
 
   *'no-death-after-recovery'({ case: { size, outage, complication }, replicas, job, healMs }) {
@@ -56,11 +64,18 @@ const invariants = {
         yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
   },
 
+  /**
+   * docs/reference/membership.md, "Local verdicts": each survivor waits for its own timeout. If gossip has missed it,
+   * that begins only with the confirmations that are forwarded at the first verdict.
+   */
   *'crash-detected'({ case: { detectionLimitMs }, replicas }) {
     if (detectionLimitMs === undefined) return
     for (const [observer, other] of pairs(replicas)) {
       if (observer.state !== 'running' || other.state !== 'crashed') continue
-      const dueMs = other.stoppedAtMs + detectionLimitMs
+      const limitMs = other.stoppedAtMs + detectionLimitMs
+      const verdicts = replicas.flatMap(({ deaths }) => deaths.filter(({ name }) => name === other.name))
+      const firstMs = Math.min(...verdicts.map(({ atMs }) => atMs))
+      const dueMs = firstMs > limitMs ? limitMs : Math.max(limitMs, firstMs + PACKET_MS + MIN_SUSPICION_MS)
       if (!observer.deaths.some(({ name, atMs }) => name === other.name && atMs <= dueMs))
         yield [dueMs, `${observer.name} has not declared ${other.name} dead`]
     }

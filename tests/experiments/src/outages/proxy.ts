@@ -44,7 +44,7 @@ export class Proxies {
   }
 
   /** Returns the transport of a process, behind its proxy. `inspect` sees each packet that arrives. */
-  transport(address: Address, process: HostProcess, inspect: (packet: Uint8Array) => void): Transport {
+  transport(address: Address, process: HostProcess, inspect: (packet: Uint8Array, from: Address) => void): Transport {
     const { transport: inner, system } = process.options
     const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => system.arm(durationMs, resolve))
     return {
@@ -55,7 +55,7 @@ export class Proxies {
       listen: (handler) =>
         inner.listen({
           onPacket: (from, bytes) => {
-            inspect(bytes)
+            inspect(bytes, from)
             handler.onPacket(from, bytes)
           },
           onDrop: (...drop) => handler.onDrop(...drop),

@@ -26,7 +26,7 @@ export class Replica {
   readonly gaps: { readonly channel: Channel; readonly from: string; readonly atMs: number }[] = []
   readonly deaths: { readonly name: string; readonly atMs: number }[] = []
   /** The deaths that other members told this one, whether or not it believed them. */
-  readonly toldDeaths: { readonly name: string; readonly atMs: number }[] = []
+  readonly toldDeaths: { readonly name: string; readonly senderAddress: string; readonly atMs: number }[] = []
   /** The codes of the logged warnings. */
   readonly warnings = new Set<string>()
   /** The number of members that the node knew when `createNode` resolved. */
@@ -66,7 +66,7 @@ export class Replica {
       ...options,
       name: this.name,
       system: this.#process.options.system,
-      transport: proxies.transport(this.address, this.#process, (packet) => this.#inspect(packet)),
+      transport: proxies.transport(this.address, this.#process, (packet, from) => this.#inspect(packet, from)),
       logger: { debug() {}, info() {}, warn: log, error: log },
     })
     this.node = node
@@ -161,10 +161,10 @@ export class Replica {
     }
   }
 
-  #inspect(packet: Uint8Array): void {
+  #inspect(packet: Uint8Array, senderAddress: string): void {
     for (const message of decodePacket(packet).messages)
       if (message.type === 'dead' && message.from !== message.node && message.node !== this.name)
-        this.toldDeaths.push({ name: message.node, atMs: this.#world.now })
+        this.toldDeaths.push({ name: message.node, senderAddress, atMs: this.#world.now })
   }
 
   #gap(channel: Channel, from: string): void {
