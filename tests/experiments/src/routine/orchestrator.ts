@@ -21,7 +21,7 @@ export class Orchestrator implements Environment {
   readonly ledger: Ledger
   /** The hosts of the first replicas. */
   readonly firstHosts: readonly Host[]
-  /** The largest number of processes that have run at once. */
+  /** The length of the longest member list, including dead and departed names. Only a start can raise it. */
   peakSize = 0
   readonly #applications: Application[] = []
   readonly #replicas = new Set<Application>()
@@ -109,7 +109,9 @@ export class Orchestrator implements Environment {
     const index = this.#applications.length
     const application = new Application(`p${index}`, kinds[index % kinds.length]!, host, this)
     this.#applications.push(application)
-    this.peakSize = Math.max(this.peakSize, this.#applications.filter(({ state }) => state !== 'stopped').length)
+    const running = this.#applications.filter(({ state }) => state !== 'stopped')
+    const listed = this.serving().map(({ node }) => node.members().length + 1)
+    this.peakSize = Math.max(this.peakSize, running.length, ...listed)
     if (!isJob) this.#replicas.add(application)
     const stale = this.#case.seedKind === 'dns with stale addresses' ? STALE : []
     this.#world.names.set(
