@@ -30,7 +30,7 @@ it.each([false, true])('a dormant peer retains less than 2 KB (with a pending ga
       session.answering.add(id, true)
       session.answering.delete(id)
     }
-    if (hasGap) session.addGap()
+    if (hasGap) session.addGap(at)
     peers.settle(peer)
   }
   expect((usedBytes() - before) / MAX_DORMANT_PEERS).toBeLessThan(2000)

@@ -38,6 +38,18 @@ describe('a batch', () => {
   })
 })
 
+describe('a gap frame', () => {
+  it.each([
+    ['0f00000000', { kind: 'gap' }],
+    ['0f000000040d2f0001', { kind: 'gap', incarnation: 0x0d2f0001 }],
+  ] as const)('is encoded as %s', (hex, frame) => {
+    const writer = new BatchWriter(16)
+    writer.write(frame)
+    expect(Buffer.from(writer.finish()).toString('hex')).toBe(hex)
+    expect(readFrames(Buffer.from(hex, 'hex'))?.frames).toEqual([frame])
+  })
+})
+
 describe('a ring rules frame', () => {
   const frame = (kind: number, hex: string): string =>
     `${kind.toString(16).padStart(2, '0')}${(hex.length / 2).toString(16).padStart(8, '0')}${hex}`

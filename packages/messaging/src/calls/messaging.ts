@@ -96,6 +96,8 @@ export class Messaging {
   #isFlushScheduled = false
   #behindSinceMs: number | undefined
   #hasAnswered = false
+  /** The incarnation with which this process started, once membership has reported it. */
+  #firstIncarnation: number | undefined
   #closed: MessagingError | undefined
   readonly #sharedErrors = new Map<string, MessagingError>()
   readonly #ackWaiters = new Set<() => void>()
@@ -155,6 +157,7 @@ export class Messaging {
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
         frame.kind === 'request' && frame.name === SYSTEM_REQUEST && this.#systemHandlers.has(frame.format),
+      isSuccessorOf: (incarnation) => incarnation < (this.#firstIncarnation ?? 0),
     })
     this.#requests = new Requests({
       ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
@@ -172,6 +175,7 @@ export class Messaging {
     })
     this.#packets = this.#carryPackets()
     host.on?.('member', ({ type, member }) => {
+      if (type === 'join' && member.name === name) this.#firstIncarnation ??= member.incarnation
       if (type === 'fail') this.memberGone(member.name, { incarnation: member.incarnation })
       else if (type === 'leave') this.memberGone(member.name, { hasLeft: true })
       else if (type === 'join') this.memberJoined(member.name)
@@ -803,6 +807,8 @@ export class Messaging {
         return this.#guard(() => this.#optionsWith('onReconnected').onReconnected?.(effect.member, effect.silentMs))
       case 'process-replaced':
         return this.#guard(() => this.#options.onProcessReplaced?.(effect.member, effect.previous))
+      case 'maybe-replaced':
+        return this.#guard(() => this.#options.onMaybeReplaced?.(effect.member))
       case 'declared-dead':
         return this.#guard(() => this.#options.onDeclaredDead?.(effect.member, effect.incarnation))
       case 'shut-down':

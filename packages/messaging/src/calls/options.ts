@@ -35,6 +35,8 @@ export interface MessagingOptions {
   readonly onGap?: ((member: string) => void) | undefined
   /** Called when a new connection shows that a member's process has been replaced. */
   readonly onProcessReplaced?: ((member: string, previous: ReplacedProcess) => void) | undefined
+  /** @internal Called when a member that lost broadcasts before it ever connected may now be a new process. */
+  readonly onMaybeReplaced?: ((member: string) => void) | undefined
   /** Called when a member reports that it had declared this one dead at `incarnation`. */
   readonly onDeclaredDead?: ((member: string, incarnation: number) => void) | undefined
   /** Called when a connection that acknowledged nothing for `silentMs` was replaced by a working one. */

@@ -2,7 +2,7 @@
 import { deferred } from '@hearsay/runtime/internal'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import { Flow, type ReceivedFrame } from '../wire/frames.ts'
+import { Flow, type GapFrame, type ReceivedFrame } from '../wire/frames.ts'
 import { ReceivedMessages } from '../wire/received-messages.ts'
 import type { Handlers } from './handlers.ts'
 import { Inbox, isCall, MUTUAL_PAUSE_BYTES } from './inbox.ts'
@@ -30,6 +30,8 @@ export interface ReceiverHost<S extends Source> {
   isPaused(): boolean
   /** Whether a request is answered without the application, and so need not wait for its start. */
   isInternal(frame: ReceivedFrame): boolean
+  /** Whether this process started after the one that had an incarnation. */
+  isSuccessorOf(incarnation: number): boolean
 }
 
 export class Receiver<S extends Source> {
@@ -143,8 +145,12 @@ export class Receiver<S extends Source> {
       if (frame.id === 0) return handlers.notify(member, frame, source.sender)
       handlers.answer(source as S, frame)
     } else if (frame.kind === 'cancel') handlers.cancel(source as S, frame.id)
-    else if (frame.kind === 'gap') guard(() => options.onGap?.(member))
+    else if (frame.kind === 'gap' && !this.#isForPredecessor(frame)) guard(() => options.onGap?.(member))
     return true
+  }
+
+  #isForPredecessor({ incarnation }: GapFrame): boolean {
+    return incarnation !== undefined && this.#host.isSuccessorOf(incarnation)
   }
 
   #progress(frame: ReceivedFrame): number {

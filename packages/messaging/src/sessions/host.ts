@@ -12,11 +12,12 @@ import type { Sealing } from '../wire/batches.ts'
 
 export type { MemberConnection, PacketEndpoint }
 
-/** The member fields that relaying uses. */
+/** The member fields that messaging uses. */
 interface KnownMember {
   readonly name: string
   readonly address: string
   readonly status: string
+  readonly incarnation?: number
 }
 
 /** The membership interface that messaging depends on. `Memberlist` from `@hearsay/membership` implements it. */

@@ -95,6 +95,8 @@ export type ConnectionsInput<Call> =
       readonly attempt: number
       readonly problem: NotOpened
       readonly detail: string
+      /** The incarnation at which the member was listed when the attempt began. */
+      readonly incarnation?: number | undefined
     }
   /** The frames of one batch. */
   | { readonly kind: 'batch'; readonly connection: number; readonly bytes: Uint8Array }
@@ -162,6 +164,8 @@ export type ConnectionsEffect<Call> =
   | { readonly kind: 'reconnected'; readonly member: string; readonly silentMs: number }
   /** A new connection shows that a member's process has been replaced. */
   | { readonly kind: 'process-replaced'; readonly member: string; readonly previous: ReplacedProcess }
+  /** A member has connected for the first time, and may be the successor of the process for which a gap is queued. */
+  | { readonly kind: 'maybe-replaced'; readonly member: string }
   /** A member reports that it had declared this one dead. */
   | { readonly kind: 'declared-dead'; readonly member: string; readonly incarnation: number }
   | {

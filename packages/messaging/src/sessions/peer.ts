@@ -104,6 +104,11 @@ export class Peer<Call> {
   wasIncluded = false
   /** The broadcast count at which the dead member stopped being included in broadcasts. */
   excludedAfter: number | undefined
+  /**
+   * The incarnation at which the member was last unreachable or declared dead, if it had never connected by then. No
+   * {@link run} identifies that process, so gaps name this incarnation instead.
+   */
+  unreachedIncarnation: number | undefined
 
   constructor(name: string) {
     this.name = name

@@ -2,6 +2,9 @@
  * Retains broadcasts for a member that was declared dead or is unreachable, because the cause may be a GC pause or a
  * short partition. If the same process returns in time, it receives them in order. Discarded broadcasts are replaced by
  * a gap.
+ *
+ * A gap is for the process that missed the broadcasts, and not for a successor with its name. The handshake tells the
+ * two apart. If the first never connected, the gap names its incarnation, and the receiver decides.
  */
 import type { ConnectionsEffect } from './inputs-effects.ts'
 import { type Failure, failSession, type Peer } from './peer.ts'
@@ -35,6 +38,11 @@ export class Retention<Call> {
     return !hasLeft && (excludedAfter < this.#broadcasts || session.has(({ traffic }) => traffic === 'retained'))
   }
 
+  /** Called when a member cannot be reached or is gone, before its calls fail. */
+  unreached(peer: Peer<Call>, incarnation: number | undefined): void {
+    if (peer.run === '') peer.unreachedIncarnation = incarnation ?? peer.unreachedIncarnation
+  }
+
   /** Fails the calls of a member. Its broadcasts are retained only if its process can be recognized later. */
   fail(peer: Peer<Call>, failure: Failure, now: number): void {
     const { session, run } = peer
@@ -44,7 +52,7 @@ export class Retention<Call> {
     for (const effect of failSession(session, { ...failure, retains })) this.#emit(effect)
     const mayReturn = failure.retains || (failure.problem === 'unknown-member' && !peer.hasLeft)
     if (!hasBroadcasts || !mayReturn) return
-    if (!retains) return this.discarded(peer)
+    if (!retains) return this.discarded(peer, run === '' ? peer.unreachedIncarnation : undefined)
     this.hold(peer, now)
     this.limit(peer)
   }
@@ -61,9 +69,9 @@ export class Retention<Call> {
   }
 
   /** Queues a gap for a member whose broadcast was rejected or discarded. */
-  discarded(peer: Peer<Call>): void {
+  discarded(peer: Peer<Call>, incarnation?: number): void {
     // A release without sessions does not support gap frames.
-    if (peer.session.isResumable || peer.run === '') peer.session.addGap() // mutant: tell-gap
+    if (peer.session.isResumable || peer.run === '') peer.session.addGap(incarnation) // mutant: tell-gap
     this.#emit({ kind: 'ignored', reason: 'broadcasts-discarded', count: 1 })
   }
 
@@ -91,20 +99,30 @@ export class Retention<Call> {
   left(peer: Peer<Call>): void {
     peer.hasLeft = true
     this.#setAbsent(peer, false)
-    peer.excludedAfter = undefined
+    this.#endExclusion(peer)
     peer.retainUntilMs = undefined
     peer.session.discardUnfinished()
   }
 
   /** Called when membership lists a member as alive again. */
   joined(peer: Peer<Call>): void {
-    if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
+    if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) {
+      this.discarded(peer, peer.unreachedIncarnation)
+      if (peer.run !== '') this.#maybeReplaced(peer)
+    }
     // Clears the close time of the process that left, which says nothing about the link to its successor.
     if (peer.hasLeft) peer.closedAtMs = undefined
     peer.hasLeft = false
     if (peer.current === undefined) peer.joinedAfter ??= this.#broadcasts
-    peer.excludedAfter = undefined
+    this.#endExclusion(peer)
     this.#setAbsent(peer, false)
+  }
+
+  /** Called on the first connection to a member. If it is still listed as dead, its gap follows when it joins. */
+  firstConnected(peer: Peer<Call>): void {
+    if (peer.excludedAfter !== undefined) return
+    if (peer.session.has(({ isStale }) => isStale)) this.#maybeReplaced(peer)
+    peer.unreachedIncarnation = undefined
   }
 
   /**
@@ -124,7 +142,7 @@ export class Retention<Call> {
    */
   restarted(peer: Peer<Call>): void {
     if (peer.hasFailedSinceJoin && (peer.joinedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
-    peer.excludedAfter = undefined
+    this.#endExclusion(peer)
     peer.wasIncluded = peer.session.has(({ traffic }) => traffic === 'retained')
   }
 
@@ -144,6 +162,16 @@ export class Retention<Call> {
     if (!peer.session.has(({ isStale }) => isStale)) return
     peer.session.filter(({ isStale }) => !isStale)
     this.discarded(peer)
+  }
+
+  /** A successor ignores the gap for its predecessor, so the host must tell it of broadcasts that it missed itself. */
+  #maybeReplaced({ name, unreachedIncarnation }: Peer<Call>): void {
+    if (unreachedIncarnation !== undefined) this.#emit({ kind: 'maybe-replaced', member: name })
+  }
+
+  #endExclusion(peer: Peer<Call>): void {
+    peer.excludedAfter = undefined
+    peer.unreachedIncarnation = undefined
   }
 
   #setAbsent(peer: Peer<Call>, isAbsent: boolean): void {

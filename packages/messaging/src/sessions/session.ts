@@ -58,7 +58,7 @@ export class Session<Call> {
   #inFlight = new Fifo<Batch<Call>>()
   #reassembly: Reassembly | undefined
   /** The latest gap segment, as long as no broadcast has been queued after it. */
-  #lastGap: Segment<Call> | undefined
+  #lastGap: { readonly segment: Segment<Call>; readonly incarnation: number | undefined } | undefined
 
   constructor(member: string) {
     this.member = member
@@ -85,10 +85,15 @@ export class Session<Call> {
     else if (placement.traffic === 'retained') this.#lastGap = undefined
   }
 
-  /** Queues a gap frame, ordered with messages, to notify the member that broadcasts were discarded. */
-  addGap(): void {
-    const isQueued = this.#lastGap?.sequence === 0 && this.#lastGap.bytes.length > 0
-    if (!isQueued) this.#lastGap = this.outbox.addEncoded(gapBytes, gapPlacement)
+  /**
+   * Queues a gap frame, ordered with messages, to notify the member that broadcasts were discarded. With `incarnation`,
+   * a process that started at a higher one ignores it.
+   */
+  addGap(incarnation?: number): void {
+    const last = this.#lastGap
+    if (last?.segment.sequence === 0 && last.segment.bytes.length > 0 && last.incarnation === incarnation) return
+    const bytes = incarnation === undefined ? gapBytes : new Uint8Array(encodeFrame({ kind: 'gap', incarnation }))
+    this.#lastGap = { segment: this.outbox.addEncoded(bytes, gapPlacement), incarnation }
   }
 
   addNotice({ resetAt, deadIncarnation }: Partial<NoticeFrame>): void {

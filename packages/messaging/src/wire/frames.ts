@@ -163,6 +163,8 @@ export interface TopicFrame {
 
 export interface GapFrame {
   readonly kind: 'gap'
+  /** If set, the loss concerns only the process that had this incarnation, and not a later one with the same name. */
+  readonly incarnation?: number | undefined
 }
 
 /** Frames that carry application or store traffic. */
@@ -315,8 +317,10 @@ export class BatchWriter {
       case 'epoch':
         return this.#uint32(this.#begin(FrameKind[frame.kind], 4), frame.count)
       case 'close':
+        return void this.#begin(FrameKind.close, 0)
       case 'gap':
-        return void this.#begin(FrameKind[frame.kind], 0)
+        if (frame.incarnation === undefined) return void this.#begin(FrameKind.gap, 0)
+        return this.#uint32(this.#begin(FrameKind.gap, 4), frame.incarnation)
       case 'sequence':
         return this.#uint48(this.#begin(FrameKind.sequence, 6), frame.count)
       case 'chunk': {
@@ -640,7 +644,7 @@ function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: numb
       read.isClosing = true
       return true
     case FrameKind.gap:
-      read.frames.push({ kind: 'gap' })
+      read.frames.push(size < 4 ? { kind: 'gap' } : { kind: 'gap', incarnation: uint32(bytes, start) })
       return true
     case FrameKind.packet:
       read.packets ??= []

@@ -265,6 +265,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [122],
     reason: 'a restarted member routed keys to an earlier process at its own address',
   },
+  { command: composed, seeds: [55420709], reason: 'a successor got the gap for a process that had never connected' },
   { command: composed, seeds: [97], reason: 'invariant: no-warning ignored that a seed had started after the attempt' },
   {
     command: 'durability --level saved --seed SEED',
