@@ -5,13 +5,13 @@
  *
  * - `first` is the README's test command, which also installs the dependencies.
  * - `setup` runs compilers and linters, which use every core, for minutes if Go's build cache is empty.
- * - `batch` suites build, install or simulate, one on each core.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
  * - `sleeping` suites wait out real timeouts of minutes, and so need no slot of another lane.
  * - `etcd` suites run with nothing beside them. Starved of CPU time, etcd elects no leader, and leases miss renewals.
+ * - `batch` suites build, install or simulate, one on each core. They take longest, so the others report first.
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { batch: 2 }, { waiting: 2, computing: 1, sleeping: 1 }, { etcd: 1 }]
+const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1, sleeping: 1 }, { etcd: 1 }, { batch: 2 }]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order. A lane that has finished helps the first lane
