@@ -55,6 +55,16 @@ export const CORRECTIONS: readonly Correction[] = [
       'Its next release looks in every agreement, too.',
   },
   {
+    releases: ['46ded5b'],
+    file: 'docs/rings.md',
+    before: "assert.notEqual(jobs.owns('job-42'),",
+    after: `while (two.ring('workers').instances().length < 2) await new Promise((resolve) => setTimeout(resolve, 1))
+assert.notEqual(jobs.owns('job-42'),`,
+    reason:
+      'A race: the sample waits until one member has both entries, and then asserts that the other agrees. Its page says ' +
+      'that owners differ for a moment after a join. Since addca39, the other entry often arrives milliseconds later.',
+  },
+  {
     releases: ['addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'],
     file: 'docs/test/plain-data.test.ts',
     before: `'../../packages/kv/src/index.ts'
