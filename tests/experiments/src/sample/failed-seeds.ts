@@ -266,6 +266,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'a restarted member routed keys to an earlier process at its own address',
   },
   { command: composed, seeds: [55420709], reason: 'a successor got the gap for a process that had never connected' },
+  {
+    command: composed,
+    seeds: [873375646],
+    reason: 'gossip skipped a member that was not yet listed at its new address',
+  },
   { command: composed, seeds: [97], reason: 'invariant: no-warning ignored that a seed had started after the attempt' },
   {
     command: 'durability --level saved --seed SEED',
