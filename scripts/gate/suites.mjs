@@ -62,7 +62,7 @@ const interop = [
     { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 },
     { name: 'real processes', run: 'npx vitest run --root tests/deployment', hasFullRun: true },
     { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
-    { name: 'programs of released commits', run: 'npm run test:released', hasFullRun: true },
+    { name: 'programs of released commits', run: 'npm run test:released' },
     {
       name: 'socket tests on a Mac-like network',
       run: `node tests/platforms/mac-like.mjs npm test -- --maxWorkers=2 ${socketTests}`,
@@ -98,6 +98,7 @@ const nightly = [
   ...[...interop, ...check].filter(({ hasFullRun }) => hasFullRun).map(inFull),
   { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70, lane: 'sleeping' },
   ...inLane('waiting', [
+    inFull({ name: 'programs of released commits', run: 'npm run test:released -- --exclude callbacks.test.ts' }),
     ...otherNodes.map((node) => ({
       name: `servers under load on Node.js ${node}`,
       run: 'npm run test:load -- .server.',
@@ -115,6 +116,11 @@ const nightly = [
   ...inLane('batch', [
     { name: 'Node.js for Windows under Wine', run: 'node tests/platforms/wine.mjs', shown: 40 },
     { name: 'ways to install', run: 'node tests/packages/installs.mjs', shown: 70 },
+    // One file of about 700 simulations. The default reporter prints nothing until it ends, which looks like a hang.
+    inFull({
+      name: 'callbacks of sharded state',
+      run: 'npm run test:released -- callbacks.test.ts --reporter=verbose',
+    }),
     ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
       explore(`${args} --workers 1`),
     ),
