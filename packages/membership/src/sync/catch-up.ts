@@ -30,6 +30,8 @@ export interface Findings {
    * Number of members that the peer lists as alive but are dead locally. They count as found only after a refutation.
    */
   readonly contested: number
+  /** Whether the local member is waiting for a peer to list its new address. Catch-up continues meanwhile. */
+  readonly isMoving?: boolean
   /** The peer's endpoint, or `undefined` if the peer initiated the push/pull. */
   readonly from: string | undefined
 }
@@ -56,7 +58,7 @@ export class CatchUp {
   }
 
   /** Updates the catch-up schedule. Call it after every merge. */
-  learned({ found, contested, from }: Findings, now: number): void {
+  learned({ found, contested, isMoving, from }: Findings, now: number): void {
     if (contested > 0 && from !== undefined) this.#to = from
     // Members that are alive on the peer but dead locally do not prolong catch-up, since only this member may be unable
     // to reach them.
@@ -64,7 +66,7 @@ export class CatchUp {
     // Ignore an empty result while the next push/pull is already scheduled, because a join performs two in a row.
     if (from === undefined || this.#isDue) return
     this.knownCount = this.#context.table.liveCount
-    if (--this.#left <= 0) return this.stop()
+    if (!isMoving && --this.#left <= 0) return this.stop()
     this.#gapMs = LONGEST_GAP_MS
     this.#arm(now)
   }

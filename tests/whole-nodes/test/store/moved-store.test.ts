@@ -4,10 +4,11 @@ import { type NodeOptions, register } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { Cluster, upTo } from '../../../kit/simulation/cluster.ts'
 
-const KEYS = upTo(15).map((index) => `key ${index}`)
+/** Enough writes, 100 ms apart, to outlast the checks of the old address. */
+const WRITE_COUNTS = { lan: 15, wan: 75 }
 
-async function moveDuringWrites(end: 'leave' | 'crash', replication: 'gossip' | 'direct') {
-  const options: NodeOptions = { replication, tuning: { pushPull: { intervalMs: 1e9 } } }
+async function moveDuringWrites(end: 'leave' | 'crash', replication: 'gossip' | 'direct', profile: 'lan' | 'wan') {
+  const options: NodeOptions = { profile, replication, tuning: { pushPull: { intervalMs: 1e9 } } }
   const cluster = new Cluster()
   const seed = await cluster.start('seed', undefined, options)
   const { node } = await cluster.start('moving', seed, options)
@@ -17,26 +18,32 @@ async function moveDuringWrites(end: 'leave' | 'crash', replication: 'gossip' | 
   cluster.hosts.move('moving')
 
   const starting = cluster.spawn('moving', seed, options)
-  for (const key of KEYS) {
+  const keys = upTo(WRITE_COUNTS[profile]).map((index) => `key ${index}`)
+  for (const key of keys) {
     await seed.node.kv.update(key, register, (value) => value.set(true))
     await cluster.wait(100)
   }
   const { kv } = (await cluster.finish(starting)).node
-  return { cluster, kv }
+  return { cluster, kv, keys }
 }
 
 describe.each([
   { replication: 'gossip', maxTransfers: 2 },
   { replication: 'direct', maxTransfers: 1 },
 ] as const)('under $replication replication, a member that moves', ({ replication, maxTransfers }) => {
-  it.each(['leave', 'crash'] as const)('after a %s misses no write', async (end) => {
-    const { cluster, kv } = await moveDuringWrites(end, replication)
+  it.each([
+    ['leave', 'lan'],
+    ['crash', 'lan'],
+    ['leave', 'wan'],
+    ['crash', 'wan'],
+  ] as const)('after a %s misses no write with the %s profile', async (end, profile) => {
+    const { cluster, kv, keys } = await moveDuringWrites(end, replication, profile)
     await cluster.wait(3000)
-    expect(new Set(kv.keys())).toEqual(new Set(KEYS))
+    expect(new Set(kv.keys())).toEqual(new Set(keys))
   })
 
   it(`after a leave receives at most ${maxTransfers} whole stores`, async () => {
-    const { cluster, kv } = await moveDuringWrites('leave', replication)
+    const { cluster, kv } = await moveDuringWrites('leave', replication, 'lan')
     await cluster.wait(30_000)
     expect(kv.metrics().statePushes).toBeLessThanOrEqual(maxTransfers)
   })
