@@ -139,7 +139,12 @@ const nightly = [
     ].map(explore),
     { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
     { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
-    { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },
+    {
+      name: 'demo and npm test from a source archive',
+      run: `node tests/packages/archive.mjs ${OLDEST_NODE}`,
+      // One test runs TypeScript in a child process, which Node.js 20 cannot.
+      maySkip: true,
+    },
     { name: 'pnpm and turbo commands', run: 'node tests/packages/workspace.mjs' },
     { name: "the README's quick start", run: 'node tests/packages/readme.mjs' },
     bench('gossip settings beside dskit', '--gossip --quick'),
