@@ -37,6 +37,8 @@ export class PreviousAddress {
   #address: Uint8Array = new Uint8Array(0)
   #port = 0
   #isAccused = false
+  /** Whether a leave message has been preceded by an alive message for the previous address. */
+  #hasRevived = false
   #incarnation = 0
   #seqNo = -1
   #pingsLeft = PING_ATTEMPTS
@@ -70,7 +72,10 @@ export class PreviousAddress {
     isAccused: boolean,
     now: number,
   ): boolean {
-    if (this.#state === 'gone' && incarnation <= this.#incarnation) return true
+    if (this.#state === 'gone' && incarnation <= this.#incarnation) {
+      if (isAccused) this.#repeatAsAccused(now)
+      return true
+    }
     if (!this.#context.policy.provenTakeover) return false // mutant: take-over-name
     if (this.#state === 'gone' || this.#state === 'in-use') {
       this.#pingOther(formatAddress(address, port), now)
@@ -198,6 +203,7 @@ export class PreviousAddress {
     // Raise the incarnation each time, because members that list the address as dead ignore a repeated one.
     this.#incarnation++
     this.#announcedAtMs = now
+    this.#hasRevived ||= this.#isAccused
     sendLeaveMessages(this.#context, this.#changes, ...this.#leaveMessages())
     this.#localMember.announceAbove(this.#incarnation)
     for (const endpoint of this.#outdated) this.#sendTakeover(endpoint)
@@ -205,6 +211,19 @@ export class PreviousAddress {
     this.#settle(undefined)
     if (--this.#messagesLeft > 0) this.#wait(now)
     else this.stop()
+  }
+
+  /**
+   * Sends one more leave message if none has begun with an alive message, because a member that lists the previous
+   * address as dead has ignored the others.
+   */
+  #repeatAsAccused(now: number): void {
+    this.#isAccused = true
+    if (this.#hasRevived || this.#messagesLeft > 0 || this.#localMember.hasLeft) return
+    this.#messagesLeft = 1
+    // Members that know the new address must ignore this leave message too.
+    this.#localMember.announceAbove(this.#incarnation + 1)
+    this.#wait(now)
   }
 
   #sendTakeover(endpoint: string): void {
@@ -228,6 +247,7 @@ export class PreviousAddress {
     this.#state = 'unknown'
     this.#incarnation = 0
     this.#isAccused = false
+    this.#hasRevived = false
     this.#pingsLeft = PING_ATTEMPTS
     this.#messagesLeft = LEAVE_MESSAGES
     this.#outdated.clear()

@@ -34,6 +34,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [2302, 2324],
     reason: 'Go members accepted the verdicts of a minority',
   },
+  { command: outages('several-moves'), seeds: [1703], reason: "a successor ignored a late report of its name's death" },
   {
     command: outages('several-moves'),
     seeds: [1722, 1787],
