@@ -35,9 +35,7 @@ beforeAll(async () => {
   const fromPages: Plugin = {
     name: 'programs of pages',
     setup({ onResolve, onLoad }) {
-      onResolve({ filter: /./ }, ({ kind, path }) =>
-        kind === 'entry-point' ? { path, namespace: 'program' } : undefined,
-      )
+      onResolve({ filter: /\.md-\d+$/ }, ({ path }) => ({ path, namespace: 'program' }))
       onLoad({ filter: /./, namespace: 'program' }, ({ path }) => ({
         contents: programs.get(path) ?? '',
         resolveDir: import.meta.dirname,
@@ -49,6 +47,8 @@ beforeAll(async () => {
     ...bundling,
     entryPoints: Array.from(programs.keys(), (name) => ({ in: name, out: name })),
     plugins: [fromPages],
+    // Otherwise the packages are linked and written once per program, which takes five times as long.
+    splitting: true,
     outdir: scratch,
     outExtension: { '.js': '.mjs' },
   })
