@@ -62,7 +62,8 @@ export const CORRECTIONS: readonly Correction[] = [
 assert.notEqual(jobs.owns('job-42'),`,
     reason:
       'A race: the sample waits until one member has both entries, and then asserts that the other agrees. Its page says ' +
-      'that owners differ for a moment after a join. Since addca39, the other entry often arrives milliseconds later.',
+      'that owners differ for a moment after a join. The two entries cross on one connection, and are merged one turn ' +
+      'of the event loop apart. Their order depends on whether the connection was open before the first write.',
   },
   {
     releases: ['addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'],
