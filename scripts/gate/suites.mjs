@@ -75,7 +75,6 @@ const interop = [
     { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', hasFullRun: true },
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
     { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs', shown: 25 },
-    bench('bench', '--quick --only lzw,claims,memory'),
   ]),
   ...inLane('etcd', [
     { name: 'leases on real servers', run: 'npm run leases', shown: 40, hasFullRun: true },
@@ -109,6 +108,7 @@ const nightly = [
       run: 'HEARSAY_TEST_RUNS=full npm run interop -- --root chaos .nightly.',
       shown: 20,
     },
+    bench('bench', '--quick --only lzw,claims,memory'),
     bench('failover beside memberlist', '--failover --quick'),
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
