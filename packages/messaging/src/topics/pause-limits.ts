@@ -62,11 +62,18 @@ export class PauseLimit {
 
   /**
    * Increases the queue limit. While an increase for local publishers alone lets the listener progress, remote
-   * publishers stay paused, because they would use up the new capacity.
+   * publishers stay paused, because they would use up the new capacity. If this queue does not pause local publishers,
+   * they are waiting for another member, whose listener may in turn be waiting for this queue.
    */
-  raise({ ownPublishes }: Blockers, { sizeBytes, finishedCalls }: QueueState, nowMs: number): void {
+  raise(
+    { ownPublishes }: Blockers,
+    { sizeBytes, finishedCalls }: QueueState,
+    pausesLocal: boolean,
+    nowMs: number,
+  ): void {
     const progress = finishedCalls - (this.#lastRaise?.finishedCalls ?? finishedCalls)
-    const isLocal = ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised)
+    const isLocal =
+      pausesLocal && ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised)
     // One finished call counts as progress only with several blocked publishers, because a merely slow listener also
     // finishes one.
     if (progress > (ownPublishes > 1 ? 0 : 1)) this.#stepBytes = Math.min(STEP_FACTOR * this.#stepBytes, MAX_STEP_BYTES)

@@ -162,7 +162,7 @@ export class Subscriber implements Watched, PausingQueue {
     if (runningSinceMs === undefined || !limit?.isDue(runningSinceMs, nowMs)) return
     const blockers = this.#host.blockersOf(this.topic)
     if (blockers === undefined || limit.isFutile(blockers, backlog)) return
-    limit.raise(blockers, backlog, nowMs)
+    limit.raise(blockers, backlog, this.#pausesLocal, nowMs)
     this.#setPausing(false, limit.remoteBytes < limit.localBytes)
   }
 

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream'
 import { defineTopic, type HearsayNode } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { type Cluster, type Member, trio, upTo } from '../../../kit/simulation/cluster.ts'
+import { recorded } from '../../../kit/simulation/seeds.ts'
 
 const kilobytes = (count: number) => new Uint8Array(count * 1024)
 const now = ({ process }: Member) => process.options.system.now()
@@ -130,14 +131,15 @@ const detours: Record<string, (node: HearsayNode, topic: string, other: HearsayN
 
 describe.each(Object.entries(detours))('listeners that await publish %s after a burst', (_, detour) => {
   /** Each stage is a member, the topic that it subscribes to, and the topic to which it publishes. */
-  it.each([
+  it.each<[string, string[], number?]>([
     ['their own topic', ['a x x']],
     ['their own topic, on two members', ['a x x', 'b x x']],
+    ['their own topic, on two members of which one is ahead', ['a x x', 'b x x'], recorded(1, 4)],
     ['a cycle of two topics', ['a x y', 'a y x']],
     ['a cycle of two members', ['a x y', 'b y x']],
     ['a cycle of three members', ['a x y', 'b y z', 'c z x']],
-  ])('do not deadlock on %s', async (_, stages) => {
-    const { cluster, ...members } = await trio()
+  ])('do not deadlock on %s', async (_, stages, seed) => {
+    const { cluster, ...members } = await trio(seed)
     const parsed = stages.map((stage) => stage.split(' ') as ['a', string, string])
     const counts = stages.map(() => 0)
     for (const [index, [name, from, to]] of parsed.entries()) {
@@ -153,7 +155,8 @@ describe.each(Object.entries(detours))('listeners that await publish %s after a 
     const topics = new Set(parsed.map(([, from]) => from))
     for (const topic of topics)
       for (const _ of upTo(150)) void members.c.node.topic(topic).publish({ isEcho: false, padding: kilobytes(20) })
-    await cluster.wait(3000)
+    // The fifth increase of the queue limit is due after 3.4 s.
+    await cluster.wait(5000)
     expect(counts).toEqual(stages.map(() => (150 * stages.length) / topics.size))
   })
 
