@@ -132,22 +132,27 @@ it('a loop of requests to the local owner does not get the member declared dead'
 })
 
 describe('unawaited calls under a heap limit of 256 MB', () => {
+  // The loop that makes the calls blocks the sender's event loop, on a busy machine for seconds. With probes, the
+  // sender would be declared dead, and its calls in flight would reject with CONNECTION_LOST.
+  const limited = { heapMegabytes: 256, node: { tuning: { probe: { intervalMs: 600_000 } } } }
+
   it.each([
     ['notify', 200_000],
     ['notifySingly', 200_000],
   ] as const)('%s %i times: each is delivered or refused', async (command, count) => {
-    using a = await startMessenger('a', { heapMegabytes: 256 })
-    using b = await startMessenger('b', { join: a, heapMegabytes: 256 })
-    const { fine = 0, MEMBER_SLOW: refused = 0 } = await a[command]('b', count)
-    expect([fine + refused, fine > 50_000]).toEqual([count, true])
+    using a = await startMessenger('a', limited)
+    using b = await startMessenger('b', { ...limited, join: a })
+    const { fine = 0, MEMBER_SLOW: refused = 0, ...others } = await a[command]('b', count)
+    expect([fine + refused, fine > 50_000, others]).toEqual([count, true, {}])
     await soon(async () => expect((await b.state()).notified).toBe(fine))
   })
 
   it('30,000 requests of 32 KiB take a bounded amount of memory', async () => {
-    using a = await startMessenger('a', { heapMegabytes: 256 })
-    using _b = await startMessenger('b', { join: a, heapMegabytes: 256 })
-    const { fine = 0, MEMBER_SLOW: refused = 0, TOO_MANY_REQUESTS: held = 0 } = await a.request('b', 30_000, 32 * 1024)
-    expect([fine + refused + held, fine > 1000]).toEqual([30_000, true])
+    using a = await startMessenger('a', limited)
+    using _b = await startMessenger('b', { ...limited, join: a })
+    const outcomes = await a.request('b', 30_000, 32 * 1024)
+    const { fine = 0, MEMBER_SLOW: refused = 0, TOO_MANY_REQUESTS: held = 0, ...others } = outcomes
+    expect([fine + refused + held, fine > 1000, others]).toEqual([30_000, true, {}])
     expect((await a.state()).peakBytes).toBeLessThan(500 * MiB)
   })
 })
