@@ -8,6 +8,8 @@ import { recorded } from '../../../kit/simulation/seeds.ts'
 const addressesOf = (members: readonly Member[]) => members.map(({ node }) => node.address)
 const pushPullsOf = ({ node }: Member) => node.metrics().membership.pushPullsInitiated
 const write = ({ node }: Member, key: string) => node.kv.update(key, register, (state) => state.set('value'))
+const gossipReceivedBy = (members: readonly Member[]) =>
+  members.reduce((sum, { node }) => sum + node.kv.metrics().receivedBroadcasts, 0)
 const lacking = (members: readonly Member[], key: string) =>
   members.flatMap(({ node }) => (node.kv.keys().includes(key) ? [] : node.name))
 
@@ -46,12 +48,11 @@ it.each([20, ...nightlyOnly(40)])(
 it('a start gossips neither the fetched state nor the latest changes', async () => {
   const cluster = new Cluster()
   const members = await group(cluster, 'a', 12)
-  const gossiped = () => members.reduce((sum, { node }) => sum + node.kv.metrics().receivedBroadcasts, 0)
-  const before = gossiped()
+  const before = gossipReceivedBy(members)
   await cluster.start('new', members[0])
   await cluster.finish(write(members[0]!, 'latest'))
   await cluster.wait(5000)
-  expect(gossiped()).toBe(before)
+  expect(gossipReceivedBy(members)).toBe(before)
 })
 
 it('skipped seeds count as joined, but not towards joinMinNodes, and join() skips none', async () => {
@@ -87,9 +88,15 @@ it.each([4, 10])('a start that connects two halves of %i spreads the data of bot
   await cluster.finish(previous!.node.leave())
   const members = [...(await group(cluster, 'a', count)), ...(await group(cluster, 'b', count))]
   await cluster.wait(30_000)
+  const before = gossipReceivedBy(members)
   await cluster.start('saved0', undefined, { ...dnsSeed(cluster, members), dataDir: '/data' })
   await cluster.wait(1000)
+  expect(gossipReceivedBy(members)).toBeGreaterThan(before)
+  // Gossip can miss members while the halves learn of each other. Anti-entropy follows after 1, 2 and 4 s.
+  await cluster.wait(9000)
   expect(['a', 'b', 'saved'].flatMap((key) => lacking(members, key))).toEqual([])
+  // An alive message that gossip has missed arrives with a periodic push/pull.
+  await cluster.wait(60_000)
   expect(members.map(({ node }) => node.members().length)).toEqual(members.map(() => 2 * count + 1))
 })
 
