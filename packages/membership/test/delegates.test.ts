@@ -109,6 +109,8 @@ describe('the alive hook', () => {
 })
 
 describe('the merge hook', () => {
+  // The hook guards only joins, so a periodic push/pull would admit the peer.
+  const joinsOnly: Tuning = { ...quiet, pushPull: { ...quiet.pushPull, intervalMs: 0 } }
   const later =
     (answer: boolean, world: () => World): NonNullable<Delegate['merge']> =>
     () =>
@@ -140,7 +142,7 @@ describe('the merge hook', () => {
 
   it('may decide asynchronously, and the join waits for it', async () => {
     let world: World | undefined
-    const made = await pair({ merge: later(true, () => world as World) }, {}, { tuning: quiet })
+    const made = await pair({ merge: later(true, () => world as World) }, {}, { tuning: joinsOnly })
     world = made.world
     const joining = made.b.join([made.a.address])
     await world.pass(200)
@@ -162,7 +164,7 @@ describe('the merge hook', () => {
     ['never answers', () => () => new Promise<boolean>(() => {})],
   ])('admits no members and fails the join with a reason when it %s', async (_name, hook) => {
     let world: World | undefined
-    const made = await pair({ merge: hook(() => world as World) }, {}, { tuning: quiet })
+    const made = await pair({ merge: hook(() => world as World) }, {}, { tuning: joinsOnly })
     world = made.world
     const startedAt = world.now
     const { joinedCount, seeds } = await world.finish(made.b.join([made.a.address]))
@@ -184,7 +186,7 @@ describe('the merge hook', () => {
   })
 
   it("rejects the joining member only on the seed's side when the seed vetoes", async () => {
-    const { world, a, b } = await pair({ merge: () => false }, {}, { tuning: quiet })
+    const { world, a, b } = await pair({ merge: () => false }, {}, { tuning: joinsOnly })
     const { seeds } = await world.finish(a.join([b.address]))
     expect(names(b)).toEqual(['b'])
     expect(names(a)).toEqual(['a', 'b'])
