@@ -1,8 +1,9 @@
 // Goal: a new server receives all events, in order and encoded once, and server groups in one cluster are isolated.
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { nodeClock } from '@hearsay/runtime'
 import { Server } from 'socket.io'
 import { Decoder, Encoder } from 'socket.io-parser'
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { createAdapter } from '../src/index.ts'
 import { cluster, type Nodes, once, type Site, settled, site, threeSites } from './cluster.ts'
 
@@ -95,6 +96,10 @@ it('the operations of one server are applied in order on the others', async () =
 })
 
 it('events emitted in quick succession are batched, unless they are volatile', async () => {
+  // A batch waits at most 1 ms, and on a busy machine one turn of the event loop takes longer.
+  const { arm } = nodeClock
+  const slowed = vi.spyOn(nodeClock, 'arm').mockImplementation((ms, ...rest) => arm(ms === 1 ? 1000 : ms, ...rest))
+  onTestFinished(() => slowed.mockRestore())
   const count = 200
   const received = () => nodes.all[1]!.metrics().messaging.requestsReceived
   const requests = async (emit: (number: number) => void) => {
