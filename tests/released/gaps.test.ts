@@ -66,14 +66,14 @@ it.each([
 it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
   'announce() waits for the presence entries of a member of %s, and not for one that has none',
   async (release) => {
-    const { start, old } = await mixedCluster(release)
-    const first = await start('first')
-    await first.node.announce()
-    expect(first.codes).not.toContain('HEARSAY_PRESENCE_NOT_REPLICATED')
-    for (let user = 0; user < 5000; user++) old.node.presence('room').track(`user-${user}`)
-    const { node } = await start('second')
-    await node.announce()
-    expect(node.presence('room').size).toBe(5000)
+    const cluster = new MixedCluster()
+    const old = await cluster.start('old', release)
+    const first = await cluster.start('first', 'today')
+    // A wait for entries that do not exist would take 5 s.
+    await cluster.finish(first.announce(), 1000)
+    for (let user = 0; user < 5000; user++) old.presence('room').track(`user-${user}`)
+    const second = await cluster.start('second', 'today')
+    expect(await cluster.finish(second.announce().then(() => second.presence('room').size))).toBe(5000)
   },
   200_000,
 )
