@@ -88,6 +88,10 @@ it.concurrent.for([
     const callEveryKey = () => Promise.all(zones.flatMap((zone) => keys.map((key) => ledger.call(zone, key))))
     await callEveryKey()
 
+    // Starting 20 members in one process can stall it for longer than a probe timeout, before any link is broken.
+    const duringStart = new Set(
+      zones.flatMap((zone) => zone.accusations()).filter((line) => line.includes(' suspect ')),
+    )
     const traffic = ledger.keepCalling(zones, FAULT_MS + SETTLE_MS)
     const repair = await faults[fault](network)
     await sleep(FAULT_MS)
@@ -96,7 +100,7 @@ it.concurrent.for([
     await traffic
     await callEveryKey()
 
-    const accusations = zones.flatMap((zone) => zone.accusations())
+    const accusations = zones.flatMap((zone) => zone.accusations()).filter((line) => !duringStart.has(line))
     const { calls, slowestMs, failures } = ledger
     console.log(JSON.stringify({ scenario, calls, slowestMs, brokenLinks, accusations: accusations.length }))
     expect.soft(brokenLinks, 'relayed links').toBeGreaterThan(0)
