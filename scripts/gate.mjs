@@ -23,7 +23,7 @@ const checkout = new Checkout(root)
 const runner = new SuiteRunner({ node: DEFAULT_NODE })
 // In the gate, npm test installs what is missing, as it does for a newcomer.
 if (stage !== 'gate') await execute('node scripts/run.mjs install')
-await runInLanes(stages[stage], (suite) => runner.run(suite))
+await runInLanes(stages[stage], (suite) => runner.run(suite), stage)
 await runner.retry()
 runner.printSlowest()
 runner.record('test file did not run', checkout.missedTestFiles(stage, runner.executedFiles))

@@ -10,8 +10,19 @@
  * - `sleeping` suites wait out real timeouts of minutes, and so need no slot of another lane.
  * - `etcd` suites run with nothing beside them. Starved of CPU time, etcd elects no leader, and leases miss renewals.
  * - `batch` suites build, install or simulate, one on each core. They take longest, so the others report first.
+ *
+ * The nightly stage runs one `waiting` suite fewer. Its suites are larger, and two beside a simulation stall real
+ * programs for seconds.
+ *
+ * @param {string} stage
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1, sleeping: 1 }, { etcd: 1 }, { batch: 2 }]
+const stepsOf = (stage) => [
+  { first: 1 },
+  { setup: 2 },
+  { waiting: stage === 'nightly' ? 1 : 2, computing: 1, sleeping: 1 },
+  { etcd: 1 },
+  { batch: 2 },
+]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order. A lane that has finished helps the first lane
@@ -19,11 +30,13 @@ const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1, sleeping:
  *
  * @param {readonly import('./suites.mjs').Suite[]} suites
  * @param {(suite: import('./suites.mjs').Suite) => Promise<void>} run
+ * @param {string} stage
  */
-export async function runInLanes(suites, run) {
-  const stray = suites.find(({ lane }) => !STEPS.some((step) => lane in step))
+export async function runInLanes(suites, run, stage = 'gate') {
+  const steps = stepsOf(stage)
+  const stray = suites.find(({ lane }) => !steps.some((step) => lane in step))
   if (stray) throw new Error(`the suite "${stray.name}" has the unknown lane "${stray.lane}"`)
-  for (const step of STEPS) {
+  for (const step of steps) {
     const queues = Object.keys(step).map((lane) => suites.filter((suite) => suite.lane === lane))
     await Promise.all(
       Object.entries(step).flatMap(([lane, length], index) =>

@@ -175,6 +175,18 @@ describe('the schedule', () => {
     expect(withLeases.map((runs) => runs.length)).toEqual([1])
   })
 
+  it('runs at most two busy suites at a time in the nightly stage', async () => {
+    let [running, most] = [0, 0]
+    const run = async ({ lane }) => {
+      if (lane === 'sleeping') return
+      most = Math.max(most, ++running)
+      await setImmediate()
+      running--
+    }
+    await runInLanes(stages.nightly, run, 'nightly')
+    expect(most).toBe(2)
+  })
+
   it('rejects a suite with an unknown lane instead of skipping it', async () => {
     await expect(runInLanes([{ name: 'a', lane: 'wating' }], async () => {})).rejects.toThrow('unknown lane')
   })
