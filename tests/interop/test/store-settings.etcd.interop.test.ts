@@ -206,6 +206,12 @@ describe('runtime files', () => {
   })
 })
 
+it("the dskit peer can poll a ring more often than Consul's limit of 200 connections per address", async () => {
+  const flags = ['-ingester.ring.store=consul', '-ingester.ring.prefix=polled/', ...servers.consul.flags]
+  await using go = await StorePeer.start(flags)
+  for (let poll = 0; poll < 300; poll++) expect(await go.ring('ring')).toEqual({})
+})
+
 describe("Consul's settings", () => {
   /** What each request reveals of its client's settings. */
   const requests: object[] = []

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,6 +40,7 @@ type storePeer struct {
 	logger     log.Logger
 	switches   []chan kv.MultiRuntimeConfig
 	lifecycler *ring.Lifecycler
+	readers    sync.Map
 	// The fewest healthy instances that the ring client has seen since it was last asked.
 	fewestHealthy atomic.Int64
 }
@@ -105,15 +107,29 @@ func (p *storePeer) do(ctx context.Context, r storeRequest) (any, error) {
 }
 
 func (p *storePeer) get(ctx context.Context, r storeRequest, valueCodec codec.Codec) (any, error) {
-	config := p.config
-	if r.Store != "" {
-		config.Store = r.Store
-	}
-	client, err := kv.NewClient(config, valueCodec, nil, p.logger)
+	client, err := p.reader(r.Store, valueCodec)
 	if err != nil {
 		return nil, err
 	}
 	return client.Get(ctx, r.Key)
+}
+
+// reader returns the shared client for a store and codec. A dskit client cannot be closed, so one client per poll would
+// soon exceed Consul's limit of 200 connections per address.
+func (p *storePeer) reader(store string, valueCodec codec.Codec) (kv.Client, error) {
+	config := p.config
+	if store != "" {
+		config.Store = store
+	}
+	key := config.Store + "/" + valueCodec.CodecID()
+	if client, ok := p.readers.Load(key); ok {
+		return client.(kv.Client), nil
+	}
+	client, err := kv.NewClient(config, valueCodec, nil, p.logger)
+	if err == nil {
+		p.readers.Store(key, client)
+	}
+	return client, err
 }
 
 // join starts an ingester's lifecycler and waits until it is ACTIVE.
