@@ -35,7 +35,8 @@ describe('a ring', () => {
     const [a, b] = [member('a'), member('b')]
     await Promise.all([a.join({ tokens: 64 }), b.join({ tokens: 64 })])
     const owned = { a: 0, b: 0 }
-    for (let key = 0; key < 100; key++) {
+    // FNV-1a maps consecutive names to nearby tokens, so a hundred of them cover only a few arcs of the ring.
+    for (let key = 0; key < 2000; key++) {
       const [seenByA, seenByB] = [a.owner(`job-${key}`)!, b.owner(`job-${key}`)!]
       expect(seenByA.instance.id).toBe(seenByB.instance.id)
       expect(seenByA.isLocal).toBe(seenByA.instance.id === 'a')
@@ -44,7 +45,7 @@ describe('a ring', () => {
       expect(seenByA.instance.id).toBe(a.view().owner(fnv1a32(`job-${key}`))!.instance.id)
       owned[seenByA.instance.id as 'a' | 'b']++
     }
-    expect(Math.min(owned.a, owned.b)).toBeGreaterThan(10)
+    expect(Math.min(owned.a, owned.b)).toBeGreaterThan(200)
     expect(a.hash()).toBe(b.hash())
   })
 
