@@ -9,7 +9,7 @@ import { Machine } from '../src/machine/machine.ts'
 import { ownMeta, TaggedMembers, tagsInMeta } from '../src/node/member-tags.ts'
 import { whileOthersListen } from '../src/node/while-others-listen.ts'
 import { endpoint, indirectPingFor, quiet, range } from './harness.ts'
-import { World } from './virtual-world.ts'
+import { brisk, World } from './virtual-world.ts'
 
 async function pair() {
   const world = new World()
@@ -191,7 +191,9 @@ describe('a large state transfer', () => {
   it.each(['success', 'failure'])('is listed on both sides until its %s', async (end) => {
     const world = new World()
     const network = world.network({ delayMs: 5 })
-    const members = ['a', 'b'].map((name) => world.member(name, network, { compression: 'none' }))
+    // A periodic push/pull would be listed too.
+    const tuning = { ...brisk, pushPull: quiet.pushPull }
+    const members = ['a', 'b'].map((name) => world.member(name, network, { compression: 'none', tuning }))
     for (const member of members)
       await world.finish(member.use({ localState: () => new Uint8Array(LARGE_TRANSFER_BYTES) }).start())
     const joining = members[0]!.join([members[1]!.address])

@@ -266,15 +266,16 @@ describe('messaging', () => {
     const [a, b] = (await world.cluster(['a', 'b'], network)) as [Memberlist, Memberlist]
     network.cut(a.address, b.address)
     const stop = new AbortController()
-    const waits = [
+    // Not `rejection`, which would advance the clock until gossip could finish `updateMeta`.
+    const waits = Promise.allSettled([
       a.send('b', text('x'), { signal: stop.signal }),
       a.ping('b', { signal: stop.signal }),
       a.join(['10.0.0.2:7946'], { signal: stop.signal }),
       a.updateMeta(text('x'), { signal: stop.signal }),
-    ].map((wait) => rejection(world, wait))
+    ])
     await world.pass(1)
     stop.abort()
-    expect((await Promise.all(waits)).map(({ code }) => code)).toEqual(Array(4).fill('ABORTED'))
+    expect(await world.finish(waits)).toMatchObject(Array(4).fill({ status: 'rejected', reason: { code: 'ABORTED' } }))
     expect((await rejection(world, a.ping('b', { signal: AbortSignal.abort() }))).code).toBe('ABORTED')
   })
 })

@@ -45,13 +45,14 @@ describe('the first periodic tick', () => {
   })
 
   it('of probing differs per member with the improved policy, 0.5 to 1.5 intervals after the start', () => {
-    const firsts = [1, 2, 3, 4, 5, 6].map((seed) => run(known([2, 3], { ...alone, seed }), 1500)[0]!.at)
-    expect(new Set(firsts).size).toBe(6)
+    const firsts = Array.from({ length: 40 }, (_, seed) => run(known([2, 3], { ...alone, seed }), 1500)[0]!.at)
+    expect(new Set(firsts).size).toBe(40)
     for (const at of firsts) {
       expect(at).toBeGreaterThanOrEqual(500)
       expect(at).toBeLessThan(1500)
     }
-    expect(Math.max(...firsts) - Math.min(...firsts)).toBeGreaterThan(300)
+    // Forty uniform samples span less than half of the interval with a probability of 41 / 2^40.
+    expect(Math.max(...firsts) - Math.min(...firsts)).toBeGreaterThan(500)
   })
 
   it("sets the phase: a member's later probes are one interval apart", () => {

@@ -145,9 +145,12 @@ describe('a leave', () => {
   it('opens no stream when packets arrive', async () => {
     const { world, members } = await cluster(5, () => true)
     await world.pass(10_000)
-    const before = members[0]!.metrics().pushPullsInitiated
+    const pushPulls = () => members[0]!.metrics().pushPullsInitiated
+    // Leaves just after a periodic push/pull, so that the next one cannot fall into the leave.
+    const expected = pushPulls() + 1
+    await world.until(() => pushPulls() === expected, lan.pushPull.intervalMs)
     await world.finish(members[0]!.leave(), 500)
-    expect(members[0]!.metrics().pushPullsInitiated).toBe(before)
+    expect(pushPulls()).toBe(expected)
   })
 
   it('waits at most two seconds for a member that does not answer at all', async () => {
