@@ -90,16 +90,20 @@ describe('when processes are killed', () => {
 
 describe('when hosts vanish', () => {
   it('the remaining half does not wait for confirmations that were gossiped to the dead', async () => {
-    const timesMs: number[] = []
+    // The time of a victim's first verdict depends on the random probe order, so this measures from that verdict on.
+    const lagsMs: number[] = []
     for (const seed of upTo(5)) {
       const { cluster, survivors, victims, vanish } = await ringOf(16, 8, seed)
-      const startMs = cluster.world.now
-      const isDetected = ({ node }: Member) => namesOf(victims).every((name) => node.member(name)?.status === 'dead')
+      const verdicts = new Map(namesOf(victims).map((name) => [name, [] as number[]]))
+      for (const { node } of survivors)
+        node.on('member', ({ type, member }) => type === 'fail' && verdicts.get(member.name)?.push(cluster.world.now))
+      const timesMs = [...verdicts.values()]
       vanish()
-      while (!survivors.every(isDetected) && cluster.world.now - startMs < 30_000) await cluster.wait(250)
-      timesMs.push(cluster.world.now - startMs)
+      await cluster.world.until(() => timesMs.every(({ length }) => length >= survivors.length), HEARTBEAT_TIMEOUT_MS)
+      lagsMs.push(Math.max(...timesMs.map((each) => each.at(-1)! - each[0]!)))
     }
-    expect(timesMs.sort((a, b) => a - b)[2]).toBeLessThanOrEqual(KILLED_WITHIN_MS)
+    // With all confirmations, a suspicion among 16 members lasts 4 × log10(16) = 4.8 s.
+    expect(lagsMs.sort((a, b) => a - b)[2]).toBeLessThanOrEqual(5000)
   })
 
   it.each([
