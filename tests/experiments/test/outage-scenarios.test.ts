@@ -13,7 +13,7 @@ const tests: Record<Exclude<ScenarioName, GeneratorName>, readonly [firstSeed: n
   'minority-verdict': [2335, 'keeps Go members alive when a minority confirms its own suspicions'],
   'leave-among-go': [2338, 'warns a member that reaches only Go members when it leaves'],
   blackhole: [2310, 'converges after a one-way outage that outlasts the verdicts of both sides'],
-  'half-vanish': [2311, 'detects within 15 s that five of ten hosts have vanished'],
+  'half-vanish': [2311, 'detects on every survivor that five of ten hosts have vanished'],
   'verdict-to-go': [2593, 'keeps two Go members alive when an outage ends at the first verdict'],
   'verdict-to-many-go': [2579, 'keeps 48 Go members alive when an outage ends at the first verdict'],
   'verdict-from-go': [2501, 'rejects the verdict of a Go member that was cut off'],
@@ -41,8 +41,8 @@ const costly = new Set(['verdict-to-many-go', 'deploys-in-partition'])
 
 /** Seeds that reach a rare situation, and therefore always run. */
 const recorded: Partial<Record<string, readonly number[]>> = {
-  // The gossip of a suspicion misses one survivor.
-  'half-vanish': [2314],
+  // The probe order delays confirmations (1119, 1139), or the gossip of a suspicion misses one survivor (2314).
+  'half-vanish': [1119, 1139, 2314],
   // A push/pull after the outage confirms a suspicion of the Go members, which gossip their verdict.
   'go-minority': [2, 3],
 }

@@ -73,7 +73,7 @@ export interface OutageCase {
   readonly restartAfterMs?: number
   /** If set, it restarts at a new address, sends at once, and then stops in this way. */
   readonly movedEnding?: 'leave' | 'crash'
-  /** If set, the time within which the first survivor must declare a crashed member dead. */
+  /** If set, the time within which a crashed member is declared dead when its suspicion is confirmed promptly. */
   readonly detectionLimitMs?: number
   /** The number of members with steady traffic. With 0, a member sends nothing before it leaves either. */
   readonly senderCount?: number

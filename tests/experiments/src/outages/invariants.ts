@@ -13,6 +13,8 @@ const RECOVERY_MS = 600
 const RECONNECT_MS = 3000
 /** docs/reference/memberlist.md, "Failure detection": the timeout of a confirmed suspicion among up to ten members. */
 const MIN_SUSPICION_MS = 4000
+/** The timeout of a suspicion that no other member confirms. */
+const MAX_SUSPICION_MS = 6 * MIN_SUSPICION_MS
 /** Upper bound for the delay of one packet. */
 const PACKET_MS = 100
 
@@ -66,7 +68,8 @@ const invariants = {
 
   /**
    * docs/reference/membership.md, "Local verdicts": each survivor waits for its own timeout. If gossip has missed it,
-   * that begins only with the confirmations that are forwarded at the first verdict.
+   * that begins only with the confirmations that are forwarded at the first verdict. That verdict may itself wait
+   * for confirmations ("Few survivors"), depending on the random probe order.
    */
   *'crash-detected'({ case: { detectionLimitMs }, replicas }) {
     if (detectionLimitMs === undefined) return
@@ -75,7 +78,8 @@ const invariants = {
       const limitMs = other.stoppedAtMs + detectionLimitMs
       const verdicts = replicas.flatMap(({ deaths }) => deaths.filter(({ name }) => name === other.name))
       const firstMs = Math.min(...verdicts.map(({ atMs }) => atMs))
-      const dueMs = firstMs > limitMs ? limitMs : Math.max(limitMs, firstMs + PACKET_MS + MIN_SUSPICION_MS)
+      const firstDueMs = limitMs + MAX_SUSPICION_MS - MIN_SUSPICION_MS
+      const dueMs = firstMs > firstDueMs ? firstDueMs : Math.max(limitMs, firstMs + PACKET_MS + MIN_SUSPICION_MS)
       if (!observer.deaths.some(({ name, atMs }) => name === other.name && atMs <= dueMs))
         yield [dueMs, `${observer.name} has not declared ${other.name} dead`]
     }
