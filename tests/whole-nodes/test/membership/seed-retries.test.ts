@@ -178,7 +178,8 @@ describe('the only seed, restarted under a new name,', () => {
   })
 
   it.each(['leave', 'crash'])('is not confused with another cluster at its address after a %s', async (end) => {
-    const { service, seed, others } = await start([OTHER, MOVED])
+    // Tests the retries alone. The next test covers periodic push/pulls.
+    const { service, seed, others } = await start([OTHER, MOVED], { tuning: { pushPull: { intervalMs: 0 } } })
     const foreign = await service.replica(FOREIGN, { join: [] })
     await service.wait(90_000)
     if (end === 'leave') await service.finish(seed.node.leave())
@@ -189,6 +190,19 @@ describe('the only seed, restarted under a new name,', () => {
     await service.finish(Promise.all(others.map((other) => other.leave())))
     await service.wait(2000)
     expect([viewsOf(foreign.node), foreign.node.members().length]).toEqual([undefined, 2])
+  })
+
+  it.each([
+    ['merges with another cluster that has the same label', 'ours', 1],
+    ['stays apart from a cluster with another label', 'theirs', undefined],
+  ])('%s if a push/pull reaches its address before the crash is noticed', async (_, label, views) => {
+    const { service, seed } = await start([OTHER], { label: 'ours', tuning: { pushPull: { intervalMs: 100 } } })
+    const foreign = await service.replica(FOREIGN, { label, join: [] })
+    await service.wait(90_000)
+    seed.process.crash()
+    await service.replica(SEED, { label, join: [FOREIGN] })
+    await service.wait(15_000)
+    expect(viewsOf(foreign.node)).toBe(views)
   })
 })
 
