@@ -26,8 +26,9 @@ export const splitsZones = (fault: 'drop' | 'reject', layout: string, callCount:
 
     const loads = zone('2').map(({ node }) => node.metrics().messaging.relayedConnections ?? 0)
     const total = loads.reduce((sum, load) => sum + load)
-    // Which pairs search from both ends depends on timing, so the busiest relay has 1.8 to 2.8 times the mean load.
-    assert.ok(total >= pairs.length && Math.max(...loads) <= (3 * total) / loads.length, `loads of ${loads.join()}`)
+    // A member prefers a relay that has worked for it, so the loads are uneven. In name order, one takes nearly all.
+    const maxShare = loads.length > 1 ? 0.6 : 1
+    assert.ok(total >= pairs.length && Math.max(...loads) <= maxShare * total, `loads of ${loads.join()}`)
   },
 })
 
