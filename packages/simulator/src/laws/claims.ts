@@ -1,4 +1,5 @@
 /** Extracts the alive, suspect and dead messages from an input, whether it is a packet or a push/pull. */
+import type { Member } from '@hearsay/membership'
 import type { Deadline, Input } from '@hearsay/membership/internal'
 import { formatAddress, type PacketMessage, type Part, type PushPull, type StreamMessage } from '@hearsay/wire'
 import { Interest } from './checker.ts'
@@ -48,6 +49,16 @@ export const isInquiry = (message: StreamMessage): boolean =>
   message.type === 'push-pull' &&
   message.userState.length === 0 &&
   message.nodes[Symbol.iterator]().next().done === true
+
+/** Whether an input is a push/pull that lists a member as suspect or dead at an address other than its current one. */
+export function accusesElsewhere(input: Input, member: Member): boolean {
+  if ((input.kind !== 'stream-request' && input.kind !== 'stream-reply') || input.message.type !== 'push-pull')
+    return false
+  return Array.from(input.message.nodes).some(
+    ({ name, state, address, port }) =>
+      name === member.name && (state === 1 || state === 2) && endpointOf(address, port) !== member.address,
+  )
+}
 
 function ofMessage(message: PacketMessage): Claim | undefined {
   if (message.type === 'alive') {

@@ -47,7 +47,8 @@ export const idleStep: ProbeStep = {
 
 /** The member's state when a probe starts. */
 export interface ProbingView {
-  readonly records: ReadonlyMap<string, { readonly incarnation: number }>
+  readonly self?: string
+  readonly records: ReadonlyMap<string, { readonly incarnation: number; readonly address?: string }>
   /** Health score before the input. */
   readonly score: number
 }
@@ -169,8 +170,13 @@ export class Probes {
       if (behind?.type === 'ping') this.#remember(behind.seqNo, false, now)
       if (message.type !== 'ping') continue
       onBehalf ??= new Map()
+      // A ping for the member's own name at another address checks for a name conflict.
+      const checksOwnName = message.node === view.self && effect.to !== view.records.get(message.node)?.address
       const isProbe =
-        due?.reason !== 'suspect-probe' && !explained(input, message.node, onBehalf) && !verifiesDeparture(effect.parts)
+        due?.reason !== 'suspect-probe' &&
+        !explained(input, message.node, onBehalf) &&
+        !verifiesDeparture(effect.parts) &&
+        !checksOwnName
       this.#remember(message.seqNo, isProbe, now)
       if (!isProbe) continue
       const round: ProbeRound = {

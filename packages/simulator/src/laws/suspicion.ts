@@ -3,6 +3,7 @@ import type { Tuning } from '@hearsay/membership'
 import type { Machine } from '@hearsay/membership/internal'
 import type { Fault } from '../faults/plan.ts'
 import { Interest, isUp, law, longestSuspicionMs, probingBoundMs, promise, shortestSuspicionMs } from './checker.ts'
+import { accusesElsewhere } from './claims.ts'
 import { extendedDeadlineOf, type ReferenceEpisode } from './reference.ts'
 
 export const suspicionEpisode = law(
@@ -191,17 +192,20 @@ const CEILING = 2 ** 32 - 2 ** 16
 export const selfDefence = law(
   {
     name: 'self-defence',
-    law: 'A member immediately refutes an accusation at or above its incarnation with a higher one; an older accusation changes nothing',
+    law: 'A member immediately refutes an accusation at or above its incarnation with a higher one; an older accusation at its current address changes nothing',
   },
   (beliefs, check) => ({
-    afterInput(node) {
+    afterInput(node, input) {
       const self = beliefs.touched[0]
       if (!self?.isSelf || self.before?.status !== 'alive' || self.after?.status !== 'alive') return
       const accusations = self.claims.filter(({ type, incarnation }) => type !== 'alive' && incarnation < CEILING)
       if (accusations.length === 0 || self.claims.length > accusations.length) return
       const [before, after] = [self.before.incarnation, self.after.incarnation]
       const highest = Math.max(...accusations.map(({ incarnation }) => incarnation))
-      const isRight = highest >= before ? after > highest : after === before
+      // A member whose previous address is listed as failed may repeat its takeover, which needs one new incarnation.
+      const repeatsTakeover =
+        after === before + 1 && beliefs.policyOf(node).provenTakeover && accusesElsewhere(input, self.before)
+      const isRight = highest >= before ? after > highest : after === before || repeatsTakeover
       check(isRight, node, () => `accused at ${highest}, it went from ${before} to ${after}`)
     },
   }),
