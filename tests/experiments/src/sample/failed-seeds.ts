@@ -300,4 +300,19 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [119],
     reason: 'harness: members of an old release wrote over faulty links',
   },
+  {
+    command: swarm,
+    seeds: [159499841, 159499880],
+    reason: 'invariant: self-defence took a repeated takeover for the refutation of a stale accusation',
+  },
+  {
+    command: swarm,
+    seeds: [159500101, 159500146],
+    reason: 'invariant: probe-targets took the check for a name conflict for a probe',
+  },
+  {
+    command: composed,
+    seeds: [773590701],
+    reason: 'invariant: every write of a burst had to arrive by gossip',
+  },
 ]
