@@ -5,6 +5,7 @@
  *
  * - `first` is the README's test command, which also installs the dependencies.
  * - `setup` runs compilers and linters, which use every core, for minutes if Go's build cache is empty.
+ * - `exploring` suites simulate new random seeds. They are short and the likeliest to find a fault, so they run early.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
  * - `sleeping` suites wait out real timeouts of minutes, and so need no slot of another lane.
@@ -19,6 +20,7 @@
 const stepsOf = (stage) => [
   { first: 1 },
   { setup: 2 },
+  { exploring: 2 },
   { waiting: stage === 'nightly' ? 1 : 2, computing: 1, sleeping: 1 },
   { etcd: 1 },
   { batch: 2 },

@@ -7,8 +7,8 @@ import { OLDEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'first' | 'setup' | 'waiting' | 'computing' | 'sleeping' | 'etcd' | 'batch'} lane When it runs: see
- * schedule.mjs.
+ * @property {'first' | 'setup' | 'exploring' | 'waiting' | 'computing' | 'sleeping' | 'etcd' | 'batch'} lane When it
+ * runs: see schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {boolean} [hasFullRun] Whether the nightly stage repeats it with `HEARSAY_TEST_RUNS=full`.
  * @property {boolean} [maySkip] Whether its tests may skip themselves, because another suite runs all of them.
@@ -95,6 +95,24 @@ const explore = (args) =>
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
   ...[...interop, ...check].filter(({ hasFullRun }) => hasFullRun).map(inFull),
+  ...inLane('exploring', [
+    ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
+      explore(`${args} --workers 1`),
+    ),
+    ...[
+      'dissemination --nodes 40',
+      'routine',
+      'routine --composed',
+      'nodes',
+      'delivery',
+      'outages',
+      'zones',
+      'sharding',
+      'durability',
+      'clocks',
+      'ticks',
+    ].map(explore),
+  ]),
   { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70, lane: 'sleeping' },
   ...inLane('waiting', [
     inFull({ name: 'programs of released commits', run: 'npm run test:released -- --exclude callbacks.test.ts' }),
@@ -121,22 +139,6 @@ const nightly = [
       name: 'callbacks of sharded state',
       run: 'npm run test:released -- callbacks.test.ts --reporter=verbose',
     }),
-    ...['swarm --nodes 20 --shrink 0', 'kv --nodes 8', 'messaging', 'leases'].map((args) =>
-      explore(`${args} --workers 1`),
-    ),
-    ...[
-      'dissemination --nodes 40',
-      'routine',
-      'routine --composed',
-      'nodes',
-      'delivery',
-      'outages',
-      'zones',
-      'sharding',
-      'durability',
-      'clocks',
-      'ticks',
-    ].map(explore),
     { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
     { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
     {
