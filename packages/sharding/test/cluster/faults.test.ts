@@ -20,7 +20,7 @@ it('saves that time out do not delay the saves of other keys', async () => {
 })
 
 describe('a leaving host', () => {
-  const KEYS = upTo(8).map(String)
+  const KEYS = upTo(30).map(String)
 
   it('saves its keys if their receiver crashes', async () => {
     const { cluster, database, start, save, job, sleep, finish } = scene()

@@ -135,14 +135,16 @@ it.each([2, 3])('one of %i hosts saves its keys and leaves promptly just after a
   if (count > 2) await start('c', { save })
   await cluster.wait(5000)
   const append = job((room, host) => room.ops.push(1) && host)
-  const holders = await finish(Promise.all(KEYS.map((key) => a.rooms.for(key).run(append))))
+  // Enough keys that every host has some, whatever its random tokens.
+  const keys = upTo(60).map(String)
+  const holders = await finish(Promise.all(keys.map((key) => a.rooms.for(key).run(append))))
   crashing.process.crash()
   const startMs = cluster.world.now
   await finish(a.node.leave())
   expect(cluster.world.now - startMs).toBeLessThan(1500)
   await cluster.wait(5000)
   expect(holders).toContain('a')
-  expect(KEYS.filter((key, at) => holders[at] === 'a' && !database.has(key))).toEqual([])
+  expect(keys.filter((key, at) => holders[at] === 'a' && !database.has(key))).toEqual([])
 })
 
 it('a failed save that has cleared a set of a class instance is repeated with its items', async () => {

@@ -53,7 +53,7 @@ it('a call that undoes a save with a lost reply wins against a side that only re
     await start('c', { save }),
   ]
   await cluster.wait(5000)
-  const holders = await finish(Promise.all(upTo(20).map((key) => a.rooms.for(`${key}`).run(job((_, host) => host)))))
+  const holders = await finish(Promise.all(upTo(60).map((key) => a.rooms.for(`${key}`).run(job((_, host) => host)))))
   const key = String(holders.indexOf('a'))
   await finish(a.rooms.for(key).append(1))
   await cluster.wait(5000)
