@@ -806,6 +806,8 @@ export class Messaging {
       case 'reconnected':
         return this.#guard(() => this.#optionsWith('onReconnected').onReconnected?.(effect.member, effect.silentMs))
       case 'process-replaced':
+        // No `connected` effect follows if the previous process's connection was still open.
+        this.#retained.reset(effect.member)
         return this.#guard(() => this.#options.onProcessReplaced?.(effect.member, effect.previous))
       case 'maybe-replaced':
         return this.#guard(() => this.#options.onMaybeReplaced?.(effect.member))

@@ -138,7 +138,7 @@ export class RetainedCalls {
     return watched
   }
 
-  /** Clears a member's unresponsive state after it has connected, joined, died or left. */
+  /** Clears a member's unresponsive state after it has connected, restarted, joined, died or left. */
   reset(member: string): void {
     const recipient = this.#recipients.get(member)
     if (recipient?.disarm) recipient.isUnresponsive = false

@@ -315,4 +315,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [773590701],
     reason: 'invariant: every write of a burst had to arrive by gossip',
   },
+  {
+    command: 'messaging --seed SEED --nodes 5',
+    seeds: [588132215],
+    reason: 'a restarted member still counted as unresponsive, so a broadcast did not wait for it',
+  },
 ]
