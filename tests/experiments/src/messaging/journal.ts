@@ -189,6 +189,7 @@ export class Journal {
     if (!isFaulty) this.check('lossless', mayEnd.includes(code) || isLate, from.member, title)
     else if (code === 'RETAINED' && this.#mayBeSilent(sent)) this.count('broadcasts that stopped waiting')
     else if (code === 'CONNECTION_LOST' && this.#mayBeReplaced(sent)) this.count('calls lost without sessions')
+    else if (code === 'UNREACHABLE' && this.#mayExceedDialTimeout(sent)) this.count('dials that timed out')
     else if (!mayEnd.includes(code))
       this.check('lossless', this.#isTroubled(sent) || this.#couldNotResume(sent), from.member, title)
     const [busy, waiting] = Array.from(this.#busy).findLast(([{ member }]) => member === to) ?? []
@@ -319,6 +320,14 @@ export class Journal {
     const all = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = all.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
     return delayMs >= HARMLESS_MS || all.some(({ isHard, untilMs }) => isHard && untilMs >= sent.atMs)
+  }
+
+  /** Whether the latency and the faults during a dial together may have delayed its handshake beyond the timeout. */
+  #mayExceedDialTimeout(sent: Sent): boolean {
+    const troubles = this.#of(sent, this.#world.now - DIAL_MS).filter(({ isHard }) => !isHard)
+    // A fault takes the first half of its record, and each direction of a handshake up to 1.5 times the latency.
+    const delayMs = troubles.reduce((sum, { fromMs, untilMs }) => sum + (untilMs - fromMs) / 2, 0)
+    return delayMs + 3 * this.#latencyMs >= DIAL_MS
   }
 
   /** Whether a connection broke, and pauses have left no time for a handshake in the last {@link RESUME_MS}. */

@@ -320,4 +320,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [588132215],
     reason: 'a restarted member still counted as unresponsive, so a broadcast did not wait for it',
   },
+  {
+    command: 'messaging --seed SEED --nodes 5',
+    seeds: [399021637],
+    reason: 'invariant: lossless ignored that a pause and a slow link together exceed the dial timeout',
+  },
 ]
