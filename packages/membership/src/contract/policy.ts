@@ -60,7 +60,7 @@ export interface Policy {
   readonly hearings: boolean
   /**
    * Gossips the first change after an idle period within 5 ms instead of in the next regular round. The number of
-   * rounds is unchanged. In clusters of up to nine members, targets are chosen round-robin and every broadcast is sent
+   * rounds is unchanged. In clusters of up to nine members, targets are chosen round-robin and a single change is sent
    * to all of them.
    */
   readonly promptGossip: boolean
