@@ -42,6 +42,10 @@ export class PauseLimit {
   #delayMs = FIRST_RAISE_MS
   #stepBytes = FIRST_STEP_BYTES
   #lastRaise: { readonly atMs: number; readonly finishedCalls: number } | undefined
+  /** The bytes that were queued at the last increase and have not been consumed yet. */
+  #olderBytes = 0
+  /** The duration of the longest listener call that has started since the last increase. */
+  #longestCallMs = 0
 
   get isRaised(): boolean {
     return this.#lastRaise !== undefined
@@ -81,6 +85,26 @@ export class PauseLimit {
     if (!isLocal) this.remoteBytes = this.localBytes
     this.#delayMs *= DELAY_FACTOR
     this.#lastRaise = { atMs: nowMs, finishedCalls }
+    this.#olderBytes = sizeBytes
+    this.#longestCallMs = 0
+  }
+
+  callFinished(startMs: number, nowMs: number): void {
+    if (startMs >= (this.#lastRaise?.atMs ?? 0)) this.#longestCallMs = Math.max(this.#longestCallMs, nowMs - startMs)
+  }
+
+  /**
+   * Accounts for a consumed message, and returns whether an increase for local publishers alone has expired. It covers
+   * only the messages that were queued at the time, because local publishers could otherwise keep refilling the queue,
+   * and starve remote ones. A listener that is blocked again gets another increase once it clearly exceeds the duration
+   * of its other calls.
+   */
+  consume(bytes: number): boolean {
+    this.#olderBytes -= bytes
+    if (this.#olderBytes >= 0 || this.localBytes === this.remoteBytes) return false
+    this.localBytes = this.remoteBytes
+    this.#delayMs = Math.min(this.#delayMs, Math.max(FIRST_RAISE_MS, DELAY_FACTOR * this.#longestCallMs))
+    return true
   }
 }
 

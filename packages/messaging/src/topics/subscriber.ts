@@ -198,11 +198,12 @@ export class Subscriber implements Watched, PausingQueue {
     )
   }
 
-  #resumeIfDrained(backlog: Backlog, limit: PauseLimit): void {
+  #resumeIfDrained(backlog: Backlog, limit: PauseLimit, consumedBytes: number): void {
+    const hasExpired = limit.consume(consumedBytes)
     const neededBytes = backlog.sizeBytes + RESUME_MARGIN_BYTES
     if (neededBytes <= TOPIC_PAUSE_BYTES) backlog.limit = undefined
     this.#setPausing(
-      this.#pausesLocal && neededBytes > limit.localBytes,
+      (hasExpired ? this.#pausesRemote : this.#pausesLocal) && neededBytes > limit.localBytes,
       this.#pausesRemote && neededBytes > limit.remoteBytes,
     )
   }
@@ -316,6 +317,7 @@ export class Subscriber implements Watched, PausingQueue {
     const nowMs = host.system.now()
     const lastMs = nowMs - backlog.runningSinceMs!
     backlog.totalMs += lastMs
+    backlog.limit?.callFinished(backlog.runningSinceMs!, nowMs)
     // The next call starts now, so it reuses this clock reading.
     backlog.runningSinceMs = nowMs
     if (++backlog.finishedCalls < 2 || host.drainByMs === undefined) return
@@ -337,7 +339,7 @@ export class Subscriber implements Watched, PausingQueue {
         this.#callOnGap(entry.gapOf)
         continue
       }
-      if (backlog.limit) this.#resumeIfDrained(backlog, backlog.limit)
+      if (backlog.limit) this.#resumeIfDrained(backlog, backlog.limit, SLOT_BYTES + entry.sizeBytes)
       const running = this.#deliver(entry)
       if (running) return this.#drainAfterCall(running)
     }

@@ -1,0 +1,51 @@
+// Goal: a slow listener shares its capacity between publishers on its own member and on others, and a listener that
+// publishes keeps its throughput. Method: whole nodes on virtual time.
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { expect, it } from 'vitest'
+import { type Cluster, trio, upTo } from '../../../kit/simulation/cluster.ts'
+
+const padding = new Uint8Array(20 * 1024)
+const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))
+
+it.each([
+  [[50], 1],
+  [[50, 45], 1],
+  [[50, 40], 10],
+  [[50, 50], 10],
+  [[100, 100], 30],
+])('listeners that take %j ms starve no publisher, with %i ms between messages', async (listenerMs, intervalMs) => {
+  const { cluster, a, b, c } = await trio()
+  const members = [a, b, c]
+  for (const [index, ms] of listenerMs.entries())
+    await cluster.finish(members[index]!.node.topic('x').subscribe(() => sleep(cluster, ms)))
+  const endMs = cluster.world.now + 35_000
+  let longestMs = 0
+  const publishers = members.map(async (member) => {
+    while (cluster.world.now < endMs) {
+      const startMs = cluster.world.now
+      await member.node.topic('x').publish(padding)
+      longestMs = Math.max(longestMs, cluster.world.now - startMs)
+      await sleep(cluster, member === c ? 1 : intervalMs)
+    }
+  })
+  await cluster.finish(Promise.all(publishers), 70_000)
+  // A starved publisher waits for the timeout of 30 s, and logs a warning.
+  expect(longestMs).toBeLessThan(20_000)
+  expect(members.flatMap(({ warnings }) => warnings)).toEqual([])
+})
+
+it('a context-bound listener republishes a burst 20 times without slowing down', async () => {
+  const { cluster, a, b } = await trio()
+  const topic = b.node.topic<{ hops: number; padding: Uint8Array }>('x')
+  let finished = 0
+  const listener = async ({ hops }: { hops: number }) => {
+    await sleep(cluster, 1)
+    if (hops === 20) finished++
+    else await topic.publish({ hops: hops + 1, padding })
+  }
+  await cluster.finish(topic.subscribe(AsyncLocalStorage.bind(listener)))
+  for (const _ of upTo(100)) void a.node.topic('x').publish({ hops: 0, padding })
+  // The listener's 2,100 calls take 2.1 s.
+  await cluster.wait(4000)
+  expect([finished, b.warnings]).toEqual([100, []])
+})
