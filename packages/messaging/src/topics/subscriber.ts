@@ -202,10 +202,9 @@ export class Subscriber implements Watched, PausingQueue {
     const hasExpired = limit.consume(consumedBytes)
     const neededBytes = backlog.sizeBytes + RESUME_MARGIN_BYTES
     if (neededBytes <= TOPIC_PAUSE_BYTES) backlog.limit = undefined
-    this.#setPausing(
-      (hasExpired ? this.#pausesRemote : this.#pausesLocal) && neededBytes > limit.localBytes,
-      this.#pausesRemote && neededBytes > limit.remoteBytes,
-    )
+    // Local publishers resume together with remote ones, or they would refill the queue before those get a turn.
+    if (neededBytes <= limit.remoteBytes) this.resumePublishers()
+    else if (hasExpired) this.#setPausing(this.#pausesRemote, this.#pausesRemote)
   }
 
   #dequeue(backlog: Backlog): Entry {

@@ -8,12 +8,13 @@ const padding = new Uint8Array(20 * 1024)
 const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))
 
 it.each([
-  [[50], 1],
-  [[50, 45], 1],
-  [[50, 40], 10],
-  [[50, 50], 10],
-  [[100, 100], 30],
-])('listeners that take %j ms starve no publisher, with %i ms between messages', async (listenerMs, intervalMs) => {
+  [[50], 2, 1],
+  [[50], 20, 1],
+  [[50, 45], 20, 1],
+  [[50, 40], 20, 10],
+  [[50, 50], 20, 10],
+  [[100, 100], 20, 30],
+])('listeners of %j ms starve no publisher of %i KiB every %i ms', async (listenerMs, kibibytes, intervalMs) => {
   const { cluster, a, b, c } = await trio()
   const members = [a, b, c]
   for (const [index, ms] of listenerMs.entries())
@@ -23,7 +24,7 @@ it.each([
   const publishers = members.map(async (member) => {
     while (cluster.world.now < endMs) {
       const startMs = cluster.world.now
-      await member.node.topic('x').publish(padding)
+      await member.node.topic('x').publish(padding.subarray(0, kibibytes * 1024))
       longestMs = Math.max(longestMs, cluster.world.now - startMs)
       await sleep(cluster, member === c ? 1 : intervalMs)
     }
