@@ -63,11 +63,14 @@ async function connectRedis({ backend, key, redisPort }: Settings): Promise<Conn
   await Promise.all([publisher.ping(), subscriber.ping()])
   let isClosed = false
   const streams = { streamName: key, channelPrefix: key, blockTimeInMs: 500 }
+  // Until it has read an entry, the Streams adapter asks for new ones only, and so misses those that are added between
+  // two of its reads. An entry that is added while it is blocked gives it an offset. It ignores the content.
   const isListening = async (): Promise<boolean> => {
-    const own = String(await publisher.client('LIST'))
+    const replies = await publisher.multi().client('LIST').xadd(key, '*', 'marker', '').exec()
+    const own = String(replies![0]![1])
       .split('\n')
       .filter((line) => line.includes(connectionName))
-    return own.some((line) => line.includes('cmd=xread')) && own.some((line) => line.includes('cmd=subscribe'))
+    return own.some((line) => /flags=b .*cmd=xread/.test(line)) && own.some((line) => line.includes('cmd=subscribe'))
   }
   return {
     warnings: [],

@@ -106,6 +106,22 @@ it('recovers after a deploy has replaced every server', async () => {
   expect(outcomes).toEqual(both({ recovered: true, names: ['during the deploy', 'after the deploy'] }))
 })
 
+it('a server that is paused between two reads of the stream receives the first event', async () => {
+  const outcomes = await compare(async (deployment) => {
+    const [sender, paused] = [await deployment.process(RECOVERY), await deployment.process(RECOVERY)]
+    const client = await deployment.client(paused)
+    paused.pause()
+    // A read of the Streams adapter blocks for 500 ms.
+    await sleep(700)
+    await sender.emit('first')
+    await sleep(100)
+    paused.resume()
+    await flush(sender, [client])
+    return client.names
+  })
+  expect(outcomes).toEqual(both(['first']))
+})
+
 it('recovers a client that disconnected before its server was killed, but not one that was still connected', async () => {
   const outcomes = await compare(async (deployment) => {
     const [killed, other] = [await deployment.process(RECOVERY), await deployment.process(RECOVERY)]
