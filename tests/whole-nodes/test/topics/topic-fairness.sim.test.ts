@@ -50,3 +50,22 @@ it('a context-bound listener republishes a burst 20 times without slowing down',
   await cluster.wait(4000)
   expect([finished, b.warnings]).toEqual([100, []])
 })
+
+it('a local publisher that keeps pace with the listener, and so is never paused, starves no other', async () => {
+  const { cluster, a, c } = await trio()
+  const topic = a.node.topic('x')
+  await cluster.finish(topic.subscribe(() => sleep(cluster, 50)))
+  // The burst fills the queue, and its last message waits, which earns local publishers an increase.
+  const publishLocally = async () => {
+    for (const _ of upTo(54)) await topic.publish(padding)
+    for (const _ of upTo(700)) await sleep(cluster, 50).then(() => topic.publish(padding))
+  }
+  void publishLocally()
+  await cluster.wait(1000)
+  const startMs = cluster.world.now
+  for (const _ of upTo(3)) {
+    await cluster.finish(c.node.topic('x').publish('small'), 40_000)
+    await cluster.wait(100)
+  }
+  expect(cluster.world.now - startMs).toBeLessThan(20_000)
+})
