@@ -6,8 +6,9 @@
  * - `9c2d927`: adds patched snapshots, withheld values, and periodic and durable saves of sharded state.
  * - `8a3fc914`: adds the tables of `postgresStorage` and `sqliteStorage`.
  * - `459834f2`: awaits a slow `save` that has taken data from the state.
+ * - `c45f64cc`: adds relay routes for probes, and does not gossip the state that a join fetches.
  */
-export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89' | '9c2d927' | '8a3fc914' | '459834f2'
+export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89' | '9c2d927' | '8a3fc914' | '459834f2' | 'c45f64cc'
 export declare const RELEASED_COMMITS: Readonly<Record<Release, string>>
 export declare const RELEASES: readonly Release[]
 export declare function checkoutRoot(): string

@@ -13,6 +13,7 @@ export const RELEASED_COMMITS = {
   '9c2d927': '9c2d92785414e257be9ce0eac5728006998d9b2c',
   '8a3fc914': '8a3fc9142fe620b14a81d2b4967e48954c49c923',
   '459834f2': '459834f2312153677b5ef6fe6a79956a5efea91a',
+  c45f64cc: 'c45f64cc1ad931b628e2ede7c3124ef6524444ba',
 }
 
 export const RELEASES = Object.keys(RELEASED_COMMITS)
