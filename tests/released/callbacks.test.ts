@@ -58,7 +58,7 @@ it.each<Case>([
   if (program !== 'no transaction') expect(warnings.join()).not.toContain('one transaction')
   // No release can do better.
   if (lost + doubled === 0) return
-  for (const release of ['9c2d927', ...nightlyOnly('8a3fc914'), '459834f2'] as const) {
+  for (const release of ['9c2d927', ...nightlyOnly('8a3fc914', '459834f2'), 'c45f64cc'] as const) {
     if (release === '9c2d927' && EXCEPTIONS.includes(program)) continue
     const released = await trial(release, ...given)
     expect(lost, `lost, against ${release}`).toBeLessThanOrEqual(released.lost)

@@ -11,7 +11,9 @@ import { checkoutRoot, importReleased } from '../kit/releases.ts'
 const earlier = await importReleased<typeof today>('ac46a89', 'config')
 const later = await importReleased<typeof today>('9c2d927', 'config')
 const recent = await Promise.all(
-  ([...nightlyOnly('8a3fc914'), '459834f2'] as const).map((release) => importReleased<typeof today>(release, 'config')),
+  ([...nightlyOnly('8a3fc914', '459834f2'), 'c45f64cc'] as const).map((release) =>
+    importReleased<typeof today>(release, 'config'),
+  ),
 )
 const SERVER_FILES = join(checkoutRoot(), 'apps/daemon/test/configurations')
 

@@ -66,7 +66,7 @@ assert.notEqual(jobs.owns('job-42'),`,
       'of the event loop apart. Their order depends on whether the connection was open before the first write.',
   },
   {
-    releases: ['addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'],
+    releases: ['addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'],
     file: 'docs/test/plain-data.test.ts',
     before: `'../../packages/kv/src/index.ts'
 import { decodeBody, encodeBody } from '../../packages/messaging/src/index.ts'`,
@@ -75,7 +75,7 @@ import { decodeBody, encodeBody } from '@hearsay/messaging'`,
     reason: 'Not a change: the test imports the packages by their paths in the old repository.',
   },
   {
-    releases: ['ac46a89', '9c2d927', '8a3fc914', '459834f2'],
+    releases: ['ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'],
     file: 'docs/test/monitoring.test.ts',
     before: "describe('the documented table of metric reasons'",
     after: "describe('the table of reasons'",

@@ -115,8 +115,9 @@ it.each([
   ['persistence', 'ac46a89'],
   ...nightlyOnly(['kv', '9c2d927'], ['persistence', '9c2d927']),
   ...nightlyOnly(['kv', '8a3fc914'], ['persistence', '8a3fc914']),
-  ['kv', '459834f2'],
-  ['persistence', '459834f2'],
+  ...nightlyOnly(['kv', '459834f2'], ['persistence', '459834f2']),
+  ['kv', 'c45f64cc'],
+  ['persistence', 'c45f64cc'],
 ] as const)('saves the deletion log in its own files when only %s is of %s', async (name, release) => {
   const packages = { DataDir, KvStore, register, ...(await importReleased<object>(release, name)) }
   const path = await directory()
@@ -135,8 +136,9 @@ it.each([
   ['today', 'ac46a89'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
   ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
-  ['today', '459834f2'],
-  ['459834f2', 'today'],
+  ...nightlyOnly(['today', '459834f2'], ['459834f2', 'today']),
+  ['today', 'c45f64cc'],
+  ['c45f64cc', 'today'],
 ] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
   const versions = {
     today,
@@ -144,6 +146,7 @@ it.each([
     '9c2d927': await importReleased<Version>('9c2d927', 'node'),
     '8a3fc914': await importReleased<Version>('8a3fc914', 'node'),
     '459834f2': await importReleased<Version>('459834f2', 'node'),
+    c45f64cc: await importReleased<Version>('c45f64cc', 'node'),
   }
   const dataDir = await directory()
   const start = async (version: keyof typeof versions) => {

@@ -129,8 +129,9 @@ describe.each([
   ['today', '9c2d927'],
   ['9c2d927', 'today'],
   ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
-  ['today', '459834f2'],
-  ['459834f2', 'today'],
+  ...nightlyOnly(['today', '459834f2'], ['459834f2', 'today']),
+  ['today', 'c45f64cc'],
+  ['c45f64cc', 'today'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
   it.each(['snapshot', 'full state'])(
     'removes deleted keys from a stale store after it arrives in a %s',

@@ -46,8 +46,9 @@ it.each([
   ['ac46a89', 'today'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
   ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
-  ['today', '459834f2'],
-  ['459834f2', 'today'],
+  ...nightlyOnly(['today', '459834f2'], ['459834f2', 'today']),
+  ['today', 'c45f64cc'],
+  ['c45f64cc', 'today'],
 ] as const)('the handover of a leaving sender of %s is passed on by a witness of %s', async (ofSender, ofWitness) => {
   const cluster = new MixedCluster()
   const witness = await cluster.start('witness', ofWitness)
@@ -63,7 +64,7 @@ it.each([
   expect(gaps).toEqual(['sender'])
 })
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'announce() waits for the presence entries of a member of %s, and not for one that has none',
   async (release) => {
     const cluster = new MixedCluster()
@@ -78,7 +79,7 @@ it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'
   200_000,
 )
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'a member that restarts at a new address publishes at once to subscribers of %s',
   async (release) => {
     const cluster = new MixedCluster()
@@ -101,8 +102,9 @@ it.each([
   ['ac46a89', 'today'],
   ...nightlyOnly(['9c2d927', 'today'], ['today', '9c2d927']),
   ...nightlyOnly(['8a3fc914', 'today'], ['today', '8a3fc914']),
-  ['459834f2', 'today'],
-  ['today', '459834f2'],
+  ...nightlyOnly(['459834f2', 'today'], ['today', '459834f2']),
+  ['c45f64cc', 'today'],
+  ['today', 'c45f64cc'],
 ] as const)('a rolling deploy from %s to %s under traffic causes no gap', async (from, to) => {
   const cluster = new MixedCluster()
   const running: HearsayNode[] = []

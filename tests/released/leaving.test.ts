@@ -12,8 +12,8 @@ it.each([
   ['addca39', 'NO_HANDLER'],
   ['ac46a89', 'UNKNOWN_MEMBER'],
   ['9c2d927', 'UNKNOWN_MEMBER'],
-  ...nightlyOnly(['8a3fc914', 'UNKNOWN_MEMBER']),
-  ['459834f2', 'UNKNOWN_MEMBER'],
+  ...nightlyOnly(['8a3fc914', 'UNKNOWN_MEMBER'], ['459834f2', 'UNKNOWN_MEMBER']),
+  ['c45f64cc', 'UNKNOWN_MEMBER'],
 ] as const)(
   'a leaving member refuses the requests of %s with the code that its ring retries',
   async (release, refusal) => {
@@ -45,13 +45,13 @@ it.each([
   ['addca39', true],
   ['ac46a89', true],
   ['9c2d927', true],
-  ...nightlyOnly(['8a3fc914', true]),
-  ['459834f2', true],
+  ...nightlyOnly(['8a3fc914', true], ['459834f2', true]),
+  ['c45f64cc', true],
   ['46ded5b', false],
   ['ac46a89', false],
   ['9c2d927', false],
-  ...nightlyOnly(['8a3fc914', false]),
-  ['459834f2', false],
+  ...nightlyOnly(['8a3fc914', false], ['459834f2', false]),
+  ['c45f64cc', false],
 ] as const)(
   'a member that leaves its store to %s warns unless that has the value type (%s)',
   async (release, hasType) => {

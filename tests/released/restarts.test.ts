@@ -6,7 +6,7 @@ import { MixedCluster } from './mixed-cluster.ts'
 
 const MINUTE_MS = 60_000
 
-it.each([...nightlyOnly('ac46a89', '9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each([...nightlyOnly('ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'a member of %s that restarts after a purge causes no repeated deletion',
   async (release) => {
     const cluster = new MixedCluster()

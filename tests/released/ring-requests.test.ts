@@ -7,7 +7,7 @@ import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased } from '../kit/releases.ts'
 import { MixedCluster, type Version } from './mixed-cluster.ts'
 
-it.each(['46ded5b', 'addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each(['46ded5b', 'addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'a member of %s sends and handles the requests of a ring',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -64,8 +64,9 @@ it.each([
   ['addca39', 'today'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
   ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
-  ['today', '459834f2'],
-  ['459834f2', 'today'],
+  ...nightlyOnly(['today', '459834f2'], ['459834f2', 'today']),
+  ['today', 'c45f64cc'],
+  ['c45f64cc', 'today'],
 ] as const)('a caller of %s that excludes a zone is served by the other zone of %s', async (caller, receiver) => {
   const { cluster, workers, ring } = await zonedCluster(caller, receiver, { excludedZones: ['a'] })
   // The large requests are chunked.
@@ -81,8 +82,9 @@ describe.each([
   ['ac46a89', 'today'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
   ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
-  ['today', '459834f2'],
-  ['459834f2', 'today'],
+  ...nightlyOnly(['today', '459834f2'], ['459834f2', 'today']),
+  ['today', 'c45f64cc'],
+  ['c45f64cc', 'today'],
 ] as const)('a stale caller of %s and a receiver of %s', (caller, receiver) => {
   it.each([{}, { heartbeatTimeoutMs: 20_000, excludedZones: ['c'] }])('check ownership with %j', async (options) => {
     const { cluster, workers, ring } = await zonedCluster(caller, receiver, options)

@@ -154,6 +154,34 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'packages-socket.io-adapter-README.md-1.js(8,',
     'packages-socket.io-adapter-README.md-2.js(6,',
   ],
+  c45f64cc: [
+    // An empty array without a type annotation is `never[]`.
+    'docs-sharding.md-1.js(19,',
+    'docs-sharding.md-2.js(26,',
+    // A destructured parameter without a type annotation has exactly the properties that it names.
+    'docs-custom-storage.md-2.js(10,',
+    'docs-custom-storage.md-2.js(13,',
+    'docs-custom-storage.md-2.js(14,',
+    // These import modules of the reader's own project.
+    'docs-frameworks.md-1.js(3,',
+    'docs-frameworks.md-4.js(3,',
+    'docs-frameworks.md-5.js(16,',
+    'docs-members.md-3.js(21,',
+    'docs-sharding.md-2.js(25,',
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    'nightly-job.js(46,',
+    'docs-getting-started.md-2.js(7,',
+    'socket.io-chat/src/server.js(17,',
+    'socket.io-chat/src/server.js(18,',
+    'README.md-1.js(24,',
+    'packages-lease-README.md-5.js(4,',
+    'packages-lease-README.md-6.js(6,',
+    'packages-lease-README.md-8.js(4,',
+    'packages-socket.io-adapter-README.md-1.js(8,',
+    'packages-socket.io-adapter-README.md-2.js(6,',
+  ],
 }
 
 interface Sample {

@@ -13,8 +13,9 @@ it.each([
   ['today', 'ac46a89'],
   ...nightlyOnly(['today', '9c2d927'], ['9c2d927', 'today']),
   ...nightlyOnly(['today', '8a3fc914'], ['8a3fc914', 'today']),
-  ['today', '459834f2'],
-  ['459834f2', 'today'],
+  ...nightlyOnly(['today', '459834f2'], ['459834f2', 'today']),
+  ['today', 'c45f64cc'],
+  ['c45f64cc', 'today'],
 ] as const)('a host of %s hands its state to one of %s while both versions call it', async (from, to) => {
   const cluster = new MixedCluster()
   const loads: string[] = []
@@ -71,7 +72,7 @@ it.each([
   expect(byCaller).toEqual(byCaller.map((list) => list.toSorted((a, b) => a - b)))
 })
 
-it.each(['ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each(['ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'unsaved changes from a host of %s survive a failure of their first save',
   async (release) => {
     const cluster = new MixedCluster()
@@ -108,7 +109,7 @@ it.each(['ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)
 const SAVES = ['unconditional', 'conditional', 'durable']
 
 it.each(
-  ([...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const).flatMap((release) =>
+  ([...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const).flatMap((release) =>
     SAVES.map((kind) => [release, kind] as const),
   ),
 )('a deploy from %s and back loses no call with a save that is %s', async (release, kind) => {

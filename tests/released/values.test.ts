@@ -111,7 +111,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
   })
 })
 
-it.each(['ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each(['ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'a counter keeps its total after a member of %s has relayed increments that a compaction preserved',
   async (release) => {
     const { counter } = today

@@ -27,7 +27,8 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
 }
 
 /** Examples that differ from those of the next release only in comments, and are tested there. */
-const REPEATED = /(ac46a89|9c2d927)\/examples\/(?!rooms\/)|8a3fc914\/examples\/(?!rooms\/|socket\.io-chat\/)/
+const REPEATED =
+  /(ac46a89|9c2d927)\/examples\/(?!rooms\/)|8a3fc914\/examples\/(?!rooms\/|socket\.io-chat\/)|459834f2\/examples\//
 
 /**
  * Removes the last block of the monitoring test, which compares a page with the old sources. The gate fails on skipped

@@ -16,6 +16,7 @@ it.concurrent.for<[string, ProcessOptions, readonly Fault[], Version]>([
   ['streams', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '9c2d927'],
   ['connections', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '8a3fc914'],
   ['segments', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '459834f2'],
+  ['traffic', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), 'c45f64cc'],
 ])('a pair whose link drops %s is relayed and reported until it heals', async ([name, options, faults, versionOfB]) => {
   await using network = await Network.make(`relay-${name}`, 4)
   const joining = { ...options, join: [`${network.host(3)}:${memberPort}`] }

@@ -18,7 +18,8 @@ it.each<readonly Version[]>([
   ...nightlyOnly(['ac46a89', 'today', 'ac46a89', 'today']),
   ...nightlyOnly(['9c2d927', 'today', '9c2d927', 'today', 'ac46a89']),
   ...nightlyOnly(['8a3fc914', 'today', '8a3fc914', 'today', '9c2d927']),
-  ['459834f2', 'today', '459834f2', 'today', '8a3fc914'],
+  ...nightlyOnly(['459834f2', 'today', '459834f2', 'today', '8a3fc914']),
+  ['c45f64cc', 'today', 'c45f64cc', 'today', '459834f2'],
 ])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
   const nodes: NodeProcess[] = []
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))))

@@ -104,8 +104,8 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
       'addca39',
       'ac46a89',
       '9c2d927',
-      ...nightlyOnly('8a3fc914'),
-      '459834f2',
+      ...nightlyOnly('8a3fc914', '459834f2'),
+      'c45f64cc',
     )
     const [old, first, second, ...recent] = ours.all
     await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', ...recent.map(({ name }) => name))

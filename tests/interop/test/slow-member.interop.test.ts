@@ -149,7 +149,8 @@ describe.concurrent.each([
   ['of ac46a89', RELEASED_COMMITS.ac46a89],
   ...nightlyOnly<[string, string]>(['of 9c2d927', RELEASED_COMMITS['9c2d927']]),
   ...nightlyOnly<[string, string]>(['of 8a3fc914', RELEASED_COMMITS['8a3fc914']]),
-  ['of 459834f2', RELEASED_COMMITS['459834f2']],
+  ...nightlyOnly<[string, string]>(['of 459834f2', RELEASED_COMMITS['459834f2']]),
+  ['of c45f64cc', RELEASED_COMMITS.c45f64cc],
 ])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)

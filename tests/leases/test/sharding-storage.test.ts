@@ -26,7 +26,7 @@ import { type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
 
 const current = { postgresStorage, sqliteStorage, shardedState }
 const releases = await Promise.all(
-  ([...nightlyOnly('8a3fc914'), '459834f2'] as const).map(
+  ([...nightlyOnly('8a3fc914', '459834f2'), 'c45f64cc'] as const).map(
     async (release) => [release, await importReleased<typeof current>(release, 'sharding')] as const,
   ),
 )

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
 import { flush, withHearsay } from '../src/deployment.ts'
 
-it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'every operation works between the adapter of %s and the current one',
   (release) =>
     withHearsay(async (deployment) => {
@@ -57,7 +57,7 @@ it('does not report recovery for a client that missed an event from the adapter 
     expect((await current.call('state')).warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
   }))
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914'), '459834f2'] as const)(
+it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'recovers a client that missed an event of the adapter of %s',
   (release) =>
     withHearsay(async (deployment) => {
