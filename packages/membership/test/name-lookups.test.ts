@@ -124,6 +124,23 @@ describe('a search on virtual time', () => {
     (name) =>
       new Promise((resolve) => setTimeout(resolve, ms, [name]))
   const prompt: Server = async (name) => [name]
+  const failing =
+    (code: string, ms = 0): Server =>
+    () =>
+      ms ? new Promise((_, reject) => setTimeout(reject, ms, dnsError(code))) : Promise.reject(dnsError(code))
+
+  /** Returns the records or the error code of a search, and the time that it took. */
+  async function search(routes: Server[], lastRoute?: Server) {
+    vi.useFakeTimers({ now: 0 })
+    onTestFinished(() => void vi.useRealTimers())
+    const { signal } = new AbortController()
+    const names = ['a', 'b', 'c']
+    const outcome = findRecords({ names, types: ['A'], routes, lastRoute, timeoutMs: 5000, timers: nodeClock, signal })
+      .then(String, ({ code }) => code)
+      .then((it) => [it, Date.now()])
+    await vi.runAllTimersAsync()
+    return outcome
+  }
 
   it.each<[string, Server[], string, number]>([
     ['overlaps the timeouts of silent domains', [(name) => (name === 'c' ? prompt : silent)(name)], 'c', 5500],
@@ -138,22 +155,26 @@ describe('a search on virtual time', () => {
     ['waits for a slow server if the next lacks the name', [after(4000), unknown], 'a', 4000],
     ['accepts NXDOMAIN from the first server', [unknown, prompt], 'ENOTFOUND', 0],
     ['ends within the default join timeout if nothing answers', [silent, silent, silent, silent], 'ETIMEOUT', 8500],
+    ['gives a dead second server 500 ms after NODATA', [failing('ENODATA'), silent], 'ENODATA', 500],
+    ['waits for a slow second server after SERVFAIL', [failing('ESERVFAIL'), after(4000)], 'a', 4000],
   ])('%s', async (_, routes, result, atMs) => {
-    vi.useFakeTimers({ now: 0 })
-    onTestFinished(() => void vi.useRealTimers())
-    const { signal } = new AbortController()
-    const outcome = findRecords({
-      names: ['a', 'b', 'c'],
-      types: ['A'],
-      routes,
-      timeoutMs: 5000,
-      timers: nodeClock,
-      signal,
-    })
-      .then(String, ({ code }) => code)
-      .then((it) => [it, Date.now()])
-    await vi.runAllTimersAsync()
-    expect(await outcome).toEqual([result, atMs])
+    expect(await search(routes)).toEqual([result, atMs])
+  })
+
+  it.each(['ENODATA', 'ESERVFAIL', 'EREFUSED', 'ENOTIMP', 'EFORMERR', 'EBADRESP'])(
+    'ends 500 ms after %s if TCP is dropped',
+    async (code) => expect(await search([failing(code)], silent)).toEqual([code, 500]),
+  )
+
+  it.each<[string, Server[], Server, string, number]>([
+    ['ends 500 ms after three servers fail', Array(3).fill(failing('ESERVFAIL')), silent, 'ESERVFAIL', 500],
+    // The last two names start after 500 ms, and are answered 3 s later.
+    ['ends 500 ms after a slow NXDOMAIN', [failing('ENOTFOUND', 3000)], silent, 'ENOTFOUND', 4000],
+    ['accepts records over TCP within 500 ms of a refusal', [failing('EREFUSED')], after(499), 'a', 499],
+    ['waits for TCP if the UDP port is closed', [failing('ECONNREFUSED')], after(4000), 'a', 4000],
+    ['waits for TCP if UDP is dropped', [silent], after(4500), 'a', 6500],
+  ])('%s', async (_, routes, overTcp, result, atMs) => {
+    expect(await search(routes, overTcp)).toEqual([result, atMs])
   })
 })
 
