@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { nodeClock } from '@hearsay/runtime'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Reply, startNameServer, type Zone } from '../../../tests/kit/servers/name-server.ts'
-import { addressesInHosts, fullNames, hostsFile, queryTimeoutMs } from '../src/io/names/files.ts'
+import { addressesInHosts, fullNames, hostsFile, nameServersIn, queryTimeoutMs } from '../src/io/names/files.ts'
 import { dnsError, findRecords } from '../src/io/names/search.ts'
 import { nameResolver } from '../src/io/names/system.ts'
 import { resolveSeed, SharedLookups } from '../src/seeds/seeds.ts'
@@ -222,6 +222,41 @@ describe('under a permission model that denies the system resolver files', () =>
   })
 })
 
+// The expected orders are those of glibc 2.36. tests/interop compares these and further values with the real one.
+describe('the resolver variables', () => {
+  it.each([
+    [{ LOCALDOMAIN: 'a\t \tb.' }, ['x.y.a', 'x.y.b', 'x.y']],
+    [{ LOCALDOMAIN: 'a\nb' }, ['x.y.a', 'x.y']],
+    [{ LOCALDOMAIN: ' a' }, ['x.y', 'x.y.a']],
+    [{ LOCALDOMAIN: '' }, ['x.y']],
+    [{ RES_OPTIONS: '' }, ['x.y.file', 'x.y']],
+    [{ RES_OPTIONS: 'ndots:2\tndots:1' }, ['x.y', 'x.y.file']],
+    [{ RES_OPTIONS: 'ndots: 2' }, ['x.y.file', 'x.y']],
+  ])('%j yield the candidates %j', (variables, names) => {
+    expect(fullNames('search file\noptions ndots:3', 'x.y', 'host.own', variables)).toEqual(names)
+  })
+
+  it('override the timeout of resolv.conf', () => {
+    expect(queryTimeoutMs('options timeout:20', { RES_OPTIONS: 'timeout:9' })).toBe(9000)
+  })
+
+  it('are read for each lookup', async () => {
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const { resolver } = await server(
+      zoneOf({
+        'a.b.svc.cluster.local': [['A', '10.0.0.1']],
+        'a.b.other': [['A', '10.0.0.2']],
+        'a.b': [['A', '10.0.0.3']],
+      }),
+    )
+    expect(await resolver.addresses('a.b')).toEqual(['10.0.0.1'])
+    vi.stubEnv('LOCALDOMAIN', 'other')
+    expect(await resolver.addresses('a.b')).toEqual(['10.0.0.2'])
+    vi.stubEnv('RES_OPTIONS', 'ndots:1')
+    expect(await resolver.addresses('a.b')).toEqual(['10.0.0.3'])
+  })
+})
+
 describe('the system resolver files', () => {
   it('yield fully qualified names in the same order as Go and glibc', () => {
     const conf = 'nameserver 10.0.0.1 # ours\nsearch b.c. c\n;search d\noptions timeout:1 ndots:2\n'
@@ -238,6 +273,13 @@ describe('the system resolver files', () => {
     ['search b\noptions ndots:5', 'a.b', ['a.b', 'a.b.b']],
   ])('yield from %j and the name %s the candidates %j', (conf, name, names) => {
     expect(fullNames(conf, name, 'host.own')).toEqual(names)
+  })
+
+  it('give the first three valid name servers', () => {
+    const conf = ['x', '10.0.0.1 # ours', '', '::1', '10.0.0.2', '10.0.0.3']
+      .map((it) => `nameserver ${it}\r\n`)
+      .join('')
+    expect(nameServersIn(`#nameserver 10.0.0.9\n${conf}`)).toEqual(['10.0.0.1', '::1', '10.0.0.2'])
   })
 
   it('can lengthen the timeout, up to 30 s', () => {

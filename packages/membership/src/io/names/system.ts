@@ -7,7 +7,14 @@ import { hostname } from 'node:os'
 import { nodeClock, whenAborted } from '@hearsay/runtime'
 import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
 import type { Resolver } from '../system.ts'
-import { addressesInHosts, fullNames, hostsFile, queryTimeoutMs } from './files.ts'
+import {
+  addressesInHosts,
+  fullNames,
+  hostsFile,
+  nameServersIn,
+  queryTimeoutMs,
+  type ResolverVariables,
+} from './files.ts'
 import { dnsError, findRecords, isUnanswered, type Route } from './search.ts'
 import { type AddressType, decodeAddresses, encodeQuery } from './tcp-messages.ts'
 
@@ -39,6 +46,21 @@ function ownHostname(): string {
   } catch {
     return ''
   }
+}
+
+/** Deno throws if it lacks the permission to read a variable. */
+function resolverVariables(): ResolverVariables {
+  try {
+    return { LOCALDOMAIN: process.env.LOCALDOMAIN, RES_OPTIONS: process.env.RES_OPTIONS }
+  } catch {
+    return {}
+  }
+}
+
+/** `node:dns` discards all of resolv.conf if it cannot parse a variable, such as an empty one, and asks 127.0.0.1. */
+function systemServers(text: string, { LOCALDOMAIN, RES_OPTIONS }: ResolverVariables): readonly string[] {
+  const listed = (LOCALDOMAIN ?? RES_OPTIONS) === undefined ? [] : nameServersIn(text)
+  return listed.length > 0 ? listed : new NameServers().getServers()
 }
 
 /**
@@ -100,10 +122,11 @@ export function nameResolver({
   /** The configuration is reread for each lookup, since it may change. */
   async function plan(name: string, signal: AbortSignal) {
     const text = await read(resolvConf)
+    const variables = resolverVariables()
     return {
-      names: fullNames(text, name, ownHostname()),
-      timeoutMs: queryTimeoutMs(text),
-      servers: servers ?? new NameServers().getServers(),
+      names: fullNames(text, name, ownHostname(), variables),
+      timeoutMs: queryTimeoutMs(text, variables),
+      servers: servers ?? systemServers(text, variables),
       timers: nodeClock,
       signal,
     }
