@@ -6,7 +6,7 @@ import type { LeaseStore } from './lease-store.ts'
 
 /** Delay before the first cleanup round, so that it does not compete with application startup. */
 const FIRST_ROUND_MS = 1000
-/** Delay before retrying a failed cleanup round. */
+/** Delay before retrying a failed cleanup round. It covers the longest delay that a store can demand. */
 const RETRY_MS = 60_000
 
 /** Runs cleanup rounds until `signal` aborts. Its timers do not keep the process alive. */

@@ -4,6 +4,7 @@
  */
 import type { DeadlineInput, StateMachine } from '@hearsay/runtime'
 import type { LeaseState } from './lease-store.ts'
+import { retryAfterMs } from './retry-after.ts'
 
 /** The inputs of a contender. */
 export type ContenderInput =
@@ -98,6 +99,8 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
   #request: Request | undefined
   #requests = 0
   #failures = 0
+  /** The end of the delay that the store demanded with the last failure. */
+  #notBefore = Number.NEGATIVE_INFINITY
   #isWatching = false
   /** Whether the lease was freed while an `acquire` was in flight. A response that names a holder is then stale. */
   #isFreed = false
@@ -152,12 +155,17 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     let at = giveUpAt
     if (phase.name === 'holding') at = Math.min(phase.until, request ? giveUpAt : phase.renewAt)
     else if (phase.name === 'lost') at = phase.until
-    else if ((phase.name === 'waiting' || phase.name === 'releasing') && !request) at = phase.tryAt
+    else if ((phase.name === 'waiting' || phase.name === 'releasing') && !request) at = this.#allowedAt(phase.tryAt)
     return at === NEVER ? undefined : { at }
   }
 
   #part(part: number): number {
     return this.#options.durationMs * part
+  }
+
+  /** Postpones a request until the delay that the store demanded has passed. */
+  #allowedAt(at: number): number {
+    return Math.max(at, this.#notBefore)
   }
 
   #expire(now: number): void {
@@ -174,10 +182,10 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
       return
     }
     const phase = this.#phase
-    if (phase.name === 'waiting' && now >= phase.tryAt) this.#acquire(now)
+    if (phase.name === 'waiting' && now >= this.#allowedAt(phase.tryAt)) this.#acquire(now)
     else if (phase.name === 'holding' && now >= phase.renewAt) {
       this.#effects.push({ kind: 'request', id: this.#sent('renew', now), operation: 'renew', fence: phase.fence })
-    } else if (phase.name === 'releasing' && now >= phase.tryAt) this.#sendRelease(now)
+    } else if (phase.name === 'releasing' && now >= this.#allowedAt(phase.tryAt)) this.#sendRelease(now)
     // Release a lost lease, because a renewal whose response came too late may have extended it.
     else if (phase.name === 'lost' && now >= phase.until) this.#end(now)
   }
@@ -253,12 +261,16 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     this.#request = undefined
     if (isFinal && phase.name === 'waiting') this.#mayHold = false
     this.#failures++
+    this.#notBefore = now + retryAfterMs(cause)
     const retryAt = now + this.#retryDelay()
     if (phase.name !== 'releasing') this.#effects.push({ kind: 'store-failed', cause, isFinal })
-    if (phase.name === 'holding') this.#phase = { ...phase, renewAt: retryAt }
-    else if (phase.name === 'releasing') {
+    if (phase.name === 'holding') {
+      // The store's delay must not cost the lease, so it ends while a whole request still fits before the expiry.
+      const delayedTo = Math.min(this.#notBefore, phase.until - this.#part(TIMEOUT_PART))
+      this.#phase = { ...phase, renewAt: Math.max(retryAt, delayedTo) }
+    } else if (phase.name === 'releasing') {
       if (phase.attempts >= MAX_RELEASES || isFinal) this.#finish()
-      else this.#phase = { ...phase, attempts: phase.attempts + 1, tryAt: retryAt }
+      else this.#releaseLater(phase.attempts + 1, retryAt, now)
     } else if (phase.name === 'waiting') {
       if (isFinal || this.#isEnding) this.#end(now)
       else this.#phase = { name: 'waiting', tryAt: retryAt }
@@ -311,11 +323,18 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     const { name } = this.#phase
     if (name === 'releasing' || name === 'ended') return
     if (name === 'waiting' && this.#request) this.#isEnding = true
+    else if (name === 'waiting' && this.#mayHold && now < this.#notBefore) this.#releaseLater(MAX_RELEASES, now, now)
     // mutant: give-back
     else if (this.#mayHold) {
       this.#phase = { name: 'releasing', attempts: 1, tryAt: now }
       this.#sendRelease(now)
     } else this.#finish()
+  }
+
+  /** Callers wait for a release, so the lease is left to expire if the store's delay exceeds a request timeout. */
+  #releaseLater(attempts: number, tryAt: number, now: number): void {
+    if (this.#notBefore > now + this.#part(TIMEOUT_PART)) this.#finish()
+    else this.#phase = { name: 'releasing', attempts, tryAt }
   }
 
   #finish(): void {

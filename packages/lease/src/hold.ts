@@ -4,6 +4,7 @@ import { deferred, detached, isInstance, messageOf, stringOf, untraced } from '@
 import { Contender, type ContenderEffect, type ContenderInput } from './contender.ts'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
+import { retryAfterMs } from './retry-after.ts'
 import type { LeaseSystem } from './system.ts'
 import { watchLease } from './watch.ts'
 
@@ -179,7 +180,8 @@ export class Hold implements HeldLease, AsyncDisposable {
 
   #refused({ holder, expiresInMs, isOverdue = false, isStarting }: LeaseState): void {
     const { name, store, warnings, onObstacle } = this.#settings
-    this.#isOverdue = isOverdue
+    // The wait for a dead holder may exceed `waitMs`, but a delay that the store demanded may not.
+    this.#isOverdue = isOverdue && retryAfterMs(this.#failure) === 0
     if (isStarting)
       warnings.warn(
         'starting',

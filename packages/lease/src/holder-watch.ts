@@ -2,6 +2,7 @@
 import { whenAborted } from '@hearsay/runtime'
 import { untraced } from '@hearsay/runtime/internal'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
+import { retryAfterMs } from './retry-after.ts'
 import type { LeaseSystem } from './system.ts'
 import { watchLease } from './watch.ts'
 
@@ -68,7 +69,7 @@ export class HolderWatch {
     const { signal } = this.#checks
     untraced(async () => this.#store.read({ lease: this.#lease, signal })).then(
       (state) => signal.aborted || this.#update(state),
-      () => signal.aborted || this.#after(READ_INTERVAL_MS, () => this.#read()),
+      (cause) => signal.aborted || this.#after(Math.max(READ_INTERVAL_MS, retryAfterMs(cause)), () => this.#read()),
     )
   }
 

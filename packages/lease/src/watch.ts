@@ -3,6 +3,7 @@
 import { detached, isInstance, pause, untraced } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
+import { retryAfterMs } from './retry-after.ts'
 import type { LeaseSystem } from './system.ts'
 
 /** The callbacks of a lease watch. */
@@ -26,6 +27,8 @@ export async function watchLease(
   listener: LeaseListener,
   { signal, system, reads = false }: { signal: AbortSignal; system: LeaseSystem; reads?: boolean | undefined },
 ): Promise<void> {
+  /** The earliest times for the next watch and the next read. A store may throttle one and serve the other. */
+  let [watchAt, readAt] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY]
   while (!signal.aborted) {
     let isWatching = false
     const onChange = (state: LeaseState): void => {
@@ -36,15 +39,20 @@ export async function watchLease(
     }
     try {
       // A store may report a change from inside the call that made it.
-      await untraced(() => store.watch?.(lease, (state) => detached(onChange, state), signal))
+      if (system.now() >= watchAt)
+        await untraced(() => store.watch?.(lease, (state) => detached(onChange, state), signal))
     } catch (cause) {
+      watchAt = system.now() + retryAfterMs(cause)
       // Other errors are ignored, because the contender detects an outage through its own requests.
       if (isInstance(cause, LeaseError) && !signal.aborted) listener.onDeaf?.(cause)
     }
     if (signal.aborted) return
     if (isWatching) listener.onWatching?.(false)
-    if (reads) await untraced(async () => store.read({ lease, signal })).then(listener.onChange, () => {})
-    else if (!store.watch) return
+    if (!reads && !store.watch) return
+    if (reads && system.now() >= readAt)
+      await untraced(async () => store.read({ lease, signal })).then(listener.onChange, (cause) => {
+        readAt = system.now() + retryAfterMs(cause)
+      })
     await pause(system, RETRY_INTERVAL_MS, signal)
   }
 }

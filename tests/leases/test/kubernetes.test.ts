@@ -1,13 +1,14 @@
 // Goal: leases in a real Kubernetes API, also when it restarts, refuses, or lets others change or delete them.
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { request as httpRequest } from 'node:http'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
 import { createLeases, kubernetesLeases, type LeaseState } from '@hearsay/lease'
 import { leaseStoreTests } from '@hearsay/lease/test-kit'
 import * as client from '@kubernetes/client-node'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { HOST } from '../../kit/processes/programs.ts'
 import { startNetwork } from '../../kit/servers/cut-network.ts'
@@ -138,6 +139,49 @@ describe('error handling of the Kubernetes store', () => {
     expect((await store.acquire(ask('starting', 'a'))).holder).toBe('a')
     proxy.refuse = () => undefined
   })
+})
+
+it('waits for the Retry-After of a server that throttles it, and then acquires the lease', async () => {
+  // The smallest priority level serves one request of `reader` at a time, and rejects the others.
+  const admin = server.configOf('admin')
+  const flows = admin.makeApiClient(client.FlowcontrolApiserverV1Api)
+  const name = 'throttled'
+  const metadata = { name }
+  const limited = { nominalConcurrencyShares: 0, borrowingLimitPercent: 0, limitResponse: { type: 'Reject' } }
+  await flows.createPriorityLevelConfiguration({ body: { metadata, spec: { type: 'Limited', limited } } })
+  const rule = {
+    subjects: [{ kind: 'User', user: { name: 'reader' } }],
+    resourceRules: [{ apiGroups: ['*'], resources: ['leases'], verbs: ['*'], namespaces: ['default'] }],
+  }
+  await flows.createFlowSchema({ body: { metadata, spec: { priorityLevelConfiguration: metadata, rules: [rule] } } })
+  const store = open('reader')
+  const uploads = new AbortController()
+  onTestFinished(() => uploads.abort())
+  // An unfinished upload occupies that level. The new rules take effect a moment after they were created.
+  const readDuringUpload = async () => {
+    const headers = { authorization: 'Bearer reader', 'content-type': 'application/json' }
+    const url = `${proxy.url}/apis/coordination.k8s.io/v1/namespaces/default/leases`
+    httpRequest(url, { method: 'POST', headers, signal: uploads.signal })
+      .on('error', () => {})
+      .write('{')
+    await sleep(100)
+    return store.read({ lease: name, signal }).then(JSON.stringify, String)
+  }
+  await expect.poll(readDuringUpload).toContain('answered 429')
+
+  const sentAt: number[] = []
+  const acquire = store.acquire.bind(store)
+  store.acquire = (request) => {
+    sentAt.push(performance.now())
+    return acquire(request)
+  }
+  const running = createLeases({ store, durationMs: 5000, logger: false }).run(name, () => 'done')
+  await until(() => sentAt.length >= 2)
+  uploads.abort()
+  await flows.deleteFlowSchema({ name })
+  expect(await running).toBe('done')
+  // The server demands at least a second. The first backoff alone would last at most 250 ms.
+  expect(sentAt[1]! - sentAt[0]!).toBeGreaterThanOrEqual(1000)
 })
 
 it('deleting the Lease object ends the lease, and the next holder gets a greater fence', async () => {

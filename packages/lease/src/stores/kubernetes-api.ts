@@ -30,6 +30,8 @@ export interface ApiRequest {
 export interface ApiAnswer {
   readonly status: number
   readonly text: string
+  /** The `Retry-After` header. */
+  readonly retryAfter?: string | undefined
 }
 
 /**
@@ -73,7 +75,7 @@ export async function ask(config: KubeConfigLike, request: ApiRequest): Promise<
     }
     if (text.length > MAX_ANSWER_LENGTH) throw new Error(`Kubernetes sent more than ${MAX_ANSWER_LENGTH} characters`)
   }
-  return { status, text }
+  return { status, text, retryAfter: response.headers['retry-after'] }
 }
 
 /** The Node.js error codes for a certificate from an unknown authority. */

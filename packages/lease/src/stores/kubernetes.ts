@@ -13,6 +13,7 @@ import type {
   RenewRequest,
   SwapRecordRequest,
 } from '../lease-store.ts'
+import { RetryAfterError } from '../retry-after.ts'
 import { type ApiAnswer, type ApiRequest, ask, type KubeConfigLike } from './kubernetes-api.ts'
 import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedNames } from './unused-names.ts'
 
@@ -268,7 +269,10 @@ class KubernetesLeases implements LeaseStore {
     const onLine = (line: string): void => {
       const { type, object } = JSON.parse(line) as { type: string; object: LeaseObject }
       // For example, the resource version has expired. The caller then starts a new watch.
-      if (type === 'ERROR') throw new Error(`Kubernetes ended a watch: ${explanation(JSON.stringify(object))}`)
+      if (type === 'ERROR') {
+        const text = JSON.stringify(object)
+        throw errorWithDelay(`Kubernetes ended a watch: ${explanation(text)}`, delayInStatus(text))
+      }
       version = object.metadata.resourceVersion
       if (type !== 'BOOKMARK') notify(stateOf(this.#observe(lease, type === 'DELETED' ? undefined : object)))
     }
@@ -442,19 +446,32 @@ function fenceOf({ metadata, spec }: LeaseObject, last: Seen | undefined): numbe
   )
 }
 
-const failure = (answer: ApiAnswer): Error =>
-  new Error(
-    `Kubernetes answered ${answer.status}: ${explanation(answer.text)}${answer.status === 401 ? ': give the KubeConfig a valid token or certificate' : ''}`,
-  )
+function failure({ status, text, retryAfter = '' }: ApiAnswer): Error {
+  const message = `Kubernetes answered ${status}: ${explanation(text)}`
+  if (status === 401) return new Error(`${message}: give the KubeConfig a valid token or certificate`)
+  if (status !== 429 && status < 500) return new Error(message)
+  // As in client-go, the header counts only as a number of seconds. A date would depend on another machine's clock.
+  return errorWithDelay(message, /^\d+$/.test(retryAfter) ? Number(retryAfter) : delayInStatus(text))
+}
+
+const errorWithDelay = (message: string, seconds: unknown): Error =>
+  typeof seconds === 'number' && seconds > 0 ? new RetryAfterError(message, seconds * 1000) : new Error(message)
+
+/** Parses the `Status` object in a response, if it has one. */
+function parseStatus(text: string): { message?: unknown; details?: { retryAfterSeconds?: unknown } } | undefined {
+  try {
+    return JSON.parse(text)
+  } catch {
+    // The body may not be JSON, for example a proxy's error page.
+    return undefined
+  }
+}
+
+const delayInStatus = (text: string): unknown => parseStatus(text)?.details?.retryAfterSeconds
 
 /** Returns the message of a `Status` object, or the raw text of any other response. */
 function explanation(text: string): string {
-  let message: unknown
-  try {
-    message = (JSON.parse(text) as { message?: unknown }).message
-  } catch {
-    // The body may not be JSON, for example a proxy's error page.
-  }
+  const message = parseStatus(text)?.message
   return (typeof message === 'string' ? message : text).slice(0, MAX_SHOWN_LENGTH)
 }
 

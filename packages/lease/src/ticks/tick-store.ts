@@ -3,6 +3,7 @@ import { type ThrottledLogger, unlessAborted } from '@hearsay/runtime'
 import { backoff, isInstance, messageOf, pause, stringOf, textProperty, withTimeout } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 import type { LeaseState, LeaseStore } from '../lease-store.ts'
+import { retryAfterMs } from '../retry-after.ts'
 import type { LeaseSystem } from '../system.ts'
 
 export interface TickStoreSettings {
@@ -87,7 +88,8 @@ export class TickStore {
           },
         )
         if (system.now() >= giveUpAt) throw this.unreachable(cause)
-        await pause(system, Math.min(nextPauseMs(), giveUpAt - system.now()), signal)
+        const pauseMs = Math.max(nextPauseMs(), retryAfterMs(error))
+        await pause(system, Math.min(pauseMs, giveUpAt - system.now()), signal)
       }
     }
   }
