@@ -1,4 +1,4 @@
-// The cost of expiry and encoding depends on the change, not on the store's size.
+// The cost of expiry, encoding and merging depends on the change, not on the store's size or history.
 
 import { describe, expect, it } from 'vitest'
 import { countSteps } from '../../../tests/kit/steps.ts'
@@ -66,6 +66,34 @@ describe('keys that expire together', () => {
     expect(peer.notified().length).toBeLessThan(1000)
     peer.advance(10)
     expect(peer.notified()).toHaveLength(2000)
+  })
+})
+
+describe('one deleted key', () => {
+  it.each([
+    ['registers', register, register.empty().set(1)],
+    ['maps', lastWriterMap, lastWriterMap.empty().set('a', 1).set('b', 2)],
+    ['sets', orSet, orSet.empty().add('a').add('b')],
+  ] as const)('makes writing and merging other %s take at most 1.15 times as many steps', (_, type, state) => {
+    function stepsOf(isDeleted: boolean) {
+      const [writer, receiver] = [new Peer({}, [type]), new Peer({}, [type])]
+      const deliver = () => {
+        for (const { payload } of writer.takeBroadcasts()) receiver.receive(payload)
+      }
+      write(writer, 'first', type, state)
+      if (isDeleted) writer.delete('first')
+      deliver()
+      expect(receiver.machine.staleData.log.isEmpty).toBe(!isDeleted)
+      const writes = countSteps(() => {
+        for (let at = 0; at < 200; at++) write(writer, `k${at}`, type, state)
+      })
+      const merges = countSteps(deliver)
+      expect(receiver.machine.entry('k199')).toBeDefined()
+      return { writes, merges }
+    }
+    const [without, withOne] = [stepsOf(false), stepsOf(true)]
+    expect(withOne.merges / without.merges).toBeLessThanOrEqual(1.15)
+    expect(withOne.writes / without.writes).toBeLessThanOrEqual(1.15)
   })
 })
 

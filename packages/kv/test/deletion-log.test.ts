@@ -69,6 +69,31 @@ describe('the deletion log', () => {
     )
   })
 
+  it('finds the record of every key while it grows and evicts, whichever way the records arrived', () => {
+    const [added, patched, synced, restored] = Array.from({ length: 4 }, () => new DeletionLog(400))
+    const times = Array.from({ length: 1000 }, (_, index) => index + 1)
+    for (const atMs of times) {
+      added!.add(`key-${atMs}`, { part: '', upTo: atMs, atMs }, NOW)
+      patched!.merge(added!.takeChanges() ?? added!.encode(), NOW)
+      expect([added, patched].map((log) => log!.find(`key-${atMs}`, '')?.atMs)).toEqual([atMs, atMs])
+      if (atMs % 100 > 0) continue
+      for (const part of added!.encodeUnlike(synced!.sums(), 2000)) synced!.merge(part, NOW)
+      restored!.merge(restored!.withoutKnown(added!.encode()), NOW)
+      const kept = times.slice(added!.horizonMs, atMs)
+      for (const log of [added, patched, synced, restored])
+        expect(times.filter((each) => log!.find(`key-${each}`, ''))).toEqual(kept)
+    }
+    expect(added!.horizonMs).toBeGreaterThan(0)
+  })
+
+  it.each([1, 1000, 5000])('rules out most other keys after %i deletions, also once it has evicted some', (count) => {
+    const log = new DeletionLog(1024)
+    for (let atMs = 1; atMs <= count; atMs++) log.add(`key-${atMs}`, { part: '', upTo: atMs, atMs }, NOW)
+    const others = Array.from({ length: 10_000 }, (_, index) => `other-${index}`)
+    // At most an eighth of the bits are set. The rest is a margin for the sample.
+    expect(others.filter((key) => log.mayHave(key)).length).toBeLessThan(others.length / 7)
+  })
+
   it('rejects malformed bytes and records from the far future', () => {
     const future = new DeletionLog()
     const atMs = asUnixMs(NOW + MAX_CLOCK_SKEW_MS + 1)

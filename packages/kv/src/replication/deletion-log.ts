@@ -30,6 +30,9 @@ const UP_TO_OFFSET = 12
 const TIME_OFFSET = 20
 const RECORD_BYTES = TIME_OFFSET + TIME_BYTES
 
+/** Smallest size of the filter. It has at least a byte for each record, so at most an eighth of its bits are set. */
+const MIN_FILTER_BYTES = 64
+
 /** An encoded log without records or a horizon. */
 export const EMPTY_LOG: Uint8Array = new Uint8Array(TIME_BYTES)
 
@@ -66,6 +69,8 @@ const idOf = (key: string, part: string): Buffer => hash('sha256', encodeText(`$
 export class DeletionLog {
   readonly #buckets = new Map<number, Bucket>()
   readonly #maxSize: number
+  /** A bitmap with a bit set for the place of each record. Its length is a power of two. */
+  #filter = new Uint8Array(MIN_FILTER_BYTES)
   /** Ids of the records changed since the last {@link takeChanges}, or `undefined` if changes are not being tracked. */
   #changedIds: Set<bigint> | undefined
   /** Number of records. */
@@ -91,7 +96,15 @@ export class DeletionLog {
     return TIME_BYTES + this.size * RECORD_BYTES
   }
 
+  /** Returns false only if the key has no records. Most keys have none, and this check needs no SHA-256. */
+  mayHave(key: string): boolean {
+    if (this.size === 0) return false
+    const place = placeOf(key)
+    return (this.#filter[(place >>> 3) & (this.#filter.length - 1)]! & (1 << (place & 7))) !== 0
+  }
+
   find(key: string, part: string): LoggedRemoval | undefined {
+    if (!this.mayHave(key)) return undefined
     const id = idOf(key, part)
     const bucket = this.#buckets.get(id[0]!)
     const offset = bucket ? search(bucket, id, 0) : -1
@@ -241,7 +254,8 @@ export class DeletionLog {
     if (offset < 0) {
       source.copy(makeRoom(bucket, ~offset), ~offset, start, start + RECORD_BYTES)
       this.#buckets.set(index, bucket)
-      this.size++
+      if (++this.size > this.#filter.length) this.#rebuildFilter()
+      else this.#addToFilter(source, start)
     } else {
       const [knownUpTo, knownAtMs] = [upToAt(bucket.bytes, offset), timeAt(bucket.bytes, offset)]
       if (upTo <= knownUpTo && atMs <= knownAtMs) return false
@@ -255,6 +269,20 @@ export class DeletionLog {
     this.latestMs = Math.max(this.latestMs, atMs, upTo < 2 ** (8 * TIME_BYTES) ? upTo : 0)
     this.revision++
     return true
+  }
+
+  #addToFilter(records: Buffer, offset: number): void {
+    const place = records.readUInt32BE(offset + PLACE_OFFSET)
+    this.#filter[(place >>> 3) & (this.#filter.length - 1)]! |= 1 << (place & 7)
+  }
+
+  /** Sizes the filter for the current records, and clears the bits of those that are gone. */
+  #rebuildFilter(): void {
+    let sizeBytes = MIN_FILTER_BYTES
+    while (sizeBytes < this.size) sizeBytes *= 2
+    this.#filter = new Uint8Array(sizeBytes)
+    for (const { bytes, length } of this.#buckets.values())
+      for (let offset = 0; offset < length; offset += RECORD_BYTES) this.#addToFilter(bytes, offset)
   }
 
   /**
@@ -280,6 +308,7 @@ export class DeletionLog {
       bucket.digest = undefined
       if (kept === 0) this.#buckets.delete(index)
     }
+    this.#rebuildFilter()
   }
 }
 

@@ -92,7 +92,7 @@ export class StaleData {
    * the value type.
    */
   correctionOf(key: string, value: Correction, wallNow: UnixMs, current?: Entry): Correction | undefined {
-    if (this.log.size === 0) return undefined
+    if (!this.log.mayHave(key)) return undefined
     const { type, state } = value
     let hasRecord = false
     const correction = this.#correctionOf(key, value, wallNow, (removal) => {
@@ -187,7 +187,7 @@ export class StaleData {
     counts: (removal: LoggedRemoval) => boolean,
   ): Correction | undefined {
     const { logs } = rulesOf(type)
-    if (this.log.size === 0 || logs === 'nothing') return undefined
+    if (logs === 'nothing' || !this.log.mayHave(key)) return undefined
     const findFuture = (part: string): LoggedRemoval | undefined => {
       const removal = this.log.find(key, partOf(type, part))
       return removal && !isPlausible(removal.atMs, wallNow) ? removal : undefined
@@ -216,7 +216,7 @@ export class StaleData {
    * which it would otherwise delete later. Until then it is kept, because the local clock may be the incorrect one.
    */
   #find(key: string, part: string, wallNow: UnixMs, covers = (_atMs: number) => true): LoggedRemoval | undefined {
-    const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
+    const removal = this.log.find(key, part)
     if (removal === undefined || isPlausible(removal.atMs, wallNow)) return removal
     if (covers(removal.atMs)) this.log.remove(key, part)
     return undefined
