@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { ringJoin, ringLookups } from './ring.mjs'
-import { besideYjs, writeRate } from './store.mjs'
+import { besideYjs, joinAfterDeletion, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'cost.md')
 
@@ -19,6 +19,7 @@ const measurements = {
   maps: besideYjs('map'),
   counters: besideYjs('counter'),
   ttls: besideYjs('ttl'),
+  deletion: joinAfterDeletion,
   'write-rate': writeRate,
   'ring-join': ringJoin,
   'ring-lookups': ringLookups,

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { bundle, profileFlags } from '../messaging/build.mjs'
 import { changeRate, largeCluster } from '../messaging/store.mjs'
 import { startChild } from '../processes/child.mjs'
+import { median } from '../statistics.mjs'
 
 const folder = join(import.meta.dirname, '..', '..', '.build', 'cost-store')
 const yjs = `Yjs ${createRequire(import.meta.url)('yjs/package.json').version}`
@@ -16,6 +17,8 @@ const titles = { register: 'register', map: 'map with one entry', counter: 'coun
  * both.
  */
 const SLICES = 10
+/** Number of joins with a deleted key, and of joins without one. */
+const JOIN_ROUNDS = 5
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const REPLICA_FLAGS = ['--no-memory-reducer']
 /** `deferredMs` is the wait after a write or a join for work that the store postpones. */
@@ -73,6 +76,33 @@ export const besideYjs =
       ]
     })
 
+/** The CPU time of a join with a store that has deleted one key, beside one that has deleted none. */
+export async function joinAfterDeletion({ keys, quick, profile }) {
+  const { deferredMs } = quick ? quickTimes : fullTimes
+  const joinNs = (deletes) =>
+    withProcesses(profile, async (start) => {
+      const [writer, joiner] = ['writer', 'joiner'].map((role) => start(`deletions-${Number(deletes)}-${role}`))
+      const both = { processes: { writer, joiner } }
+      await askAll(both, `load hearsay register ${keys}`)
+      const address = await writer.ask('open')
+      if (deletes) await writer.ask('delete')
+      await writer.ask(`write 0 ${keys}`)
+      await sleep(deferredMs)
+      await askAll(both, 'lap')
+      await joiner.ask(`open ${address}`)
+      await joiner.ask(`wait ${keys}`)
+      await sleep(deferredMs)
+      const spent = total(await askAll(both, 'lap'))
+      await joiner.ask(`verify ${keys}`)
+      return spent
+    })
+  const rounds = []
+  while (rounds.length < (quick ? 1 : JOIN_ROUNDS)) rounds.push([await joinNs(true), await joinNs(false)])
+  const [ours, theirs] = [0, 1].map((side) => median(rounds.map((round) => round[side])))
+  const what = `CPU of a join with ${keys.toLocaleString('en')} registers and one deleted key`
+  return [{ what, other: 'no deleted key', unit: 'ns', ours, theirs, ratio: ours / theirs, aim: { most: 1.15 } }]
+}
+
 /** The highest rate of writes that reach all members of a large cluster in time. */
 export async function writeRate({ members, quick, profile }) {
   await build()
@@ -106,6 +136,8 @@ async function startPair(start, system, kind, keys) {
   await Promise.all([add('writer'), add('receiver')])
   const address = await processes.writer.ask('open')
   await processes.receiver.ask(`open ${address}`)
+  // Most stores in use have deleted something, and every merge then consults the deletion log.
+  await processes.writer.ask('delete')
   return { processes, address, add }
 }
 

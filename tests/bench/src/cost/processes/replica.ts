@@ -4,6 +4,7 @@
  *
  *   load SYSTEM KIND KEYS  imports the system
  *   open [ADDRESS]         opens the replica, connected to that address; its own address
+ *   delete                 writes one further key and deletes it
  *   write FROM TO          makes the writes FROM up to TO as fast as it can
  *   wait TO                waits until the writes up to TO have arrived
  *   verify TO              reads every key and exits unless it has its last value; nanoseconds of CPU time for the
@@ -24,6 +25,7 @@ const collectGarbage = runInNewContext('gc') as () => void
 
 const VALUE_BYTES = 100
 const WRITES_PER_TURN = 100
+const DELETED_KEY = 'deleted'
 const POLL_MS = 20
 const ARRIVAL_TIMEOUT_MS = 120_000
 
@@ -113,6 +115,12 @@ answerLines({
   async open([seed]) {
     replica = await open(kind, seed)
     return replica.address
+  },
+  async delete() {
+    await replica.write(DELETED_KEY, valueFor(0))
+    await replica.delete(DELETED_KEY)
+    if (replica.read(DELETED_KEY)) throw new Error('the key was not deleted')
+    return 'deleted'
   },
   write: ([from, to]) => write(Number(from), Number(to)),
   wait: ([to]) => wait(Number(to)),

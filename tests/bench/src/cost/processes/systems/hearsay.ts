@@ -24,5 +24,10 @@ export const open: Open = async (kind, seed) => {
       read: readRegister,
     },
   }
-  return { address: node.address, ...kinds[kind], isComplete: (count) => kv.metrics().storeCount >= count }
+  return {
+    address: node.address,
+    ...kinds[kind],
+    delete: (key) => kv.delete(key),
+    isComplete: (count) => kv.metrics().storeCount >= count,
+  }
 }

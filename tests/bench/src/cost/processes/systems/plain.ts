@@ -7,6 +7,7 @@ export const open: Open = async () => {
     address: 'none',
     write: (key, value) => void map.set(key, value),
     read: (key) => map.get(key),
+    delete: (key) => map.delete(key),
     isComplete: (count) => map.size >= count,
   }
 }

@@ -15,6 +15,7 @@ export interface Replica {
   readonly address: string
   write(key: string, value: Value): Promise<unknown> | undefined
   read(key: string): unknown
+  delete(key: string): unknown
   /** Whether the replica has `count` keys. Called only after the last write has arrived. */
   isComplete(count: number): boolean
 }

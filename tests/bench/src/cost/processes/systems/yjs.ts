@@ -42,7 +42,7 @@ export const open: Open = async (kind, seed) => {
   }
   const address = seed ? await follow(doc, Number(seed)) : await serve(doc)
   // One connection keeps the order of updates, and `map.size` would visit every key.
-  return { address, ...kinds[kind], isComplete: () => true }
+  return { address, ...kinds[kind], delete: (key) => map.delete(key), isComplete: () => true }
 }
 
 /** Sends the whole state to each new connection, and then the updates of each event-loop turn in one write. */
