@@ -60,8 +60,8 @@ export interface Policy {
   readonly hearings: boolean
   /**
    * Gossips the first change after an idle period within 5 ms instead of in the next regular round. The number of
-   * rounds is unchanged. In clusters of up to nine members, targets are chosen round-robin and a single change is sent
-   * to all of them.
+   * rounds is unchanged. In clusters of up to nine live members, targets are chosen round-robin and a single change is
+   * sent to all of them.
    */
   readonly promptGossip: boolean
   /** Repeats push/pulls at short intervals after one discovers new members, until two discover none. */

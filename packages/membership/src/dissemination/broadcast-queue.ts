@@ -45,6 +45,12 @@ const noNames: readonly string[] = []
 /** The transmit limit for each broadcast class. */
 export type TransmitLimits = Readonly<Record<BroadcastClass, number>>
 
+/** For each class, the transmit count from which an item is left out of a packet. 0 leaves out the whole class. */
+export type Cutoffs = TransmitLimits
+
+/** Cutoffs that leave out nothing. */
+export const NO_CUTOFFS: Cutoffs = { control: Infinity, local: Infinity, relayed: Infinity, user: Infinity }
+
 /** Returns the transmit limit for `n` members: `multiplier × ⌈log10(n + 1)⌉`. */
 export const transmitLimit = (multiplier: number, n: number): number =>
   multiplier * (n <= 0 ? 0 : String(Math.floor(n)).length)
@@ -124,7 +130,7 @@ export class BroadcastQueue {
   /**
    * Selects at most `maxParts` items that fit in `budgetBytes`, each with `overheadBytes` of framing. While both
    * control and other items are queued, the others get `userShare` of the budget. If none of them fits, their share
-   * carries over to later packets. With `omitsStore`, the classes `local` and `relayed` stay queued.
+   * carries over to later packets. Items that have reached their `cutoffs` stay queued.
    */
   fill(
     budgetBytes: number,
@@ -132,9 +138,9 @@ export class BroadcastQueue {
     maxParts: number,
     userShare: number,
     limits: TransmitLimits,
-    omitsStore = false,
+    cutoffs: Cutoffs = NO_CUTOFFS,
   ): Part[] {
-    return this.fillSeveral(0, budgetBytes, overheadBytes, maxParts, userShare, limits, omitsStore)[0] ?? []
+    return this.fillSeveral(0, budgetBytes, overheadBytes, maxParts, userShare, limits, cutoffs)[0] ?? []
   }
 
   /**
@@ -148,14 +154,14 @@ export class BroadcastQueue {
     maxParts: number,
     userShare: number,
     limits: TransmitLimits,
-    omitsStore = false,
+    cutoffs: Cutoffs = NO_CUTOFFS,
   ): readonly Part[][] {
     this.#dropObsolete()
     const taken: QueuedItem[] = []
     const packets: Part[][] = []
     let sizeBytes = 0
     do {
-      const parts = this.#take(taken, budgetBytes, overheadBytes, maxParts, userShare, omitsStore)
+      const parts = this.#take(taken, budgetBytes, overheadBytes, maxParts, userShare, cutoffs)
       if (parts.length === 0) break
       packets.push(parts)
       for (const part of parts) sizeBytes += part.sizeBytes + overheadBytes
@@ -171,7 +177,7 @@ export class BroadcastQueue {
     overheadBytes: number,
     maxParts: number,
     userShare: number,
-    omitsStore: boolean,
+    cutoffs: Cutoffs,
   ): Part[] {
     // Collect the parts separately, because one item's `onFinished` callback may replace another item's part.
     const parts: Part[] = []
@@ -180,7 +186,7 @@ export class BroadcastQueue {
       const lane = this.#lanes[name]
       let room = Math.min(allowance, left)
       // Items return to the lane only after all packets are filled, so that no member receives an item twice.
-      for (let transmits = 0, tiers = lane.tierCount; transmits < tiers; transmits++)
+      for (let transmits = 0, tiers = Math.min(lane.tierCount, cutoffs[name]); transmits < tiers; transmits++)
         while (taken.length < maxParts && room > overheadBytes) {
           const item = lane.takeFitting(transmits, room - overheadBytes)
           if (!item) break
@@ -204,10 +210,8 @@ export class BroadcastQueue {
     if (control.items > 0) take('control', budgetBytes - this.#owedBytes)
     if (othersWait) {
       const beforeOthers = left
-      if (!omitsStore) {
-        take('local', left)
-        take('relayed', left)
-      }
+      take('local', left)
+      take('relayed', left)
       take('user', left)
       this.#owedBytes = Math.max(0, this.#owedBytes - (beforeOthers - left))
       if (control.items > 0) take('control', left)
@@ -254,6 +258,11 @@ export class BroadcastQueue {
 
   get isEmpty(): boolean {
     return this.#itemCount === 0
+  }
+
+  /** Whether a membership message is queued. */
+  get hasControl(): boolean {
+    return this.#lanes.control.items > 0
   }
 
   depths(): Readonly<Record<BroadcastClass, QueueDepth>> {

@@ -6,7 +6,7 @@ import { type Evidence, type MemberEvent, NO_PEER, type PeerIndex, type PeerTabl
 import type { Policy } from '../contract/policy.ts'
 import type { Tuning } from '../contract/tuning.ts'
 import { snapshot } from '../table/member-table.ts'
-import { type BroadcastQueue, type TransmitLimits, transmitLimit } from './broadcast-queue.ts'
+import { type BroadcastQueue, type Cutoffs, NO_CUTOFFS, type TransmitLimits, transmitLimit } from './broadcast-queue.ts'
 
 /** Bytes for the header of a compound message, for the length of each part, and for a checksum. */
 const COMPOUND_BYTES = 2
@@ -22,11 +22,16 @@ const CHECKSUM_PROTOCOL = 5
 export const MAX_BURST_BYTES = 20 * 1024
 
 /**
- * Largest cluster in which gossip targets are chosen round-robin and every broadcast is sent to all members. With
+ * Most live members among which gossip targets are chosen round-robin and every broadcast is sent to all. With
  * memberlist's four random targets, one change in twenty misses one of eight members, which must then wait for a
  * push/pull. From ten members on, the transmit limit doubles.
  */
 export const SMALL_CLUSTER = 9
+
+/** Transmissions of a broadcast in a small cluster, beyond one for each peer. */
+const SPARE_TRANSMITS = 3
+
+const CONTROL_ONLY: Cutoffs = { ...NO_CUTOFFS, local: 0, relayed: 0, user: 0 }
 
 /** The size limits of a packet. */
 export interface PacketSpace {
@@ -92,10 +97,15 @@ export class Outbox {
     const relayed = transmitLimit(retransmitMultiplier, this.#table.liveCount)
     // Slightly more than the number of peers, since broadcasts piggybacked on probes may go to members that already
     // have them.
-    const all = this.#policy.promptGossip && this.#table.size <= SMALL_CLUSTER ? this.#table.liveCount + 2 : 0
+    const all = this.#reachesAll ? this.#table.liveCount - 1 + SPARE_TRANSMITS : 0
     const own = Math.max(relayed, all)
     const control = Math.max(transmitLimit(retransmitMultiplier, this.#table.size), all)
     return { control, local: own, relayed, user: own }
+  }
+
+  /** Whether each broadcast is meant to be sent to every live member. */
+  get #reachesAll(): boolean {
+    return this.#policy.promptGossip && this.#table.liveCount <= SMALL_CLUSTER
   }
 
   /** Size of the largest message that fits a packet to any member. */
@@ -143,31 +153,37 @@ export class Outbox {
    */
   gossip(to: string, peer: PeerIndex): void {
     const checksum = this.#supportsChecksum(peer)
-    for (const parts of this.#takeRound(checksum)) this.#packet(to, checksum, parts, 'gossip')
+    for (const parts of this.#takeRound(checksum, NO_CUTOFFS)) this.#packet(to, checksum, parts, 'gossip')
   }
 
   /**
-   * Sends a dead member its own dead message instead of broadcasts. The broadcasts still count as transmitted:
+   * Sends a dead member its own dead message instead of broadcasts. Membership messages still count as transmitted:
    * otherwise a partitioned member would retain its dead messages about all peers, and spread them when the partition
-   * heals.
+   * heals. So do payloads, unless `keepsPayloads` is set.
    */
-  accuse(to: string, peer: PeerIndex): void {
+  accuse(to: string, peer: PeerIndex, keepsPayloads: boolean): void {
     const table = this.#table
-    if ([...this.#takeRound(this.#supportsChecksum(peer))].length === 0) return
+    const cutoffs = keepsPayloads ? CONTROL_ONLY : NO_CUTOFFS
+    if ([...this.#takeRound(this.#supportsChecksum(peer), cutoffs)].length === 0) return
     const from = table.name(table.selfIndex)
     this.send(to, [{ type: 'dead', incarnation: table.evidence(peer), node: table.name(peer), from }], 'gossip')
   }
 
   /** Takes the broadcasts for one target from the queue, packet by packet. */
-  #takeRound(checksum: boolean): Iterable<readonly Part[]> {
+  #takeRound(checksum: boolean, cutoffs: Cutoffs): Iterable<readonly Part[]> {
     const burstBytes = this.#policy.gossipBursts ? MAX_BURST_BYTES : 0
     const { userShare } = this.#gossip
     const room = this.#freeBytes(checksum)
-    return this.#queue.fillSeveral(burstBytes, room, PART_BYTES, MAX_COMPOUND_PARTS, userShare, this.limits)
+    return this.#queue.fillSeveral(burstBytes, room, PART_BYTES, MAX_COMPOUND_PARTS, userShare, this.limits, cutoffs)
   }
 
   #broadcasts(room: number, maxParts: number): readonly Part[] {
-    return this.#queue.fill(room, PART_BYTES, maxParts, this.#gossip.userShare, this.limits, this.#policy.pacedGossip)
+    const { userShare, intervalMs, nodes } = this.#gossip
+    const store = this.#policy.pacedGossip ? 0 : Infinity
+    // No recipient forwards an application's broadcast, so probes must leave the rounds one transmission for each peer.
+    const user = this.#reachesAll && intervalMs > 0 && nodes > 0 ? SPARE_TRANSMITS : Infinity
+    const cutoffs = { control: Infinity, local: store, relayed: store, user }
+    return this.#queue.fill(room, PART_BYTES, maxParts, userShare, this.limits, cutoffs)
   }
 
   /** Returns the bytes available in a packet for parts and their length prefixes. */

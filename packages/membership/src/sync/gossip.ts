@@ -22,7 +22,7 @@ export class Gossip {
   /** Earliest time for the next round: half an interval after the latest one. */
   #notBeforeMs = 0
   #rounds = 0
-  /** The latest round in which each member was a target, in a small cluster. */
+  /** The latest round in which each live member was a target, in a small cluster. */
   readonly #latestRounds = new Map<PeerIndex, number>()
 
   constructor(context: Context) {
@@ -52,45 +52,44 @@ export class Gossip {
   /** Runs one gossip round. Packets are filled from the queue separately for each target. */
   tick(now: number): void {
     const { tuning, policy, queue, table, out } = this.#context
-    for (const target of this.#targets(now)) {
+    // With `guardedGossip` a dead member receives no payload, so it must not use up the transmissions for live ones.
+    const hasLivePeer = table.liveCount > Number(isLive(table, table.selfIndex))
+    const keepsPayloads = policy.guardedGossip === true && hasLivePeer
+    for (const target of this.#targets(now, !keepsPayloads || queue.hasControl)) {
       const to = table.endpoint(target)
       const isWithheld = policy.guardedGossip === true && !isLive(table, target)
       // mutant: guard-gossip
-      if (isWithheld) out.accuse(to, target)
+      if (isWithheld) out.accuse(to, target, keepsPayloads)
       else out.gossip(to, target)
-      this.#sendOversize(to, isWithheld)
+      if (!isWithheld || !keepsPayloads) this.#sendOversize(to, isWithheld)
     }
     if (policy.promptGossip) this.#notBeforeMs = now + tuning.gossip.intervalMs / 2
     this.#tickNext(queue.isEmpty ? NEVER : this.#roundAfter(now))
   }
 
-  #targets(now: number): readonly PeerIndex[] {
+  /** Chooses the targets of a round. Recently dead members are included, so that they can refute a false declaration. */
+  #targets(now: number, includesDead: boolean): readonly PeerIndex[] {
     const { tuning, policy, table, random, routing } = this.#context
-    const { nodes } = tuning.gossip
-    const isTarget = (peer: PeerIndex): boolean => this.#isTarget(peer, now)
-    if (!policy.promptGossip || routing || table.size > SMALL_CLUSTER)
-      return pickForRound(table, nodes, isTarget, random, routing)
+    const { nodes, toTheDeadMs } = tuning.gossip
+    const isLiveTarget = (peer: PeerIndex): boolean => peer !== table.selfIndex && isLive(table, peer)
+    const isDeadTarget = (peer: PeerIndex): boolean =>
+      includesDead &&
+      peer !== table.selfIndex &&
+      // mutant: gossip-to-the-dead
+      table.status(peer) === 'dead' &&
+      now - table.statusSinceMs(peer) <= toTheDeadMs
+    if (!policy.promptGossip || routing || table.liveCount > SMALL_CLUSTER)
+      return pickForRound(table, nodes, (peer) => isLiveTarget(peer) || isDeadTarget(peer), random, routing)
+
     const latest = (peer: PeerIndex): number => this.#latestRounds.get(peer) ?? 0
-    const targets = pickPeers(table, table.size, isTarget, random)
+    const live = pickPeers(table, table.liveCount, isLiveTarget, random)
       .sort((a, b) => latest(a) - latest(b))
       .slice(0, nodes)
     this.#rounds++
-    for (const target of targets) this.#latestRounds.set(target, this.#rounds)
-    return targets
-  }
-
-  /**
-   * Returns whether a member is a gossip target. Recently dead members are included, so that they can refute a false
-   * declaration.
-   */
-  #isTarget(peer: PeerIndex, now: number): boolean {
-    const { table, tuning } = this.#context
-    if (peer === table.selfIndex) return false
-    return (
-      isLive(table, peer) ||
-      // mutant: gossip-to-the-dead
-      (table.status(peer) === 'dead' && now - table.statusSinceMs(peer) <= tuning.gossip.toTheDeadMs)
-    )
+    for (const target of live) this.#latestRounds.set(target, this.#rounds)
+    // Dead members take no turns, because a crash loop leaves more of them than a broadcast has transmissions. They get
+    // the unused places, or one extra place.
+    return [...live, ...pickPeers(table, Math.max(1, nodes - live.length), isDeadTarget, random)]
   }
 
   /**

@@ -6,8 +6,10 @@ import type { SimNode } from '../node.ts'
 import { Interest, law } from './checker.ts'
 import { isInquiry } from './claims.ts'
 
-/** In clusters up to this size, a broadcast is sent to every other member, plus two more times. */
+/** Among up to this many live members, a broadcast is sent to every other one, plus two more times. */
 const SMALL_CLUSTER = 9
+
+const isLive = ({ status }: Member): boolean => status === 'alive' || status === 'suspect'
 
 export const transmissions = law(
   {
@@ -22,10 +24,14 @@ export const transmissions = law(
       afterInput(node, _input, effects) {
         const { retransmitMultiplier } = beliefs.setting.tuning.gossip
         const { size } = beliefs.view.records
-        // The number of known names may have changed within the input.
+        // The numbers of known names and of live members may have changed within the input.
         const most = size + Number(effects.length > 1)
-        const reachesAll = size <= SMALL_CLUSTER && beliefs.policyOf(node).promptGossip
-        const allowed = Math.max(retransmitMultiplier * String(most).length, reachesAll ? most + 2 : 0)
+        const live = [...beliefs.view.records.values()].filter(isLive).length
+        const reachesAll = live - beliefs.touched.length <= SMALL_CLUSTER && beliefs.policyOf(node).promptGossip
+        const allowed = Math.max(
+          retransmitMultiplier * String(most).length,
+          reachesAll ? Math.min(most, SMALL_CLUSTER) + 2 : 0,
+        )
         for (const effect of effects)
           for (const part of effect.kind === 'send-packet' ? effect.parts : []) {
             const { type } = part.message
@@ -158,7 +164,11 @@ export const gossipTargets = law(
       const problem = burstProblem(effects)
       check(problem === undefined, node, () => problem ?? '')
       if (node.machine.queueDepths().control.items === 0) return
-      const must = Math.min(gossip.nodes, eligible.length)
+      // In a small cluster, a dead member does not take the place of a live one.
+      const isSmall =
+        beliefs.policyOf(node).promptGossip && [...records.values()].filter(isLive).length <= SMALL_CLUSTER
+      const extra = Number(isSmall && eligible.filter(isLive).length >= gossip.nodes && !eligible.every(isLive))
+      const must = Math.min(gossip.nodes, eligible.length) + extra
       check(count === must, node, () => `it gossips to ${count} members, expected ${must} of ${eligible.length}`)
     },
   }),
@@ -193,7 +203,7 @@ export const formerAddresses = law(
           check(isKnown || streams.length === 0, node, () => `it sends its state to an unknown member at ${to}`)
         }
         if (due?.reason !== 'gossip' || !beliefs.policyOf(node).guardedGossip) return
-        const live = [...view.records.values()].filter(({ status }) => status === 'alive' || status === 'suspect')
+        const live = [...view.records.values()].filter(isLive)
         const addresses = new Set(live.map(({ address }) => address))
         for (const effect of effects) {
           if ((effect.kind !== 'send-packet' && effect.kind !== 'open-stream') || addresses.has(effect.to)) continue
