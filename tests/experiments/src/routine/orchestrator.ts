@@ -21,7 +21,7 @@ export class Orchestrator implements Environment {
   readonly ledger: Ledger
   /** The hosts of the first replicas. */
   readonly firstHosts: readonly Host[]
-  /** The length of the longest member list, including dead and departed names. Only a start can raise it. */
+  /** The largest number of processes that have run at once. */
   peakSize = 0
   readonly #applications: Application[] = []
   readonly #replicas = new Set<Application>()
@@ -110,8 +110,7 @@ export class Orchestrator implements Environment {
     const application = new Application(`p${index}`, kinds[index % kinds.length]!, host, this)
     this.#applications.push(application)
     const running = this.#applications.filter(({ state }) => state !== 'stopped')
-    const listed = this.serving().map(({ node }) => node.members().length + 1)
-    this.peakSize = Math.max(this.peakSize, running.length, ...listed)
+    this.peakSize = Math.max(this.peakSize, running.length)
     if (!isJob) this.#replicas.add(application)
     const stale = this.#case.seedKind === 'dns with stale addresses' ? STALE : []
     this.#world.names.set(

@@ -147,7 +147,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       await job.stop()
       // The next step may crash the only member that has received them.
       for (const replica of serving()) replica.rest()
-      await afterReplication({ isBurst: true })
+      await afterReplication()
       await admit()
     },
     move() {
@@ -189,11 +189,10 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       node.kv.get(key, register) || ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS) ? [] : [key],
     )
 
-  async function afterReplication({ isBurst = false } = {}): Promise<void> {
+  async function afterReplication(): Promise<void> {
     await sleep(2 * REPLICATION_MS)
-    // docs/how-changes-spread.md: gossip can miss a member only in a burst or above nine listed members. A push/pull
-    // repairs that.
-    const mayMiss = service.replication === 'gossip' && (isBurst || service.peakSize > 9)
+    // docs/how-changes-spread.md: gossip can miss a member only above nine live members. A push/pull repairs that.
+    const mayMiss = service.replication === 'gossip' && service.peakSize > 9
     if (mayMiss && serving().some((replica) => lackingWrites(replica).length > 0)) {
       ledger.count('waits for a push/pull')
       await sleep(2 * PUSH_PULL_MS)
