@@ -67,7 +67,7 @@ export class Gossip {
     this.#tickNext(queue.isEmpty ? NEVER : this.#roundAfter(now))
   }
 
-  /** Chooses the targets of a round. Recently dead members are included, so that they can refute a false declaration. */
+  /** Chooses the targets of a round. Recently dead members are among them, so that they can refute their death. */
   #targets(now: number, includesDead: boolean): readonly PeerIndex[] {
     const { tuning, policy, table, random, routing } = this.#context
     const { nodes, toTheDeadMs } = tuning.gossip
