@@ -3,6 +3,7 @@ import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 
 import type { Socket } from 'node:net'
 import { unescape as decodePercents } from 'node:querystring'
 import { whenAborted } from '@hearsay/runtime'
+import { intermediateCaProblem } from '@hearsay/runtime/internal'
 import { EtcdError } from './errors.ts'
 import { AttemptFailure, failureOf } from './failures.ts'
 import { frame, messagesOf } from './framing.ts'
@@ -182,6 +183,7 @@ export class Connection {
     const isHandshake = TLS_ERROR.test(code) && !this.#hasPeerSettings
     // Prefer OpenSSL's `reason`, since its message is mostly source locations. An `AggregateError` has no message, so
     // its code is used.
-    return new AttemptFailure(isHandshake ? 'tls' : kind, (code.startsWith('ERR_SSL_') && reason) || message || code)
+    const text = (code.startsWith('ERR_SSL_') && reason) || message || code
+    return new AttemptFailure(isHandshake ? 'tls' : kind, intermediateCaProblem(code) ?? text)
   }
 }

@@ -3,7 +3,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, createSecureContext, type SecureContext } from 'node:tls'
 import { nodeClock } from '@hearsay/runtime'
-import { type Clock, untraced } from '@hearsay/runtime/internal'
+import { type Clock, trustOptions, untraced } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
@@ -34,7 +34,7 @@ export function secureContextOf(
   pem: Partial<Record<'ca' | 'cert' | 'key', string | Uint8Array | undefined>>,
 ): SecureContext {
   const [ca, cert, key] = [pem.ca, pem.cert, pem.key].map((each) => (each ? Buffer.from(each) : undefined))
-  return createSecureContext({ ca, cert, key })
+  return createSecureContext({ ca, cert, key, ...trustOptions(ca) })
 }
 
 /**

@@ -4,7 +4,7 @@ import { Agent as SecureAgent } from 'node:https'
 import { createSecureContext } from 'node:tls'
 import type { EtcdTlsOptions } from '@hearsay/etcd'
 import { nodeClock } from '@hearsay/runtime'
-import { type Clock, untraced } from '@hearsay/runtime/internal'
+import { type Clock, trustOptions, untraced } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
@@ -38,7 +38,7 @@ export class HttpClient {
       origin.protocol === 'https:'
         ? new SecureAgent({
             keepAlive: true,
-            secureContext: createSecureContext({ ca, cert, key }),
+            secureContext: createSecureContext({ ca, cert, key, ...trustOptions(ca) }),
             ...(tls.serverName && { servername: tls.serverName }),
           })
         : new Agent({ keepAlive: true })

@@ -25,9 +25,10 @@ export interface Authority extends Certificate {
 
 const hourMs = 3_600_000
 
-/** Creates a certificate authority with a new key. */
-export async function authority(name: string): Promise<Authority> {
+/** Creates a certificate authority with a new key: a root, or an intermediate that `parent` signs. */
+export async function authority(name: string, parent?: Certificate): Promise<Authority> {
   const made = await make(name, {
+    ...(parent && { ca: { cert: parent.cert, key: parent.key } }),
     extensions: [
       { name: 'basicConstraints', cA: true, critical: true },
       { name: 'keyUsage', keyCertSign: true, cRLSign: true, digitalSignature: true, critical: true },
@@ -73,3 +74,20 @@ async function make(name: string, options: Options): Promise<Certificate> {
   })
   return { cert: made.cert, key: made.private }
 }
+
+/**
+ * Creates an intermediate CA, and server certificates with their chains: `own` is signed by it, and `sibling` by
+ * another intermediate of the same root.
+ */
+export async function intermediates(): Promise<{ trusted: Authority; own: Certificate; sibling: Certificate }> {
+  const root = await authority('Root')
+  const [trusted, other] = [await authority('Intermediate', root), await authority('Sibling', root)]
+  const chain = async (issuer: Authority): Promise<Certificate> => {
+    const { cert, key } = await issuer.issue({ name: 'member' })
+    return { cert: [cert, issuer.cert, root.cert].join('\n'), key }
+  }
+  return { trusted, own: await chain(trusted), sibling: await chain(other) }
+}
+
+/** Whether this Node.js has `allowPartialTrustChain`, which came with 20.18 and 22.9. */
+export const trustsIntermediates: boolean = !/^22\.[0-8]\./.test(process.versions.node)

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { TransportError } from '../src/errors.ts'
 import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
 import type { TlsOptions } from '../src/node/tls-options.ts'
-import { authority } from './certificates.ts'
+import { authority, intermediates, trustsIntermediates } from './certificates.ts'
 import { v5 } from './recorded-packet.ts'
 import { Recorder, receive } from './recorder.ts'
 
@@ -295,6 +295,40 @@ describe('mutual TLS', () => {
       message: expect.stringMatching(/it requires a client certificate/),
     })
     await dial(await start(trusted), server)
+  })
+})
+
+describe('a CA file that holds only an intermediate', async () => {
+  const { trusted: intermediate, own, sibling } = await intermediates()
+  const options = (certificate: TlsOptions): TlsOptions => ({
+    ...certificate,
+    ca: intermediate.cert,
+    clientAuth: 'require',
+  })
+
+  it.runIf(trustsIntermediates)('admits its members as servers and as clients, with or without a chain', async () => {
+    const [a, b] = [await start(options(own)), await start(options(await intermediate.issue({ name: 'leaf' })))]
+    a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
+    b.transport.send(a.bound, Uint8Array.of(2), 'gossip')
+    await until(() => expect([a, b].map(({ seen }) => seen.packets.length + seen.drops.length)).toEqual([1, 1]))
+    expect([a.seen.drops, b.seen.drops]).toEqual([[], []])
+  })
+
+  it.runIf(trustsIntermediates)(
+    'rejects the members of a sibling intermediate, as servers and as clients',
+    async () => {
+      const [a, b] = [await start(options(own)), await start(options(sibling))]
+      const untrusted = 'is signed by a CA that is not in the given ca'
+      expect((await failure(dial(a, b.bound))).message).toBe(`the certificate of ${b.bound} ${untrusted}.`)
+      b.transport.send(a.bound, Uint8Array.of(1), 'gossip')
+      await until(() => expect(a.seen.drops).toMatchObject([{ detail: `its client certificate ${untrusted}` }]))
+      expect(a.seen.packets).toEqual([])
+    },
+  )
+
+  it.skipIf(trustsIntermediates)('is reported as such by a Node.js that needs the root', async () => {
+    const [a, b] = [await start(options(own)), await start(options(own))]
+    expect((await failure(dial(a, b.bound))).message).toMatch(/the trusted CA is an intermediate.*Node\.js 22\.9/)
   })
 })
 

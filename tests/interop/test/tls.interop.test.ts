@@ -4,6 +4,7 @@
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { tcpTransport } from '@hearsay/transport'
 import { afterAll, describe, expect, it } from 'vitest'
+import { authority } from '../../../packages/transport/test/certificates.ts'
 import { DskitPeer } from '../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { authorities, member, nameless } from '../src/certificates.ts'
@@ -97,6 +98,21 @@ describe('TLS with dskit', () => {
     await using node = await ourNode('ts-1', ours({ tls, join: [go.address] }))
     await waitFor('dskit counts two', async () => (await go.metric('cluster_members_count')) === 2)
     expect(aliveIn(node)).toEqual(['go-1', 'ts-1'])
+  })
+
+  it('a CA file with only an intermediate admits its members both ways, and not those of a sibling', async () => {
+    const [intermediate, sibling] = [await authority('Intermediate', ca), await authority('Sibling', ca)]
+    using own = await member(intermediate)
+    using other = await member(intermediate, sibling)
+    await using go = await DskitPeer.start('go-1', own.flags)
+    await using node = await ourNode('ts-1', ours({ tls: { ...own.tls, clientAuth: 'require' }, join: [go.address] }))
+    expect(statusOf(node, 'go-1')).toBe('alive')
+    await using second = await DskitPeer.start('go-2', own.flags)
+    expect(await second.join(node.address)).toBe(1)
+    await using outsider = await DskitPeer.start('go-3', other.flags)
+    await expect(go.join(outsider.address)).rejects.toThrow(/certificate signed by unknown authority/)
+    await expect(outsider.join(node.address)).rejects.toThrow()
+    expect(await failure({ tls: own.tls, join: [outsider.address] })).toContain('is signed by a CA that is not in')
   })
 
   it('the error names a dskit member with a certificate of another authority', async () => {

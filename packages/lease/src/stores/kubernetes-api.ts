@@ -2,6 +2,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent, request as httpsRequest, type RequestOptions } from 'node:https'
 import { unlessAborted, whenAborted } from '@hearsay/runtime'
+import { intermediateCaProblem, trustOptions } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 
 /** The subset of `KubeConfig` from `@kubernetes/client-node` that the store uses. */
@@ -81,10 +82,11 @@ export async function ask(config: KubeConfigLike, request: ApiRequest): Promise<
 /** The Node.js error codes for a certificate from an unknown authority. */
 const UNTRUSTED = /^(SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)_.*)$/
 
-const untrusted = (cause: Error): LeaseError =>
+const untrusted = (cause: NodeJS.ErrnoException): LeaseError =>
   new LeaseError(
     'STORE_UNUSABLE',
-    `the certificate of the Kubernetes API server is not trusted (${cause.message}): give the KubeConfig the \`caFile\` or \`caData\` of the cluster`,
+    `the certificate of the Kubernetes API server is not trusted (${cause.message}): ` +
+      (intermediateCaProblem(cause.code) ?? 'give the KubeConfig the `caFile` or `caData` of the cluster'),
     { cause },
   )
 
@@ -107,6 +109,7 @@ async function open(
   const options: RequestOptions = { method, headers, timeout: silenceMs }
   // `applyToHTTPSOptions` may have to fetch a token, so it must be abortable.
   await unlessAborted(Promise.resolve(config.applyToHTTPSOptions(options)), signal)
+  Object.assign(options, trustOptions(options.ca))
   // The agent of KubeConfig opens a connection per request, so it is used only with a proxy.
   if (isSecure && !cluster.proxyUrl) options.agent = agent
   const send = (): Promise<IncomingMessage> =>

@@ -12,6 +12,7 @@ import {
   mustWithoutValue,
   oneOf,
   readFailure,
+  trustOptions,
 } from '@hearsay/runtime/internal'
 import { nodeTls } from '../system.ts'
 
@@ -91,6 +92,7 @@ export function loadTls(options: TlsOptions): { loaded?: LoadedTls; problems: Tl
   try {
     const contextOptions = {
       ...material,
+      ...trustOptions(material.ca),
       minVersion: options.minVersion ?? 'TLSv1.2',
       ...(ciphers === undefined ? {} : { ciphers }),
       // Without a session ID context, OpenSSL fails to resume the sessions of clients that have a certificate.
