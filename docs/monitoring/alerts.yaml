@@ -45,7 +45,7 @@ groups:
       - alert: GossipRefusesPeers
         expr: >-
           sum by (job, instance, reason) (
-          rate(hearsay_drops_total{reason=~"label-.*|decrypt-failed|not-encrypted|encrypted|transport-not-allowed|transport-tls-failed"}[10m])
+          rate(hearsay_drops_total{reason=~"label-mismatch|decrypt-failed|not-encrypted|encrypted|transport-not-allowed|transport-tls-failed"}[10m])
           or label_replace(
           rate(hearsay_ignored_messages_total{cause=~"address-not-allowed|source-not-allowed|invalid-versions|versions-disagree|refused-by-application"}[10m]),
           "reason", "$1", "cause", "(.*)")) > 0
@@ -54,7 +54,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects traffic from peers: {{ $labels.reason }}"
           description: >-
-            A peer has a different cluster label, encryption key, certificate or protocol version, or an address that is not allowed.
+            A peer has a different cluster label, encryption key or protocol version, a TLS certificate is missing or was rejected,
+            or the sender's address is not allowed.
             hearsay_drops_by_peer_total or the debug log names the host.
 
       - alert: GossipSlow

@@ -26,7 +26,7 @@ export function cuttable(inner: Transport): CuttableTransport {
         // Incoming streams are not filtered, because their source port identifies no member. The peer's transport
         // blocks the dial.
         onStream: (stream) => handler.onStream(stream),
-        onDrop: (reason, peer, detail) => handler.onDrop(reason, peer, detail),
+        onDrop: (...drop) => handler.onDrop(...drop),
       }),
     send(to, packet, lane) {
       if (!unreachable.has(to)) inner.send(to, packet, lane)

@@ -167,7 +167,10 @@ async function requestState(transport: Transport, stateRequest: StateRequest): P
     new Promise((resolve) => {
       const read = (): void => {
         const result = reader.next()
-        if (result.kind !== 'need-more') resolve(result)
+        if (result.kind === 'message') resolve(result)
+        if (result.kind !== 'failed' || reader.isMemberlist === undefined) return
+        const isForeign = !reader.isMemberlist && result.drop.reason !== 'empty'
+        resolve(isForeign ? { ...result, drop: { ...result.drop, reason: 'unknown-type' } } : result)
       }
       const onData = (chunk: Uint8Array): void => {
         reader.push(chunk)

@@ -263,7 +263,7 @@ describe('a foreign peer', () => {
     for (let index = 0; index < 400; index++) {
       const transport = network.transport({ address: `10.9.${index >> 8}.${index & 255}:7946` })
       await transport.listen(handler)
-      transport.send(a.address, Uint8Array.of(8, 1), 'gossip')
+      transport.send(a.address, encodePacket([Part.of({ type: 'ping', seqNo: 1, node: 'a' })]), 'gossip')
     }
     await world.pass(100)
     expect(drops(a)['not-encrypted']).toBe(400)

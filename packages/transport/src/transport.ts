@@ -106,8 +106,11 @@ export interface TransportHandler {
    * Called for each inbound stream. The stream is destroyed unless the handler calls `stream.receive` synchronously.
    */
   onStream(stream: TransportStream): void
-  /** Called when an inbound or outbound packet or connection is dropped. */
-  onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string): void
+  /**
+   * Called when an inbound or outbound packet or connection is dropped. `isUnrecognized` is true for a failed TLS
+   * handshake in which nothing shows that the client is a member.
+   */
+  onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string, isUnrecognized?: boolean): void
   /** Called for a problem that an operator should fix. `fields.code` identifies it. */
   onWarning?(message: string, fields: ProblemFields): void
 }
@@ -272,12 +275,13 @@ export class Counters {
     this.activity++
   }
 
-  dropped(reason: TransportDropReason, peer: Address | undefined, detail: string): void {
+  dropped(...notice: Parameters<TransportHandler['onDrop']>): void {
+    const [reason] = notice
     this.#drops[reason] = (this.#drops[reason] ?? 0) + 1
     if (this.#handler === undefined || this.#notices.length >= MAX_PENDING_DROP_NOTICES) return
     // Defer the report: drops often occur inside `send`, and handlers must not be called from within a transport
     // method.
-    if (this.#notices.push([reason, peer, detail]) === 1) queueMicrotask(() => this.#report())
+    if (this.#notices.push(notice) === 1) queueMicrotask(() => this.#report())
   }
 
   stats(detail?: Readonly<Record<string, number>>): TransportStats {

@@ -57,6 +57,7 @@ export {
   sealPacket,
 } from './packet.ts'
 export { PackedStates } from './push-pull-entries.ts'
+export { type PacketForm, packetForm } from './recognition.ts'
 export {
   type Bytes,
   decodeVersions,

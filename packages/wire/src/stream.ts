@@ -44,6 +44,7 @@ import {
   userHeader,
 } from './messages.ts'
 import { entryEnd, PackedStates, ReceivedStates, wordsOf } from './push-pull-entries.ts'
+import { startsLikeStream } from './recognition.ts'
 import { type BodyCodec, MapProgress } from './schema.ts'
 
 /** Size of the prefix that is compressed as a trial. A larger message is compressed only if this prefix shrinks. */
@@ -353,7 +354,8 @@ export class StreamReader {
 
   /** Appends a copy of the next chunk. */
   push(chunk: Uint8Array): void {
-    if (this.#result.kind !== 'need-more' || this.#ended) return
+    if (this.#result.kind === 'message' || this.#ended) return
+    if (this.#result.kind === 'failed' && this.isMemberlist !== undefined) return
     const needed = this.#length + chunk.length
     if (needed > MAX_STREAM_BYTES) {
       this.#result = failure('too-large', this.#length, `more than ${MAX_STREAM_BYTES} bytes on one stream`)
@@ -371,6 +373,14 @@ export class StreamReader {
   /** A view of the bytes that followed the message and were pushed before {@link next} returned it. */
   get rest(): Uint8Array {
     return this.#bytes.subarray(this.#end, this.#length)
+  }
+
+  /**
+   * Whether the stream starts like memberlist's protocol, with any label and key, or `undefined` until enough bytes
+   * have been pushed. A rejected label or encryption shows a misconfigured member only if this is true.
+   */
+  get isMemberlist(): boolean | undefined {
+    return startsLikeStream(this.#bytes.subarray(0, this.#length)) ?? (this.#ended ? false : undefined)
   }
 
   /** Whether an unencrypted, uncompressed push/pull is being received. */

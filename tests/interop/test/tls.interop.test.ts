@@ -130,6 +130,7 @@ describe('TLS with dskit', () => {
     await expect(go.join(node.address)).rejects.toThrow(/certificate signed by unknown authority/)
     await waitFor('we say so', () => refusals(lines).length > 0)
     expect(refusals(lines)[0]).toMatch(/^it rejected our certificate/)
+    expect(node.metrics().membership.drops['transport-tls-failed']).toBeGreaterThan(0)
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 
@@ -142,6 +143,7 @@ describe('TLS with dskit', () => {
     await using node = await ourNode('ts-1', ours({ tls: good.tls, logger }))
     await expect(plain.join(node.address)).rejects.toThrow()
     await waitFor('we say so', () => refusals(lines).includes('it does not use TLS'))
+    expect(node.metrics().membership.drops['transport-tls-failed']).toBeGreaterThan(0)
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 })

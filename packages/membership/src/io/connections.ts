@@ -15,6 +15,7 @@ import type { Machine } from '../machine/machine.ts'
 import { bytes } from './calls.ts'
 import { callGuarded } from './delegates.ts'
 import type { EventListeners } from './events.ts'
+import { isUndecided, replyRefusal } from './mismatches.ts'
 import type { Network, Opening } from './network.ts'
 import { streamReader, unreadableAnswer } from './streams.ts'
 
@@ -155,8 +156,10 @@ export class Connections {
         const result = reader.next()
         if (result.kind === 'need-more') return
         if (result.kind === 'failed') {
-          network.refused(result.drop, remote)
-          return fail(failed(unreadableAnswer(remote, result.drop)))
+          if (isUndecided(result.drop, reader)) return
+          const refusal = replyRefusal(result.drop, reader)
+          network.refused(refusal, remote)
+          return fail(failed(unreadableAnswer(remote, refusal)))
         }
         const { message } = result
         network.counters.messagesIn.add(`stream-${message.type}`)

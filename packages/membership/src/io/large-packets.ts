@@ -21,7 +21,7 @@ export const MAX_WAITING_LARGE_PACKET_BYTES = 64 * 1024 * 1024
 
 /** Why a packet, or part of it, was rejected. */
 export interface Refusal extends Omit<Drop, 'reason'> {
-  readonly reason: DropReason | 'too-many-large-packets' | 'too-many-expanded-bytes' | 'too-many-pings'
+  readonly reason: DropReason | 'too-many-large-packets' | 'too-many-expanded-bytes' | 'too-many-pings' | 'unrecognized'
 }
 
 /** The messages decoded from a packet, and the parts that were dropped. */

@@ -3,6 +3,7 @@ import { MAX_CLOCK_DIFFERENCE_MS, OwnClock, type ProblemFields, ThrottledLogger 
 import type { Address, StreamHandler, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import {
   type DecodedPacket,
+  type Drop,
   decodePacket,
   encodePacket,
   encodeStreamMessage,
@@ -25,6 +26,7 @@ import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
+import { mismatches, packetRefusal } from './mismatches.ts'
 import type { MemberlistSettings } from './options.ts'
 import { isNotice, noticePart } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
@@ -77,6 +79,8 @@ export class Network implements TransportHandler {
   onNotice: ((from: string, to: string, notice: Uint8Array) => void) | undefined
   /** Returns whether a push/pull with this application state is better sent uncompressed. */
   isIncompressible: ((state: Uint8Array) => boolean) | undefined
+  /** Returns whether a live member has this address. */
+  isMemberAt: ((address: Address) => boolean) | undefined
   /** Total bytes received since the start. Read-only outside this class. */
   receivedBytes = 0
   readonly #promptLimits: PacketLimits
@@ -149,10 +153,16 @@ export class Network implements TransportHandler {
     this.counters.packetBytesIn += bytes.length
     this.received(bytes.length)
     const opened = openPacket(bytes, { label, labelMode, encryption })
-    if (!opened.ok) return this.refused(opened.drop, from)
+    if (!opened.ok) return this.#refusePacket(opened.drop, bytes, from)
     const packet = decodePacket(opened.payload, this.#promptLimits)
     if (isLarge(packet)) this.#largePackets.add(from, opened.payload)
     else this.#dispatch(from, packet)
+  }
+
+  #refusePacket(drop: Drop, bytes: Uint8Array, from: Address): void {
+    // dskit's transport has verified the packet's frame and digest, so the sender is a member of some cluster.
+    const isFromMember = () => this.settings.transport.carriedPackets !== undefined || this.isMemberAt?.(from) === true
+    this.refused(packetRefusal(drop, bytes, isFromMember), from)
   }
 
   #dispatch(from: Address, { messages, drops }: ReadPacket): void {
@@ -186,8 +196,8 @@ export class Network implements TransportHandler {
     this.streams.accept(stream)
   }
 
-  onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string): void {
-    this.counters.drops.add(`transport-${reason}`)
+  onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string, isUnrecognized = false): void {
+    this.counters.drops.add(isUnrecognized ? 'unrecognized' : `transport-${reason}`)
     this.settings.logger?.debug('the transport dropped a packet or stream', { reason, peer, detail })
   }
 
@@ -208,9 +218,9 @@ export class Network implements TransportHandler {
     this.counters.drops.add(reason)
     this.counters.dropsByPeer.add(host, reason)
     // A configuration mismatch is logged as a warning, because only an operator can fix it.
-    const difference = differences[reason]
-    if (difference) {
-      const [what, code] = difference
+    const mismatch = mismatches[reason]
+    if (mismatch) {
+      const [what, code] = mismatch
       this.#warnings.warn(`${reason} ${host}`, what, { peer, detail, code })
     } else this.settings.logger?.debug('rejected data from a peer', { peer, reason, offset, detail })
   }
@@ -289,24 +299,3 @@ const isPing = ({ type }: PacketMessage): boolean => type === 'ping' || type ===
 
 /** The largest timestamp that a push/pull can carry, in the year 2106. */
 const MAX_CLOCK_SECONDS = 0xffff_ffff
-
-/** Warnings for the drop reasons that indicate a configuration mismatch with a peer. */
-const differences: Partial<Readonly<Record<Refusal['reason'], readonly [what: string, code: ProblemFields['code']]>>> =
-  {
-    'label-mismatch': [
-      'a peer uses a different cluster label: if it belongs to this cluster, configure the same label on both',
-      'HEARSAY_LABEL_MISMATCH',
-    ],
-    'decrypt-failed': [
-      'a peer uses a different encryption key: configure the same keys on both',
-      'HEARSAY_ENCRYPTION_KEY_MISMATCH',
-    ],
-    'not-encrypted': [
-      'a peer does not encrypt, but this member requires encryption: configure the same keys and transport on both',
-      'HEARSAY_PEER_NOT_ENCRYPTED',
-    ],
-    encrypted: [
-      'a peer encrypts, but this member has no key: configure the same keys on both',
-      'HEARSAY_ENCRYPTION_KEY_MISSING',
-    ],
-  }

@@ -6,7 +6,6 @@ import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import {
   type Drop,
-  type DropReason,
   isFrameTooLarge,
   labelHeader,
   type StreamMessage,
@@ -20,7 +19,9 @@ import {
   MAX_UNFINISHED_REQUEST_BYTES,
   PUSH_PULL_GRACE_MS,
 } from '../contract/tuning.ts'
+import type { Refusal } from './large-packets.ts'
 import type { Counters } from './metrics.ts'
+import { isUndecided, replyRefusal, streamRefusal } from './mismatches.ts'
 import type { Network, NetworkSettings } from './network.ts'
 import type { Arrival } from './reading-turns.ts'
 import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'
@@ -141,6 +142,13 @@ export class Streams {
     const reader = streamReader(this.#settings, 'acceptor')
     let answered = false
     let waits = false
+    /** A rejection that is not counted yet, because the bytes that show its cause have not arrived. */
+    let uncounted: Drop | undefined
+    const countRejection = (): void => {
+      if (!uncounted || isUndecided(uncounted, reader)) return
+      this.#network.refused(streamRefusal(uncounted, reader), stream.remote)
+      uncounted = undefined
+    }
     const arrival: Arrival = {
       get sizeBytes() {
         return reader.heldBytes
@@ -173,7 +181,8 @@ export class Streams {
       answered = true
       incoming.label = reader.label
       if (result.kind === 'message') return this.#request(exchange, incoming, result.message, reader)
-      this.#network.refused(result.drop, stream.remote)
+      uncounted = result.drop
+      countRejection()
       if (result.reply !== undefined)
         stream.write(
           this.#network.encodeStreamMessage({ type: 'error', error: result.reply }, stream.remote, reader.label),
@@ -184,6 +193,8 @@ export class Streams {
       onData: (chunk) => {
         this.#network.received(chunk.length)
         if (incoming.next) return incoming.next.onData(chunk)
+        if (uncounted) reader.push(chunk)
+        countRejection()
         // Data after the request is ignored unless the stream is persistent.
         if (answered) return
         incoming.timeout.received(chunk.length)
@@ -198,6 +209,8 @@ export class Streams {
         readInTurn()
       },
       onClose: (error) => {
+        reader.end()
+        countRejection()
         this.#network.turns.forget(arrival)
         this.#closed(exchange, incoming)
         incoming.next?.onClose(error)
@@ -341,12 +354,13 @@ export class Streams {
       const result = reader.next()
       if (result.kind === 'need-more') return
       if (result.kind === 'message') finish(() => this.#reply(effect, result.message))
-      else {
-        this.#network.refused(result.drop, effect.to)
+      else if (!isUndecided(result.drop, reader)) {
+        const refusal = replyRefusal(result.drop, reader)
+        this.#network.refused(refusal, effect.to)
         // Deno can report the reset that follows a rejected certificate as a normal end.
         const tlsHint =
           stream.usesTls && transfer.receivedBytes === 0 ? ", or reject this member's TLS certificate" : ''
-        fail(unreadableAnswer(effect.to, result.drop) + tlsHint)
+        fail(unreadableAnswer(effect.to, refusal) + tlsHint)
       }
     }
     signal.addEventListener('abort', () => finish(() => stream.destroy()), { once: true })
@@ -434,8 +448,11 @@ export function streamReader(settings: NetworkSettings, role: StreamRole): Strea
   return new StreamReader({ role, label, labelMode, encryption, limits })
 }
 
+const NOT_MEMBERLIST =
+  'did not reply with the memberlist protocol; another program may be listening there; check the port'
+
 /** The most likely cause of an undecodable reply, by drop reason. */
-const meanings: Readonly<Partial<Record<DropReason, string>>> = {
+const meanings: Readonly<Partial<Record<Refusal['reason'], string>>> = {
   // A member that rejects a request closes the connection without replying.
   empty:
     'closed the connection without replying; it may use a different cluster label, encryption keys or transport, or be stopping',
@@ -443,12 +460,13 @@ const meanings: Readonly<Partial<Record<DropReason, string>>> = {
   encrypted: 'encrypts, but this member has no key; configure the same encryption keys on both',
   'decrypt-failed': 'encrypts with a key that this member does not have; configure the same encryption keys on both',
   'label-mismatch': 'uses a different cluster label',
-  'unknown-type': 'did not reply with the memberlist protocol; another program may be listening there; check the port',
+  'unknown-type': NOT_MEMBERLIST,
+  unrecognized: NOT_MEMBERLIST,
 }
 
 /** Returns whether the peer closed the connection with data unread, as Go members do when they reject a request. */
 const isReset = (error: Error | undefined): boolean => ['ECONNRESET', 'EPIPE'].includes(String(Object(error).code))
 
 /** Describes an undecodable reply in one sentence that begins with the peer's address. */
-export const unreadableAnswer = (peer: string, { reason, detail }: Drop): string =>
+export const unreadableAnswer = (peer: string, { reason, detail }: Refusal): string =>
   `${peer} ${meanings[reason] ?? `sent a reply that cannot be decoded: ${detail}`}`

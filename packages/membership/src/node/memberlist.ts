@@ -104,6 +104,7 @@ export class Memberlist {
       this.#input(input)
     })
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
+    this.#network.isMemberAt = (address) => this.#livePeerAt(address) !== undefined
     this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
     this.#connections.onData = (name) => {

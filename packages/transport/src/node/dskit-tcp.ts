@@ -245,7 +245,8 @@ class DskitTcpTransport extends SocketTransport {
     acceptTls(raw, tls, this.#options.firstByteTimeoutMs ?? 10_000, {
       created: (socket) => this.connections.track(socket),
       secured: read,
-      failed: (detail) => this.handler && this.counters.dropped('tls-failed', remote, detail),
+      failed: (detail, isUnrecognized) =>
+        this.handler && this.counters.dropped('tls-failed', remote, detail, isUnrecognized),
       silent: () => this.counters.activity++,
     })
   }

@@ -7,6 +7,7 @@ import { intermediateCaProblem } from '@hearsay/runtime/internal'
 import { systemCode, TransportError } from '../errors.ts'
 import { nodeTls } from '../system.ts'
 import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
+import { CLIENT_START_BYTES, isPlaintextMember, namesApplicationProtocol } from './tls-clients.ts'
 import { NO_CLIENT_CERTIFICATE, startHandshake } from './tls-handshake.ts'
 import { fileStamp, hasPart, type LoadedTls, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
 
@@ -109,7 +110,8 @@ export interface TlsAcceptEvents {
   created(socket: TLSSocket): void
   /** Called when the handshake succeeds. */
   secured(socket: TLSSocket): void
-  failed(detail: string): void
+  /** `isUnrecognized` is true unless the failure shows a member with other TLS settings. */
+  failed(detail: string, isUnrecognized: boolean): void
   /** Called when the peer closes the connection without sending data, as load balancer health checks do. */
   silent(): void
 }
@@ -118,14 +120,23 @@ export interface TlsAcceptEvents {
 export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number, events: TlsAcceptEvents): void {
   const gate = new TicketGate(raw)
   let isFinished = false
+  let start = Buffer.alloc(0)
+  const keepStart = (chunk: Buffer) => {
+    if (start.length < CLIENT_START_BYTES)
+      start = Buffer.concat([start, chunk.subarray(0, CLIENT_START_BYTES - start.length)])
+  }
+  raw.prependListener('data', keepStart)
   const finish = (notify: () => void) => {
     if (isFinished) return
     isFinished = true
     clearTimeout(timer)
+    raw.off('data', keepStart)
     notify()
+    start = Buffer.alloc(0)
   }
-  const fail = (detail: string) => {
-    finish(() => events.failed(detail))
+  const report = (detail: string, code: string) => events.failed(detail, !showsMember(start, code, identity))
+  const fail = (detail: string, code = '') => {
+    finish(() => report(detail, code))
     // Reset the connection: in TLS 1.3, the peer may already have sent all its data, and would interpret a FIN as
     // success.
     if (!raw.destroyed) raw.resetAndDestroy()
@@ -134,7 +145,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
   const onError = (code: string) =>
     finish(() => {
       if (raw.bytesRead === 0 && isHangUp(code)) events.silent()
-      else events.failed(acceptTlsDetail(code, identity))
+      else report(acceptTlsDetail(code, identity), code)
       // A half-open socket must be closed explicitly. Defer that, since the runtime may still have to write its alert.
       setImmediate(() => gate.destroy())
     })
@@ -145,7 +156,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
     error: (error) => onError(systemCode(error)),
     secure(socket, fault) {
       if (isFinished) return
-      if (fault !== undefined) return fail(acceptTlsDetail(fault, identity))
+      if (fault !== undefined) return fail(acceptTlsDetail(fault, identity), fault)
       if (socket.getProtocol() !== 'TLSv1.3') return finish(() => events.secured(socket))
       finish(() => gate.hold())
       // Session tickets are written during the current event loop turn, so the gate holds writes until it ends.
@@ -158,6 +169,16 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
       })
     },
   })
+}
+
+/**
+ * Returns whether a failed handshake shows a member: it spoke dskit's protocol without TLS, or one side rejected the
+ * other's certificate. A hang-up or a missing certificate is what health checks cause, and all members support TLS 1.3.
+ */
+function showsMember(start: Buffer, code: string, identity: TlsIdentity): boolean {
+  if (isPlaintextMember(start)) return true
+  const isAboutCertificate = certificateFault(code, '', identity) !== undefined || /_ALERT_.*(CERT|_CA$)/.test(code)
+  return isAboutCertificate && !namesApplicationProtocol(start)
 }
 
 /** Maximum number of characters of a certificate's names that are quoted in an error message. */
