@@ -28,7 +28,7 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     change: condition(false),
     invariants: ['no-death-after-recovery'],
     scenario: 'recovery',
-    seed: 1,
+    seed: 3,
   },
   {
     name: 'own connection counted as a join',
@@ -100,6 +100,6 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     change: drop,
     invariants: ['crash-detected'],
     scenario: 'half-vanish',
-    seed: 2311,
+    seed: 6,
   },
 ]
