@@ -8,7 +8,7 @@ export const membershipMutants: readonly Mutant[] = [
     at: 'remember-evidence',
     change: condition(false),
     invariants: ['evidence-order'],
-    seed: 44,
+    seed: 234,
   },
   {
     name: 'old verdict buries',
