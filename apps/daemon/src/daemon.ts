@@ -85,7 +85,7 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
     node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
     // The API calls `node.ring(key)` without options, which reuses the options that are set here.
     for (const { key, ...options } of config.rings) node.ring(key, options)
-    instance = joinRing(node, stores, config, log)
+    instance = joinRing(node, stores, config, isNamedAfterHost(requested, config), log)
   } catch (error) {
     admin.close()
     await node?.close()
@@ -170,11 +170,17 @@ interface RingInstance {
  * Joins the ring named by `-ring.key` as an ingester does, or returns `undefined` if it is unset. `node.leave()` leaves
  * the ring.
  */
-function joinRing(node: HearsayNode, stores: RingStores, config: Config, log: Logger): RingInstance | undefined {
+function joinRing(
+  node: HearsayNode,
+  stores: RingStores,
+  config: Config,
+  hasHostId: boolean,
+  log: Logger,
+): RingInstance | undefined {
   const { values } = config
   const key = values['ring.key']
   if (key === '') return undefined
-  const ring = ownRing(node, key, config)
+  const ring = ownRing(node, key, config, hasHostId)
   const { id } = ring.instance
   const joining = stores.join(ring, {
     lifecycler: 'classic',
@@ -205,7 +211,16 @@ function joinRing(node: HearsayNode, stores: RingStores, config: Config, log: Lo
   }
 }
 
-function ownRing(node: HearsayNode, key: string, { values, given }: Config): Ring {
+/**
+ * Whether the instance id comes from the host name, as does a name that replaced the requested one. Spread-minimizing
+ * tokens are computed from the id, so they cannot pass to another one.
+ */
+const isNamedAfterHost = (requested: Config, { values }: Config): boolean =>
+  values['ring.instance-id'] === '' &&
+  values['ring.token-generation-strategy'] === 'random' &&
+  (values['memberlist.nodename'] === '' || values['memberlist.nodename'] !== requested.values['memberlist.nodename'])
+
+function ownRing(node: HearsayNode, key: string, { values, given }: Config, hasHostId: boolean): Ring {
   const cut = node.address.lastIndexOf(':')
   const host = values['ring.instance-addr'] || node.address.slice(0, cut).replace(/^\[|\]$/g, '')
   const port = values['ring.instance-port'] || node.address.slice(cut + 1)
@@ -215,6 +230,7 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     // entry.
     instanceId: values['ring.instance-id'] || values['memberlist.nodename'] || hostName(),
     hasDefaultId: values['ring.instance-id'] === '',
+    hasHostId,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
     zone: values['ring.instance-availability-zone'],
     // Leave the factor unset by default, so that the live page infers it as `doctor` does. The ring's own default

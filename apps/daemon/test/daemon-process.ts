@@ -29,18 +29,28 @@ export const program = (file: string): string => join(bundle, file)
 export const start = (name: string, ...flags: string[]) => startWithClockAhead(0, name, ...flags)
 
 /** Like {@link start}, with the wall clock `aheadMs` ahead. */
-export async function startWithClockAhead(aheadMs: number, name: string, ...flags: string[]) {
-  const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${aheadMs}`
+export function startWithClockAhead(aheadMs: number, name: string, ...flags: string[]) {
+  const clock = `const { now } = Date; Date.now = () => now() + ${aheadMs}`
+  return startAfter(aheadMs === 0 ? undefined : clock, `-memberlist.nodename=${name}`, ...flags)
+}
+
+/** Starts a daemon with the default name, in a process whose `os.hostname()` returns `host`. */
+export const startOnHost = (host: string, ...flags: string[]) =>
+  startAfter(
+    `import os from 'node:os'; import m from 'node:module'; os.hostname = () => '${host}'; m.syncBuiltinESMExports()`,
+    ...flags,
+  )
+
+async function startAfter(script: string | undefined, ...flags: string[]) {
   const child = spawn(
     process.execPath,
     [
-      ...(aheadMs === 0 ? [] : ['--import', clock]),
+      ...(script === undefined ? [] : ['--import', `data:text/javascript,${script}`]),
       program('hearsayd.js'),
       '-profile=local',
       '-memberlist.bind-addr=127.0.0.1',
       '-memberlist.bind-port=0',
       '-server.http-listen-port=0',
-      `-memberlist.nodename=${name}`,
       ...flags,
     ],
     { stdio: ['ignore', 'pipe', 'pipe'] },

@@ -22,7 +22,9 @@ it('the error for an unknown option lists no internal option', () => {
 it('node.ring returns the same ring for a default id as for the same chosen id', async () => {
   const node = await createNode({ transport: memoryNetwork() })
   onTestFinished(() => node.close())
-  expect(node.ring('ring', { instanceId: 'a', hasDefaultId: true })).toBe(node.ring('ring', { instanceId: 'a' }))
+  expect(node.ring('ring', { instanceId: 'a', hasDefaultId: true, hasHostId: true })).toBe(
+    node.ring('ring', { instanceId: 'a' }),
+  )
 })
 
 it('a store calls a filtered listener only for the changes that its filter accepts', async () => {

@@ -26,6 +26,7 @@ const VALUES: { readonly [Name in keyof RingOptions]-?: readonly RingOptions[Nam
   zone: ['a'],
   tokensFile: ['unused.json'],
   hasDefaultId: [true],
+  hasHostId: [true],
 }
 const CASES = Object.entries(VALUES).flatMap(([name, values]) => values.map((value) => ({ name, value })))
 

@@ -105,7 +105,7 @@ export class DataDir {
   /** Returns a value for the `tokenStore` option of a `Ring`. */
   tokenStore(ringKey: string, instanceId: string): TokenStore {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
-    return new TokensFile(path, instanceId, this.#logger, this.#disk)
+    return new TokensFile(path, instanceId, this.#logger, this.#disk, true)
   }
 
   /**

@@ -4,13 +4,26 @@ import type { KvStore } from '@hearsay/kv'
 import { decodeSnapshot, type SavedStore, type Snapshot } from '@hearsay/kv/internal'
 import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
-import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
+import {
+  formatTokensFile,
+  MAX_TOKENS_FILE_BYTES,
+  parseTokensFile,
+  parseTokensOfAnyId,
+  type SavedTokens,
+} from '@hearsay/ring/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
 import { backoff, hexDigits, messageOf, pause } from '@hearsay/runtime/internal'
 import { makeDirectory, replaceFile, textOf } from './atomic-files.ts'
 import type { Disk, PersistenceSystem } from './host.ts'
 import { LoggedSnapshot } from './logged-snapshot.ts'
-import { isCorruptSnapshot, MAX_STORE_FILE_BYTES, readWithin, setAside, TooLargeError } from './read-files.ts'
+import {
+  isCorruptSnapshot,
+  MAX_STORE_FILE_BYTES,
+  readWithin,
+  setAside,
+  TooLargeError,
+  unlessMissing,
+} from './read-files.ts'
 import { decodeSlowCopy } from './snapshot-patches.ts'
 import { nodeSystem } from './system.ts'
 import { isInUse } from './windows-disk.ts'
@@ -190,6 +203,7 @@ export class TokensFile implements TokenStore {
   readonly #disk: Disk
   readonly #path: string
   readonly #instanceId: string
+  readonly #hasOwnDirectory: boolean
   readonly #logger: ProblemLogger | undefined
   /**
    * A unique suffix for temporary files. A `tokensFile` has no lock, so two processes may write it during an
@@ -199,8 +213,15 @@ export class TokensFile implements TokenStore {
   /** Serializes saves, since all of them write to the same temporary file. */
   #saving: Promise<void> = Promise.resolve()
 
-  /** `instanceId` is the id in the ring. */
-  constructor(path: string, instanceId: string, logger: ProblemLogger | undefined, disk: Disk = nodeSystem.disk) {
+  /** `instanceId` is the id in the ring. `hasOwnDirectory` means that the files beside this one are of earlier ids. */
+  constructor(
+    path: string,
+    instanceId: string,
+    logger: ProblemLogger | undefined,
+    disk: Disk = nodeSystem.disk,
+    hasOwnDirectory = false,
+  ) {
+    this.#hasOwnDirectory = hasOwnDirectory
     this.#disk = disk
     this.#path = path
     this.#instanceId = instanceId
@@ -208,11 +229,34 @@ export class TokensFile implements TokenStore {
   }
 
   /** Rejects with `RingError` TOKENS_FILE_FOREIGN when the file belongs to another instance. */
-  async load(): Promise<Uint32Array | undefined> {
-    const path = this.#path
+  load(): Promise<Uint32Array | undefined> {
+    return this.#read(this.#path, parseTokensFile)
+  }
+
+  /** @internal Prefers this id's tokens to the latest ones. `instance` is the id of the latest save in either case. */
+  async loadOfAnyId(): Promise<SavedTokens | undefined> {
+    const own = await this.#read(this.#path, parseTokensOfAnyId)
+    const latestPath = this.#hasOwnDirectory ? await this.#latestPath() : this.#path
+    const latest = latestPath === this.#path ? own : await this.#read(latestPath, parseTokensOfAnyId)
+    return own && latest ? { ...latest, tokens: own.tokens } : (own ?? latest)
+  }
+
+  async #latestPath(): Promise<string> {
+    const directory = dirname(this.#path)
+    const names = (await unlessMissing(this.#disk.readdir(directory))) ?? []
+    let latest = { path: this.#path, mtimeMs: Number.NEGATIVE_INFINITY }
+    for (const name of names.filter((each) => each.endsWith('.json')).sort()) {
+      const path = join(directory, name)
+      const { mtimeMs } = await this.#disk.stat(path)
+      if (mtimeMs > latest.mtimeMs) latest = { path, mtimeMs }
+    }
+    return latest.path
+  }
+
+  async #read<Saved>(path: string, parse: (instanceId: string, text: string) => Saved): Promise<Saved | undefined> {
     try {
       const content = await readWithin(this.#disk, path, MAX_TOKENS_FILE_BYTES)
-      return content && parseTokensFile(this.#instanceId, textOf(content))
+      return content && parse(this.#instanceId, textOf(content))
     } catch (error) {
       if (!(error instanceof RingError || error instanceof TooLargeError)) throw error
       if (error.code === 'TOKENS_FILE_FOREIGN')

@@ -46,7 +46,7 @@ async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
 }
 
 /** Returns the result of a file operation, or `undefined` if the file does not exist. */
-async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
     return await operation
   } catch (error) {

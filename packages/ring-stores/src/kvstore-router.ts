@@ -92,6 +92,7 @@ export function routeKvstores(
         }),
     watch: (key, options) => storeOf(key).watch(key, options),
     entry: (key) => storeOf(key).entry?.(key),
+    saved: (key, type) => storeOf(key).saved?.(key, type),
     remembered: (key) => storeOf(key).remembered?.(key) ?? [],
     adopt: (key, ...rest) => storeOf(key).adopt?.(key, ...rest),
     declare: (type) => gossip.declare?.(type),

@@ -182,6 +182,11 @@ export class MultiRingStore implements RingStore {
   }
 
   /** @internal */
+  saved<State>(key: string, type: ValueType<State>): State | undefined {
+    return this.#store.saved?.(key, type)
+  }
+
+  /** @internal */
   adopt(...args: Parameters<Required<RingStore>['adopt']>): void {
     for (const store of this.#stores.values()) store.adopt?.(...args)
   }

@@ -54,6 +54,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     update: (key, type, fn) => store.update(key, type, fn),
     watch: (key, options) => store.watch(key, options),
     entry: (key) => store.entry?.(key),
+    saved: (key, type) => store.saved?.(key, type),
     remembered: (key) => store.remembered?.(key) ?? [],
     adopt: (...args) => store.adopt?.(...args),
     declare: (type) => store.declare?.(type),

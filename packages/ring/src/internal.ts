@@ -30,6 +30,8 @@ export {
   MAX_SPREAD_ZONES,
   MAX_TOKENS_FILE_BYTES,
   parseTokensFile,
+  parseTokensOfAnyId,
+  type SavedTokens,
   SPREAD_TOKENS,
   SpreadTable,
 } from './tokens/tokens.ts'

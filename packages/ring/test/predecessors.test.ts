@@ -36,6 +36,7 @@ function setUp(story: Story) {
   const cluster: ClusterView = {
     writesMarks: !isPlain,
     member: (name) => (name === ME ? { ...dead, isLive: true } : story.member),
+    isRunElsewhere: () => story.member?.isLive === true,
     sharesAddress: () => story.member?.isLive === true,
     watch(_, watcher) {
       watchers.add(watcher)

@@ -22,6 +22,8 @@ export class EntryOrigins {
   readonly #active = new Set<string>()
   /** The entries that are named after servers. */
   readonly #namesakes = new Set<string>()
+  /** The entries of this process's lifecyclers. */
+  readonly #local = new Set<string>()
   #hasLocalInstance = false
   #hasForeignOwners: boolean | undefined
 
@@ -42,10 +44,14 @@ export class EntryOrigins {
   /** Returns the unmarked entries that are certainly hearsay's, and forgets the names that are no longer stored. */
   ownNames({ type, state }: Entry): string[] {
     const stored = new Set(type.names(state))
-    for (const names of [this.#own, this.#active, this.#namesakes])
+    for (const names of [this.#own, this.#local, this.#active, this.#namesakes])
       for (const name of names) if (!stored.has(name)) names.delete(name)
     const own = this.#hasForeignOwners === false ? stored : this.#own
     return [...own].filter((name) => type.originOf?.(state, name) !== 'hearsay')
+  }
+
+  isLocal(name: string): boolean {
+    return this.#local.has(name)
   }
 
   addOwn({ type, state }: Entry, names: readonly string[]): void {
@@ -65,6 +71,7 @@ export class EntryOrigins {
   /** Records the entry of a local lifecycler, and the partitions that then have only hearsay's owners. */
   claim({ type, state }: Entry, name: string, claim: PartitionClaim | undefined): void {
     this.#own.add(name)
+    this.#local.add(name)
     this.#hasLocalInstance = true
     if (claim === undefined) return
     this.#hasForeignOwners = claim.hasForeignOwners ?? this.#hasForeignOwners

@@ -116,6 +116,7 @@ export class KvMachine {
         this.#restorer.peerStarted(input.atMs)
         break
       case 'deadline':
+        this.#restorer.dropExpired()
         this.#reachDeadline()
         break
       case 'stop':
@@ -196,6 +197,11 @@ export class KvMachine {
   /** The restored pairs that have not been merged. */
   get unmerged(): Pick<SnapshotPairs, 'all' | 'revision' | 'withheld'> {
     return this.#restorer.unmerged
+  }
+
+  /** See {@link Restorer.unabridged}. */
+  unabridged(key: string): SavedPair | undefined {
+    return this.#restorer.unabridged(key)
   }
 
   /** The digests that anti-entropy compares. */

@@ -19,6 +19,8 @@ const MARK_COMPONENT = 0x6865_6172n
 const ORIGIN_COMPONENT = MARK_COMPONENT + 1n
 /** The `versions` key that flags an entry's id as the random name of its member. The value is that member's mark. */
 const RANDOM_ID_COMPONENT = MARK_COMPONENT + 2n
+/** The `versions` key that states whether an entry stays in the ring after its instance has left (1) or not (0). */
+const KEPT_COMPONENT = MARK_COMPONENT + 3n
 /** Size of a member identifier (mark) in bytes, small enough to be exact as a JSON number. */
 const MARK_BYTES = 6
 
@@ -63,6 +65,19 @@ export function randomIdMarkIn(versions: Versions | undefined): number | undefin
 }
 
 /**
+ * Returns the `versions` of a marked entry plus whether it is kept. Without that item, only a LEAVING entry counts as
+ * kept, so the usual entry of a running instance does not need it.
+ */
+export const withKept = (versions: Versions, isKept: boolean, isLeaving: boolean): Versions =>
+  versions.has(MARK_COMPONENT) && (isKept || isLeaving)
+    ? new Map(versions).set(KEPT_COMPONENT, BigInt(isKept))
+    : versions
+
+/** Whether an entry is meant to outlast its process. Older releases and unmarked entries do not state it. */
+export const isKept = (versions: Versions, isLeaving: boolean): boolean =>
+  versions.has(KEPT_COMPONENT) ? versions.get(KEPT_COMPONENT) !== 0n : isLeaving
+
+/**
  * Whether hearsay is known to have written an entry. Entries of earlier releases and of the `mimir` profile are
  * recognized only by their id and address matching those of a hearsay member.
  */
@@ -78,6 +93,8 @@ export interface ClusterView {
   readonly writesMarks: boolean
   /** Returns a current or former member. `isLive` includes suspects, and `isOurs` means that it runs hearsay. */
   member(name: string): { readonly address: string; readonly isLive: boolean; readonly isOurs: boolean } | undefined
+  /** Whether a live member other than the local one may be running this instance. */
+  isRunElsewhere(id: string, address: string, mark: number | undefined): boolean
   /** Whether another live member is listed at the local gossip address. */
   sharesAddress(): boolean
   /** Reports deaths, and changes of a gossiped ring. Returns a function that unsubscribes. */

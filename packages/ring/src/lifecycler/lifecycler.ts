@@ -124,7 +124,6 @@ export class BasicLifecycler implements Lifecycler {
   /** Whether another write is needed once the edit in flight completes. */
   #isDirty = false
   #heartbeatAt: number | undefined
-  #keepsEntry: boolean
   /** Monotonic time of the input being handled. */
   #now = 0
   #wallNow = 0 as UnixMs
@@ -133,7 +132,7 @@ export class BasicLifecycler implements Lifecycler {
   constructor(options: BasicLifecyclerOptions) {
     this.#options = options
     this.#entry = new OwnEntry(options)
-    this.#keepsEntry = options.keepOnLeave ?? false
+    this.#entry.isKept = options.keepOnLeave ?? false
   }
 
   get phase(): LifecyclerPhase {
@@ -183,7 +182,7 @@ export class BasicLifecycler implements Lifecycler {
         this.#write()
         break
       case 'leave':
-        this.#keepsEntry = input.keepEntry ?? this.#keepsEntry
+        this.#entry.isKept = input.keepEntry ?? this.#entry.isKept
         this.#leave()
         break
       case 'handed-over':
@@ -372,8 +371,8 @@ export class BasicLifecycler implements Lifecycler {
 
   #remove(): void {
     const isWritten = this.#phase.name === 'leaving' && this.#phase.isWritten
-    if (this.#keepsEntry && isWritten) return this.#end({ kind: 'left' })
-    this.#phase = { name: 'removing', keeps: this.#keepsEntry, attempts: 1 }
+    if (this.#entry.isKept && isWritten) return this.#end({ kind: 'left' })
+    this.#phase = { name: 'removing', keeps: this.#entry.isKept, attempts: 1 }
     this.#write()
   }
 

@@ -10,6 +10,7 @@ import {
   stateNumber,
   tokenList,
 } from '../instances/instance-desc.ts'
+import { withKept } from '../instances/marks.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { winsTokenConflict } from '../lookup/topology.ts'
@@ -60,6 +61,8 @@ const noTokens = new Uint32Array(0)
 export class OwnEntry {
   /** The `InstanceState` value to write. */
   state = 0
+  /** Whether the entry stays in the ring after the instance has left. */
+  isKept = false
   readonly #options: OwnEntryOptions
   /** The last version of the entry seen in the ring. */
   #last: InstanceDesc | undefined
@@ -188,7 +191,7 @@ export class OwnEntry {
       zone,
       registeredTimestamp: isRegistered ? known.registeredTimestamp : now,
       id,
-      versions,
+      versions: withKept(versions, this.isKept, place.state === InstanceState.LEAVING),
     })
     // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning
     // the clock.

@@ -1,10 +1,13 @@
 /**
  * Lets an instance with a random id replace the entries of its earlier processes, as a fixed id does by itself. A
  * predecessor also had a random id, and either the same gossip address or the tokens that this instance has loaded.
+ *
+ * An instance that is named after its host recognizes a predecessor only by those tokens. An address would not do,
+ * because it can pass to another host while the first one is about to return under its name.
  */
 import { pause, stableName } from '@hearsay/runtime/internal'
 import { InstanceDesc, InstanceState, sameTokens } from '../instances/instance-desc.ts'
-import { type ClusterView, isOfHearsay, markOfMember, randomIdMarkIn } from '../instances/marks.ts'
+import { type ClusterView, isOfHearsay, markIn, markOfMember, randomIdMarkIn } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/ring-view.ts'
@@ -32,6 +35,8 @@ export class Predecessors {
   readonly #system: RingSystem
   readonly #savedTokens: Uint32Array
   readonly #savedSet: ReadonlySet<number>
+  /** The id under which the tokens were saved, if that is known. */
+  readonly #savedId: unknown
   readonly #startedSecond: number
   /** The linked entries of `#scanned`, whose members may still be alive. */
   readonly #linked = new Map<string, InstanceDesc>()
@@ -41,7 +46,14 @@ export class Predecessors {
   /** The latest predecessor whose tokens an edit has used. */
   #donor: InstanceDesc | undefined
 
-  constructor(options: RingOptions, join: JoinOptions, cluster: ClusterView, savedTokens: Uint32Array) {
+  constructor(
+    options: RingOptions,
+    join: JoinOptions,
+    cluster: ClusterView,
+    savedTokens: Uint32Array,
+    savedId?: unknown,
+  ) {
+    this.#savedId = savedId
     this.#options = options
     this.#join = join
     this.#cluster = cluster
@@ -49,6 +61,16 @@ export class Predecessors {
     this.#savedTokens = savedTokens
     this.#savedSet = new Set(savedTokens)
     this.#startedSecond = Math.floor(this.#system.wallNow() / 1000)
+  }
+
+  /**
+   * Whether the saved tokens belong to an entry that has been silent since the start, but is not replaceable yet. The
+   * instance may still inherit them, so its temporary tokens must not be saved in their place.
+   */
+  get mayInheritSavedTokens(): boolean {
+    const isUndecided = ([id, entry]: [string, InstanceDesc]): boolean =>
+      this.#hasSavedTokens(entry) && this.#isRunning(id, entry) && !this.#hasWrittenSince(id, entry)
+    return [...this.#linked].some(isUndecided)
   }
 
   /** Waits until no other member is listed at the local address, so that the first write has the final tokens. */
@@ -133,13 +155,19 @@ export class Predecessors {
   #replaceable(): [string, InstanceDesc][] {
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = this.#options
     return [...this.#linked].filter(([id, entry]) => {
-      if (this.#cluster.member(id)?.isLive) return false
+      if (this.#isRunning(id, entry)) return false
       // A process that has written since this one started is no predecessor, even if it is unreachable.
       if (this.#hasWrittenSince(id, entry)) return false
       const link = this.#linkOf(id, entry)
       if (link !== 'instance-address') return link !== undefined
       return this.#system.wallNow() - Number(entry.timestamp) * 1000 > heartbeatTimeoutMs
     })
+  }
+
+  /** Whether an entry's member is alive or suspect. Only a random id is always the name of its member. */
+  #isRunning(id: string, { addr, versions }: InstanceDesc): boolean {
+    if (this.#options.isNamedAfterHost) return this.#cluster.isRunElsewhere(id, addr, markIn(versions))
+    return this.#cluster.member(id)?.isLive === true
   }
 
   /** Clocks decide only for an entry that arrived after this instance had registered. */
@@ -149,8 +177,14 @@ export class Predecessors {
   }
 
   #linkOf(id: string, entry: InstanceDesc): Link | undefined {
-    const { instance } = this.#options
-    if (id === instance.id || entry.isTombstone || !this.#hasRandomId(id, entry)) return undefined
+    const { instance, isNamedAfterHost } = this.#options
+    if (id === instance.id || entry.isTombstone) return undefined
+    if (isNamedAfterHost) {
+      // A Go server's entry stays, even if this instance was given that server's tokens file.
+      const isOurs = id === this.#savedId || isOfHearsay(id, entry, undefined)
+      return isOurs && this.#hasSavedTokens(entry) ? 'saved-tokens' : undefined
+    }
+    if (!this.#hasRandomId(id, entry)) return undefined
     if (this.#hasSavedTokens(entry)) return 'saved-tokens'
     // A ring without marks may span several clusters, whose private addresses can be equal.
     if (!this.#cluster.writesMarks && stableName(id) !== stableName(instance.id)) return undefined

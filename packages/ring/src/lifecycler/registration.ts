@@ -14,7 +14,8 @@ import { codeOf, type Deferred, deferred, detached, stringOf, watchClockJumps } 
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { type MemberMarks, withMark } from '../instances/marks.ts'
-import { ringDesc } from '../instances/merge-and-tombstones.ts'
+import { isPlausible, ringDesc } from '../instances/merge-and-tombstones.ts'
+import type { RingDesc } from '../instances/ring-desc.ts'
 import {
   DEFAULT_TOKENS,
   heartbeatPeriodOf,
@@ -25,7 +26,7 @@ import {
 } from '../options/ring-options.ts'
 import { nodeSystem } from '../system.ts'
 import { TokenSaver } from '../tokens/token-saver.ts'
-import { randomTokens } from '../tokens/tokens.ts'
+import { randomTokens, type SavedTokens } from '../tokens/tokens.ts'
 import { ClassicLifecycler } from './classic-lifecycler.ts'
 import { defaultIdConflict } from './default-id.ts'
 import { driveLifecycler, joinAdvice } from './driver.ts'
@@ -159,22 +160,26 @@ export class Registration {
   }
 
   async #start(): Promise<void> {
-    const { key, store, system = nodeSystem, instance, hasRandomId, deaths } = this.#options
+    const { key, store, system = nodeSystem, instance, hasRandomId, isNamedAfterHost, deaths } = this.#options
     let savedTokens: Uint32Array | undefined
+    let saved: SavedTokens | undefined
     try {
       // Without a tokens file nothing is awaited, so the first write is already in flight when `join` returns.
-      if (this.#tokenSaver !== undefined) savedTokens = await this.#tokenSaver.load()
+      if (this.#tokenSaver && isNamedAfterHost) {
+        saved = await this.#tokenSaver.loadOfAnyId(instance.id)
+        savedTokens = saved?.tokens
+      } else if (this.#tokenSaver) savedTokens = await this.#tokenSaver.load()
     } catch (cause) {
       // Fail the join if the tokens file cannot be loaded, because joining would overwrite a file that may still be
       // needed.
       this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${stringOf(cause)}`, { cause }))
     }
-    const cluster = hasRandomId ? deaths?.marks?.cluster : undefined
+    const tokens = savedTokens ?? new Uint32Array(0)
+    const cluster = hasRandomId || (isNamedAfterHost && tokens.length > 0) ? deaths?.marks?.cluster : undefined
     if (cluster && !this.isOver) {
-      this.#predecessors = new Predecessors(this.#options, this.#join, cluster, savedTokens ?? new Uint32Array(0))
-      // `Predecessors` supplies them instead, unless a running instance has them.
-      savedTokens = undefined
-      if (cluster.sharesAddress()) await this.#predecessors.awaitVerdict(this.#outOfTime.signal)
+      this.#predecessors = new Predecessors(this.#options, this.#join, cluster, tokens, saved?.instance)
+      const hasNewId = hasRandomId || saved?.instance !== instance.id
+      if (hasNewId && cluster.sharesAddress()) await this.#predecessors.awaitVerdict(this.#outOfTime.signal)
     }
     if (this.isOver) return
     this.#driver = driveLifecycler({
@@ -186,7 +191,8 @@ export class Registration {
       machine: lifecyclerOf(
         this.#options,
         this.#join,
-        savedTokens ?? new Uint32Array(0),
+        // `Predecessors` supplies them instead, unless a running instance has them.
+        this.#predecessors ? new Uint32Array(0) : tokens,
         this.#claim?.mark,
         this.#forgetter,
       ),
@@ -195,8 +201,9 @@ export class Registration {
         // edit.
         if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, savedTokens)
         if (this.#idConflict) throw this.#idConflict
-        const current = withTombstoneOf(instance.id, ring, stored)
+        let current = withTombstoneOf(instance.id, ring, stored)
         if (this.#isLeaving) return current
+        if (this.#entry === undefined) current = withSavedEntry(this.#options, current)
         return this.#predecessors?.replaceIn(current, this.#entry === undefined) ?? current
       },
       onEffect: (effect) => this.#handle(effect),
@@ -285,7 +292,7 @@ export class Registration {
       case 'written':
         this.#heartbeats++
         this.#entry = effect.entry
-        this.#tokenSaver?.save(effect.entry.tokens)
+        if (!this.#predecessors?.mayInheritSavedTokens) this.#tokenSaver?.save(effect.entry.tokens)
         this.#requests.entryWritten(effect.entry)
         this.#forgetter.heartbeatWritten()
         break
@@ -366,6 +373,15 @@ export class Registration {
 /** Creates the error for an attempt to take over the tokens of an instance that is not LEAVING. */
 export const notLeaving = (id: string, key: string): RingError =>
   new RingError('INSTANCE_HEALTHY', `instance ${id} of ${key} is not LEAVING, so its tokens cannot be claimed`)
+
+/**
+ * Adds the instance's own entry from the member's snapshot, unless the ring has a version of it. Its read-only flag,
+ * tokens and registration time thus survive a crash of every member.
+ */
+function withSavedEntry({ key, store, instance: { id }, system = nodeSystem }: RingOptions, ring: RingDesc): RingDesc {
+  const saved = ring.get(id) === undefined ? store.saved?.(key, ringDesc)?.get(id) : undefined
+  return saved && isPlausible(saved.timestamp, system.wallNow()) ? ring.with([[id, saved]]) : ring
+}
 
 function lifecyclerOf(
   options: RingOptions,

@@ -150,6 +150,15 @@ export class DeadMembers {
     return known && { address: known.address, isLive: !hasDied(known), isOurs: known.isOurs }
   }
 
+  /** Whether a live member other than `self` has the instance's mark or, if there is none, its name or address. */
+  isRunByOther(self: string, { id, address, memberMark }: Omit<Instance, 'heartbeatAtMs'>): boolean {
+    const runs = (member: Known): boolean =>
+      memberMark === undefined
+        ? member.name === id || stableName(member.name) === id || member.address === address
+        : member.mark === memberMark
+    return [...this.#members.values()].some((member) => member.name !== self && !hasDied(member) && runs(member))
+  }
+
   /** Whether another live member has the address of this one. */
   sharesAddress(name: string): boolean {
     const address = this.#members.get(name)?.address

@@ -169,6 +169,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
       cluster: {
         writesMarks,
         member: (name) => dead.member(name),
+        isRunElsewhere: (id, address, memberMark) => dead.isRunByOther(memberlist.name, { id, address, memberMark }),
         sharesAddress: () => dead.sharesAddress(memberlist.name),
         watch(key, listener) {
           const onRing = (changedKey: string): void => {

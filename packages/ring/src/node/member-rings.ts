@@ -190,7 +190,8 @@ export class MemberRings {
     // Go programs can register in a ring only through etcd, Consul, or gossip over dskit's transport.
     const isShared = this.#isExternal || isDskitTransport
     const own = { id: memberlist.name, address: memberlist.address, zone: '', ...given(options.instance ?? {}) }
-    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, hasDefaultId, ...rest } = options
+    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...others } = options
+    const { hasDefaultId, hasHostId, ...rest } = others
     // With a wildcard address, clients would connect to their own host.
     if (isWildcard(String(address)))
       ringLoggerOf(this.#options).warn(
@@ -209,6 +210,7 @@ export class MemberRings {
       ...rest,
       isPartOfNode: true,
       hasRandomId,
+      isNamedAfterHost: hasHostId,
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       autoForgetOnlyHearsay: isShared && options.autoForgetAfterMs === undefined,

@@ -1,6 +1,9 @@
 /** Caches a node's rings, with one `Ring` per key and set of options. */
 import type { Ring } from './ring.ts'
 
+/** Left out of the cache key, so that a default id and an equal explicit one select the same ring. */
+const ORIGIN_OF_ID = ['hasDefaultId', 'hasHostId']
+
 export class RingCache {
   /** The rings by key and options. */
   readonly #rings = new Map<string, Ring>()
@@ -9,8 +12,7 @@ export class RingCache {
 
   /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
   get(key: string, options: object, create: () => Ring): Ring {
-    // `hasDefaultId` is not part of the cache key, so that a default id and an equal explicit one select the same ring.
-    const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'hasDefaultId')
+    const given = Object.entries(options).filter(([name, value]) => value !== undefined && !ORIGIN_OF_ID.includes(name))
     const usual = given.length === 0 ? this.#usual(key) : undefined
     if (usual) return usual
     const id = JSON.stringify([key, given.sort(([a], [b]) => (a < b ? -1 : 1))])

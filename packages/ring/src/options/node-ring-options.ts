@@ -33,10 +33,12 @@ export interface RingOptions
   readonly tokensFile?: string | undefined
   /** @internal Whether `instanceId` is a computed default, which must not take over another program's entry. */
   readonly hasDefaultId?: boolean | undefined
+  /** @internal Whether `instanceId` defaults to the host name, which is new in every container. */
+  readonly hasHostId?: boolean | undefined
 }
 
 /** The names that an error suggests in place of an unknown option of `node.ring`. */
-export const nodeRingOptionNames: Readonly<Record<Exclude<keyof RingOptions, 'hasDefaultId'>, true>> = {
+export const nodeRingOptionNames: Readonly<Record<Exclude<keyof RingOptions, 'hasDefaultId' | 'hasHostId'>, true>> = {
   instanceId: true,
   address: true,
   zone: true,

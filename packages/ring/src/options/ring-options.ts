@@ -57,6 +57,8 @@ export interface RingStore {
   ringKeys?(): readonly string[]
   /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
   remembered?(key: string): readonly string[]
+  /** @internal The value in the member's snapshot, if some of its entries were not restored. */
+  saved?<State>(key: string, type: ValueType<State>): State | undefined
   /** @internal Records that an entry is this member's own, although it had no need to write it. */
   adopt?(key: string, name: string, claim?: { hasForeignOwners: boolean | undefined }): void
 }
@@ -129,6 +131,8 @@ export interface RingOptions extends RingViewOptions {
   readonly sharesRing?: (() => boolean) | undefined
   /** @internal Whether the id is the member's random name. The instance then replaces its predecessors' entries. */
   readonly hasRandomId?: boolean | undefined
+  /** @internal Whether the id defaults to the host name. The instance then takes over tokens saved under another id. */
+  readonly isNamedAfterHost?: boolean | undefined
 }
 
 const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
@@ -147,6 +151,7 @@ const ringChecks: Checks<RingOptions> = {
   autoForgetOnlyHearsay: flag,
   isPartOfNode: internal(flag),
   hasRandomId: internal(flag),
+  isNamedAfterHost: internal(flag),
   sharesRing: internal(checkedLater),
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }

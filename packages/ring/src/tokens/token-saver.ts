@@ -3,7 +3,7 @@ import { backoff, detached, pause } from '@hearsay/runtime/internal'
 import { sameTokens } from '../instances/instance-desc.ts'
 
 import type { RingSystem } from '../system.ts'
-import type { TokenStore } from './tokens.ts'
+import type { SavedTokens, TokenStore } from './tokens.ts'
 
 /** Bounds of the backoff before a failed save is retried. */
 const MIN_RETRY_PAUSE_MS = 100
@@ -29,6 +29,14 @@ export class TokenSaver {
   async load(): Promise<Uint32Array | undefined> {
     this.#latest = await this.#store.load()
     return this.#latest
+  }
+
+  /** Like {@link load}, but also accepts tokens of another id than `id`. The next save then writes them again. */
+  async loadOfAnyId(id: string): Promise<SavedTokens | undefined> {
+    if (!this.#store.loadOfAnyId) return this.load().then((tokens) => tokens && { tokens })
+    const saved = await this.#store.loadOfAnyId()
+    if (saved && (saved.instance ?? id) === id) this.#latest = saved.tokens
+    return saved
   }
 
   /** Saves tokens in the background, unless there are none or they are unchanged. */

@@ -274,6 +274,14 @@ export interface TokenStore {
   save(tokens: Uint32Array): Promise<void>
   /** Deletes the saved tokens, so that the next start generates new ones. */
   remove(): Promise<void>
+  /** @internal Like `load`, but falls back on the tokens that were last saved in this place under another id. */
+  loadOfAnyId?(): Promise<SavedTokens | undefined>
+}
+
+/** The content of a tokens file. dskit's files have no instance id. */
+export interface SavedTokens {
+  readonly tokens: Uint32Array
+  readonly instance?: unknown
 }
 
 /** Formats a tokens file in dskit's format, plus the instance id, which dskit ignores. */
@@ -287,21 +295,23 @@ export function formatTokensFile(instanceId: string, tokens: Uint32Array): strin
  * instance id.
  */
 export function parseTokensFile(instanceId: string, text: string): Uint32Array {
-  let instance: unknown
-  let tokens: Uint32Array
-  try {
-    const file = object(JSON.parse(text), '$')
-    if (file.tokens === undefined) fail('$.tokens', 'missing')
-    tokens = tokenList(tokensOf(file.tokens, '$.tokens'))
-    instance = file.instance
-  } catch (cause) {
-    const why = messageOf(cause)
-    throw new RingError('TOKENS_FILE_DAMAGED', `the tokens of ${show(instanceId)} cannot be read: ${why}`, { cause })
-  }
+  const { instance, tokens } = parseTokensOfAnyId(instanceId, text)
   if (instance !== undefined && instance !== instanceId)
     throw new RingError(
       'TOKENS_FILE_FOREIGN',
       `the tokens file belongs to ${show(instance)}, not ${show(instanceId)}. Give each instance its own file, or delete it if that instance is gone`,
     )
   return tokens
+}
+
+/** Like {@link parseTokensFile}, but accepts the file of another instance. */
+export function parseTokensOfAnyId(instanceId: string, text: string): SavedTokens {
+  try {
+    const file = object(JSON.parse(text), '$')
+    if (file.tokens === undefined) fail('$.tokens', 'missing')
+    return { tokens: tokenList(tokensOf(file.tokens, '$.tokens')), instance: file.instance }
+  } catch (cause) {
+    const why = messageOf(cause)
+    throw new RingError('TOKENS_FILE_DAMAGED', `the tokens of ${show(instanceId)} cannot be read: ${why}`, { cause })
+  }
 }

@@ -196,7 +196,9 @@ it('under the mimir profile, ring entries have no versions, and a restart under 
 it('an instance restored from the snapshot of a previous process counts as dead, even after a slow start with no ring changes', async () => {
   const cluster = new RingCluster()
   const options = { name: 'w0', node: { dataDir: '/data', snapshotIntervalMs: 1000 } }
-  await cluster.start(0, options)
+  await cluster.start(0, { ...options, works: false })
+  // Only an entry that is kept on purpose is restored.
+  await cluster.finish(cluster.workers.get(0)!.ring.join({ keepOnLeave: true }))
   await cluster.wait(3000)
   cluster.crash(0)
   const process = cluster.hosts.all[0]!.spawn()
