@@ -32,7 +32,7 @@ function subscribed() {
       topicWaitExpired: ignore,
     },
     ignore,
-    () => undefined,
+    { blockersOf: () => undefined, expectedBytes: () => 0, hasHiddenWait: () => false },
   )
   const listener = (body: unknown) => heard.push((body as Uint8Array)[0])
   subscriptions.add('news', listener, undefined, () => heard.push('gap'))

@@ -1,6 +1,6 @@
 /**
  * The asynchronous context of topic listeners. It inherits nothing from the code that triggered the delivery, and holds
- * only the listener's topic, so that `publish` can detect which topic it would block by waiting.
+ * only the listener's subscription, so that `publish` can detect which listener it would block by waiting.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal'
@@ -10,34 +10,45 @@ import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal
  */
 const CACHED_CONTEXTS = 4096
 
+/** The subscription whose listener calls `publish`. */
+export interface Origin {
+  readonly topic: string
+  /** Called when such a call waits for a paused topic, until `resumed` resolves. */
+  waitsFor(resumed: Promise<void>): void
+}
+
 /**
  * The storage is shared by all nodes in the process, because each `AsyncLocalStorage` slows every promise before
  * Node.js 24.
  */
-const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly topic: string }>()
+const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly origin: Origin }>()
 
 export class ListenerContexts {
-  readonly #byTopic = new Map<string, Detached>()
+  readonly #cached = new Map<Origin, Detached>()
   /**
    * Whether the node has published. Until then, listeners run in an empty context, which avoids the cost of
    * `AsyncLocalStorage`.
    */
   isPublishing = false
 
-  /** The topic of the local listener in whose async context the current call runs, if any. */
-  get currentTopic(): string | undefined {
+  /** The subscription of the local listener in whose async context the current call runs, if any. */
+  get current(): Origin | undefined {
     const store = storage.getStore()
-    return store?.owner === this ? store.topic : undefined
+    return store?.owner === this ? store.origin : undefined
   }
 
-  of(topic: string): Detached {
+  of(origin: Origin): Detached {
     if (!this.isPublishing) return detached
-    let context = this.#byTopic.get(topic)
+    let context = this.#cached.get(origin)
     if (context === undefined) {
-      if (this.#byTopic.size >= CACHED_CONTEXTS) this.#byTopic.clear()
-      context = detachedWith(storage, { owner: this, topic })
-      this.#byTopic.set(topic, context)
+      if (this.#cached.size >= CACHED_CONTEXTS) this.#cached.clear()
+      context = detachedWith(storage, { owner: this, origin })
+      this.#cached.set(origin, context)
     }
     return context
+  }
+
+  delete(origin: Origin): void {
+    this.#cached.delete(origin)
   }
 }

@@ -2,12 +2,25 @@
  * Breaks the deadlocks that `PauseWaits` cannot detect: a listener awaits `publish` from another asynchronous context,
  * or through a request. Such a listener is indistinguishable from a slow one, so its queue limit is increased slightly,
  * which unblocks it. The delay quadruples after each increase, so the limit of a listener that is merely slow soon
- * stops growing, and its publishers keep waiting.
+ * stops growing, and its publishers keep waiting. No increase admits more than the queue can hold.
  */
+import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import type { MessagingSystem } from '../system.ts'
 
 /** Publishers of a topic are paused while the queue of one of its subscriptions takes more memory than this. */
 export const TOPIC_PAUSE_BYTES = 1024 * 1024
+/**
+ * Bytes of large messages that a member may have in flight before `publish` also checks for a pause after delivery.
+ * Without that check, each caller adds a second message to a full queue.
+ */
+export const UNCHECKED_BYTES = 4 * 1024 * 1024
+/** Upper bound of the allowance for differences between one round of messages and the next. */
+const VARIATION_BYTES = 12 * 1024 * 1024
+/**
+ * A long pause is divided into rounds, so that a single burst is soon forgotten. A caller that is still waiting sends
+ * another message each time that its wait expires, so two rounds always include it.
+ */
+const ROUND_MS = CONSUMER_STALL_MS - 1000
 /** How long a listener call may run before its queue limit is first increased. Also the interval between checks. */
 const FIRST_RAISE_MS = 10
 const DELAY_FACTOR = 4
@@ -23,6 +36,15 @@ const MAX_STEP_BYTES = 8 * 1024 * 1024
 export interface Blockers {
   /** The number of blocked calls that publish to the listener's own topic. */
   readonly ownPublishes: number
+}
+
+/** The interface through which subscriptions query the local `publish` calls that are waiting. */
+export interface LocalPublishers {
+  blockersOf(topic: string): Blockers | undefined
+  /** Returns the bytes that the waiting calls are expected to publish to a topic once it is resumed. */
+  expectedBytes(topic: string): number
+  /** Whether a call outside any listener has waited since `sinceMs`, for any topic but the given one. */
+  hasHiddenWait(exceptTopic: string, sinceMs: number): boolean
 }
 
 interface QueueState {
@@ -46,6 +68,32 @@ export class PauseLimit {
   #olderBytes = 0
   /** The duration of the longest listener call that has started since the last increase. */
   #longestCallMs = 0
+  #largestBytes = 0
+  /** The bytes that remote publishers have sent while paused, in the current and the previous round. */
+  #roundBytes = 0
+  #previousRoundBytes = 0
+  #roundStartMs = 0
+
+  /** The bytes that remote publishers are expected to send once they are resumed. */
+  get expectedRemoteBytes(): number {
+    return Math.max(this.#roundBytes, this.#previousRoundBytes)
+  }
+
+  /** The capacity to keep free, because publishers may send a few messages more than expected, or larger ones. */
+  get reserveBytes(): number {
+    return Math.max(this.#largestBytes, UNCHECKED_BYTES + Math.min(4 * this.#largestBytes, VARIATION_BYTES))
+  }
+
+  /** Accounts for a message that has paused remote publishers, or has arrived while they were paused. */
+  overshot(bytes: number, isRemote: boolean, beginsPause: boolean, nowMs: number): void {
+    this.#largestBytes = Math.max(this.#largestBytes, bytes)
+    if (beginsPause || nowMs - this.#roundStartMs > ROUND_MS) {
+      this.#previousRoundBytes = this.#roundBytes
+      this.#roundBytes = 0
+      this.#roundStartMs = nowMs
+    }
+    if (isRemote) this.#roundBytes += bytes
+  }
 
   get isRaised(): boolean {
     return this.#lastRaise !== undefined
@@ -68,21 +116,30 @@ export class PauseLimit {
    * Increases the queue limit. While an increase for local publishers alone lets the listener progress, remote
    * publishers stay paused, because they would use up the new capacity. If this queue does not pause local publishers,
    * they are waiting for another member, whose listener may in turn be waiting for this queue.
+   *
+   * @param max The highest limits at which the queue can hold what local publishers, or all of them, would send.
    */
   raise(
     { ownPublishes }: Blockers,
     { sizeBytes, finishedCalls }: QueueState,
     pausesLocal: boolean,
+    max: { readonly localBytes: number; readonly allBytes: number },
     nowMs: number,
   ): void {
     const progress = finishedCalls - (this.#lastRaise?.finishedCalls ?? finishedCalls)
     const isLocal =
-      pausesLocal && ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised)
+      sizeBytes > max.allBytes ||
+      (pausesLocal && ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised))
     // One finished call counts as progress only with several blocked publishers, because a merely slow listener also
     // finishes one.
     if (progress > (ownPublishes > 1 ? 0 : 1)) this.#stepBytes = Math.min(STEP_FACTOR * this.#stepBytes, MAX_STEP_BYTES)
-    this.localBytes = Math.max(this.localBytes, sizeBytes + this.#stepBytes)
-    if (!isLocal) this.remoteBytes = this.localBytes
+    // A message that is checked after delivery must fit into the step, or the listener could not show progress.
+    const stepBytes = this.#stepBytes + (this.#largestBytes > UNCHECKED_BYTES ? this.#largestBytes : 0)
+    this.localBytes = Math.min(
+      Math.max(this.localBytes, sizeBytes + stepBytes),
+      isLocal ? max.localBytes : max.allBytes,
+    )
+    this.remoteBytes = isLocal ? Math.min(this.remoteBytes, this.localBytes) : this.localBytes
     this.#delayMs *= DELAY_FACTOR
     this.#lastRaise = { atMs: nowMs, finishedCalls }
     this.#olderBytes = sizeBytes
@@ -109,7 +166,12 @@ export class PauseLimit {
 }
 
 export interface PausingQueue {
-  raiseLimitIfBlocked(nowMs: number): void
+  /**
+   * Returns the most that the increase is expected to add to the queue, in bytes.
+   *
+   * @param admittedBytes The sum of those bytes for the other queues, with which this one shares its memory.
+   */
+  raiseLimitIfBlocked(nowMs: number, admittedBytes: number): number
 }
 
 /** Checks all queues that pause their publishers, with one timer. */
@@ -139,7 +201,8 @@ export class PauseWatch {
       this.#disarm = undefined
       this.#arm()
       const nowMs = this.#system.now()
-      for (const queue of this.#queues) queue.raiseLimitIfBlocked(nowMs)
+      let admittedBytes = 0
+      for (const queue of this.#queues) admittedBytes += queue.raiseLimitIfBlocked(nowMs, admittedBytes)
     })
   }
 }

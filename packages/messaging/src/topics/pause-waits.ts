@@ -32,6 +32,8 @@ interface Waiter extends Deferred {
   readonly disarm: () => void
   /** The number of calls that share this wait. */
   calls: number
+  /** The bytes that those callers are expected to publish once they are released. */
+  expectedBytes: number
 }
 
 export class PauseWaits {
@@ -44,6 +46,8 @@ export class PauseWaits {
   readonly #remoteWaits = new Map<string, readonly Wait[]>()
   /** Members with a poll in flight. */
   readonly #polled = new Set<string>()
+  /** When a call outside any listener last stopped waiting, by topic. Two topics suffice to find one that differs. */
+  readonly #hiddenWaitEndsMs = new Map<string, number>()
   #pollDelayMs = SLOWEST_POLL_MS
   #disarmPoll: (() => void) | undefined
 
@@ -56,21 +60,23 @@ export class PauseWaits {
    * Resolves when no subscriber pauses the topic. The wait is bounded, since the update that resumes it may never
    * arrive.
    *
+   * @param expectedBytes The bytes that the caller is expected to publish before it waits again.
    * @param origin The topic whose listener is publishing.
    */
-  resumed(topic: string, origin: string = NO_LISTENER): Promise<void> | undefined {
+  resumed(topic: string, expectedBytes: number, origin: string = NO_LISTENER): Promise<void> | undefined {
     if (this.#cycles.get(origin)?.has(topic)) return undefined
     const waiters = this.#waiters.get(topic) ?? new Map<string, Waiter>()
     let waiter = waiters.get(origin)
     if (waiter) {
       waiter.calls++
+      waiter.expectedBytes += expectedBytes
       return waiter.promise
     }
     const disarm = this.#host.system.arm(CONSUMER_STALL_MS, () => {
       this.#release(topic, origin)
       this.#pauses.expired(topic)
     })
-    waiter = { ...deferred(), disarm, calls: 1 }
+    waiter = { ...deferred(), disarm, calls: 1, expectedBytes }
     this.#waiters.set(topic, waiters.set(origin, waiter))
     this.#pollWithin(origin === NO_LISTENER ? SLOWEST_POLL_MS : FASTEST_POLL_MS)
     return waiter.promise
@@ -99,6 +105,20 @@ export class PauseWaits {
     let ownPublishes = 0
     for (const { calls } of this.#waiters.get(topic)?.values() ?? []) ownPublishes += calls
     return this.#waiters.size > 0 ? { ownPublishes } : undefined
+  }
+
+  /** Returns the bytes that the waiting calls are expected to publish to a topic once it is resumed. */
+  expectedBytes(topic: string): number {
+    let bytes = 0
+    for (const { expectedBytes } of this.#waiters.get(topic)?.values() ?? []) bytes += expectedBytes
+    return bytes
+  }
+
+  /** Whether a call outside any listener has waited since `sinceMs`, for any topic but the given one. */
+  hasHiddenWait(exceptTopic: string, sinceMs: number): boolean {
+    for (const [topic, endMs] of this.#hiddenWaitEndsMs) if (topic !== exceptTopic && endMs > sinceMs) return true
+    for (const [topic, waiters] of this.#waiters) if (topic !== exceptTopic && waiters.has(NO_LISTENER)) return true
+    return false
   }
 
   close(): void {
@@ -146,7 +166,15 @@ export class PauseWaits {
     for (const origin of Array.from(this.#waiters.get(topic)!.keys())) this.#release(topic, origin)
   }
 
+  #hiddenWaitEnded(topic: string): void {
+    const ends = this.#hiddenWaitEndsMs
+    ends.delete(topic)
+    ends.set(topic, this.#host.system.now())
+    if (ends.size > 2) ends.delete(ends.keys().next().value!)
+  }
+
   #release(topic: string, origin: string): void {
+    if (origin === NO_LISTENER) this.#hiddenWaitEnded(topic)
     const waiters = this.#waiters.get(topic)!
     const { disarm, resolve } = waiters.get(origin)!
     disarm()

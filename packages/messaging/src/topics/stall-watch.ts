@@ -6,10 +6,33 @@ import type { MessagingSystem } from '../system.ts'
 const CHECK_INTERVAL_MS = 250
 
 export interface Watched {
-  /** When the unfinished call of the listener or schema began. */
-  readonly runningSinceMs: number | undefined
-  readonly isStalled: boolean
+  /** Returns the time until the listener counts as stuck, or `Infinity` if it is idle or already counts as stuck. */
+  msUntilStall(nowMs: number): number
   stall(): void
+}
+
+/** Measures how long a listener call has waited in `publish`. Concurrent waits count once. */
+export class WaitClock {
+  #waits = 0
+  #sinceMs = 0
+  #earlierMs = 0
+
+  began(nowMs: number): void {
+    if (this.#waits++ === 0) this.#sinceMs = nowMs
+  }
+
+  ended(nowMs: number): void {
+    if (--this.#waits === 0) this.#earlierMs += nowMs - this.#sinceMs
+  }
+
+  reset(nowMs: number): void {
+    this.#earlierMs = 0
+    this.#sinceMs = nowMs
+  }
+
+  totalMs(nowMs: number): number {
+    return this.#earlierMs + (this.#waits > 0 ? nowMs - this.#sinceMs : 0)
+  }
 }
 
 export class StallWatch {
@@ -35,8 +58,7 @@ export class StallWatch {
     const stalled: Watched[] = []
     let nextMs = Number.POSITIVE_INFINITY
     for (const each of this.#busy) {
-      if (each.runningSinceMs === undefined || each.isStalled) continue
-      const remainingMs = each.runningSinceMs + CONSUMER_STALL_MS - nowMs
+      const remainingMs = each.msUntilStall(nowMs)
       if (remainingMs > 0) nextMs = Math.min(nextMs, remainingMs)
       else stalled.push(each)
     }

@@ -11,14 +11,21 @@ import {
   type Validation,
   validate,
 } from '@hearsay/runtime/internal'
+import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { registeredSdk } from '../telemetry/opentelemetry.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
-import type { ListenerContexts } from './listener-contexts.ts'
-import { type Blockers, PauseLimit, type PauseWatch, type PausingQueue, TOPIC_PAUSE_BYTES } from './pause-limits.ts'
+import type { ListenerContexts, Origin } from './listener-contexts.ts'
+import {
+  type LocalPublishers,
+  PauseLimit,
+  type PauseWatch,
+  type PausingQueue,
+  TOPIC_PAUSE_BYTES,
+} from './pause-limits.ts'
 import type { BorrowedMessage, Decodable, KeptMessage } from './received-message.ts'
-import type { StallWatch, Watched } from './stall-watch.ts'
+import { type StallWatch, WaitClock, type Watched } from './stall-watch.ts'
 import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
@@ -60,6 +67,7 @@ export interface SubscriberHost {
   readonly slice: TimeSlice
   readonly stalls: StallWatch
   readonly pauses: PauseWatch
+  readonly publishers: LocalPublishers
   /** Subscriptions with a running listener or queued messages. */
   readonly busy: Set<Subscriber>
   runningCalls: number
@@ -68,7 +76,6 @@ export interface SubscriberHost {
   drainByMs: number | undefined
   /** Whether a backlog was discarded because of {@link drainByMs}. */
   hasDiscarded: boolean
-  blockersOf(topic: string): Blockers | undefined
   countGap(topic: string): void
   pauseChanged(topic: string, publishers: Publishers, isPausing: boolean): void
 }
@@ -92,7 +99,7 @@ class Backlog {
   limit: PauseLimit | undefined
 }
 
-export class Subscriber implements Watched, PausingQueue {
+export class Subscriber implements Watched, PausingQueue, Origin {
   readonly topic: string
   /** Whether the listener has finished no call for a long time. Publishers do not wait for a stalled listener. */
   isStalled = false
@@ -101,6 +108,7 @@ export class Subscriber implements Watched, PausingQueue {
   readonly #schema: StandardSchema | undefined
   readonly #onGap: SubscribeOptions['onGap']
   #backlog: Backlog | undefined
+  #waitClock: WaitClock | undefined
   #pausesLocal = false
   /** Whether remote publishers are paused. Always true if {@link #pausesLocal} is. */
   #pausesRemote = false
@@ -146,6 +154,25 @@ export class Subscriber implements Watched, PausingQueue {
     backlog.endsWithGap = true
   }
 
+  waitsFor(resumed: Promise<void>): void {
+    const { system } = this.#host
+    this.#waitClock ??= new WaitClock()
+    this.#waitClock.began(system.now())
+    void resumed.then(() => this.#waitClock!.ended(system.now()))
+  }
+
+  /**
+   * A listener that is waiting in `publish` is not stuck, so that time does not count. A wait outside any listener's
+   * context may or may not be this listener's, so it extends the timeout once, by the longest time that it can last.
+   */
+  msUntilStall(nowMs: number): number {
+    const sinceMs = this.runningSinceMs
+    if (sinceMs === undefined || this.isStalled) return Number.POSITIVE_INFINITY
+    const remainingMs = sinceMs + (this.#waitClock?.totalMs(nowMs) ?? 0) + CONSUMER_STALL_MS - nowMs
+    const isExtended = remainingMs <= 0 && this.#host.publishers.hasHiddenWait(this.topic, sinceMs)
+    return isExtended ? remainingMs + CONSUMER_STALL_MS : remainingMs
+  }
+
   stall(): void {
     this.isStalled = true
     this.resumePublishers()
@@ -156,24 +183,42 @@ export class Subscriber implements Watched, PausingQueue {
     this.#setPausing(false, false)
   }
 
-  raiseLimitIfBlocked(nowMs: number): void {
+  raiseLimitIfBlocked(nowMs: number, admittedBytes: number): number {
     const backlog = this.#backlog!
     const { limit, runningSinceMs } = backlog
-    if (runningSinceMs === undefined || !limit?.isDue(runningSinceMs, nowMs)) return
-    const blockers = this.#host.blockersOf(this.topic)
-    if (blockers === undefined || limit.isFutile(blockers, backlog)) return
-    limit.raise(blockers, backlog, this.#pausesLocal, nowMs)
-    this.#setPausing(false, limit.remoteBytes < limit.localBytes)
+    if (runningSinceMs === undefined || !limit?.isDue(runningSinceMs, nowMs)) return 0
+    const blockers = this.#host.publishers.blockersOf(this.topic)
+    if (blockers === undefined || limit.isFutile(blockers, backlog)) return 0
+    const localBytes = this.#host.publishers.expectedBytes(this.topic)
+    const allBytes = localBytes + limit.expectedRemoteBytes
+    const max = {
+      localBytes: this.#maxLimit(limit, localBytes, admittedBytes),
+      allBytes: this.#maxLimit(limit, allBytes, admittedBytes),
+    }
+    const admitsAll = backlog.sizeBytes <= max.allBytes
+    const admitsLocal = this.#pausesLocal && localBytes > 0 && backlog.sizeBytes <= max.localBytes
+    if (!admitsAll && !admitsLocal) return 0
+    limit.raise(blockers, backlog, this.#pausesLocal, max, nowMs)
+    this.#setPausing(false, !admitsAll || limit.remoteBytes < limit.localBytes)
+    return limit.localBytes - backlog.sizeBytes + limit.reserveBytes + (this.#pausesRemote ? localBytes : allBytes)
   }
 
   end(): void {
     this.#isEnded = true
+    this.#host.contexts.delete(this)
     this.#becomeIdle()
+  }
+
+  /** Returns the highest limit at which the queue can hold `bytes` more, while other queues receive `otherBytes`. */
+  #maxLimit({ reserveBytes }: PauseLimit, bytes: number, otherBytes = 0): number {
+    return capacityAt(this.#host.queuedBytes + bytes + otherBytes) - bytes - reserveBytes
   }
 
   #enqueue(backlog: Backlog, message: KeptMessage): void {
     const host = this.#host
-    const limitBytes = Math.min(MAX_SUBSCRIPTION_QUEUE_BYTES, MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES - host.queuedBytes)
+    const limitBytes = capacityAt(host.queuedBytes)
+    const isOwn = message.context.from === host.name
+    const wasPausing = this.#pausesRemote
     if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > limitBytes) {
       host.counters.drop('subscription-full')
       this.gap(message.context.from)
@@ -181,10 +226,11 @@ export class Subscriber implements Watched, PausingQueue {
       backlog.entries.push(message)
       backlog.endsWithGap = false
       backlog.sizeBytes += SLOT_BYTES + message.sizeBytes
-      if (message.context.from === host.name) backlog.ownBytes += message.sizeBytes
+      if (isOwn) backlog.ownBytes += message.sizeBytes
       host.queuedBytes += SLOT_BYTES + (message.holders++ === 0 ? message.sizeBytes : 0)
     }
     if (backlog.sizeBytes > Math.min(TOPIC_PAUSE_BYTES, limitBytes / 4)) this.#pauseIfFull(backlog, limitBytes)
+    if (this.#pausesRemote) backlog.limit?.overshot(message.sizeBytes, !isOwn, !wasPausing, host.system.now())
   }
 
   #pauseIfFull(backlog: Backlog, capacityBytes: number): void {
@@ -201,10 +247,16 @@ export class Subscriber implements Watched, PausingQueue {
   #resumeIfDrained(backlog: Backlog, limit: PauseLimit, consumedBytes: number): void {
     const hasExpired = limit.consume(consumedBytes)
     const neededBytes = backlog.sizeBytes + RESUME_MARGIN_BYTES
-    if (neededBytes <= TOPIC_PAUSE_BYTES) backlog.limit = undefined
+    const isDrained = neededBytes <= TOPIC_PAUSE_BYTES
+    if (isDrained) backlog.limit = undefined
     // Local publishers resume together with remote ones, or they would refill the queue before those get a turn.
-    if (neededBytes <= limit.remoteBytes) this.resumePublishers()
+    if (isDrained || (neededBytes <= limit.remoteBytes && this.#canHoldAll(backlog, limit))) this.resumePublishers()
     else if (hasExpired) this.#setPausing(this.#pausesRemote, this.#pausesRemote)
+  }
+
+  #canHoldAll({ sizeBytes }: Backlog, limit: PauseLimit): boolean {
+    const bytes = this.#host.publishers.expectedBytes(this.topic) + limit.expectedRemoteBytes
+    return sizeBytes <= this.#maxLimit(limit, bytes)
   }
 
   #dequeue(backlog: Backlog): Entry {
@@ -221,11 +273,11 @@ export class Subscriber implements Watched, PausingQueue {
    */
   #deliver(message: Decodable): Running {
     const { context } = message
+    this.#waitClock?.reset(this.#host.system.now())
     let body: unknown
     try {
       body = message.decode()
-      if (this.#schema)
-        return this.#validated(this.#host.contexts.of(this.topic)(validate, this.#schema, body), context)
+      if (this.#schema) return this.#validated(this.#host.contexts.of(this)(validate, this.#schema, body), context)
     } catch (error) {
       return this.#reject(context, messageOf(error))
     }
@@ -250,7 +302,7 @@ export class Subscriber implements Watched, PausingQueue {
     this.#host.counters.topicMessagesDelivered++
     try {
       const sdk = registeredSdk()
-      const inContext = this.#host.contexts.of(this.topic)
+      const inContext = this.#host.contexts.of(this)
       const result = inContext(sdk ? traced(sdk, this.#listener) : this.#listener, body, context)
       return isThenable(result) ? Promise.resolve(result) : undefined
     } catch (error) {
@@ -366,6 +418,10 @@ export class Subscriber implements Watched, PausingQueue {
     host.pauseChanged(this.topic, 'remote', pausesRemote)
   }
 }
+
+/** Returns the capacity of one queue while all queues together hold `queuedBytes`. */
+const capacityAt = (queuedBytes: number): number =>
+  Math.min(MAX_SUBSCRIPTION_QUEUE_BYTES, MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES - queuedBytes)
 
 /**
  * Wraps a listener in a span. Inlined in its caller, the closure would be allocated for each message even without

@@ -6,7 +6,7 @@ import type { SubscribeOptions, TopicContext, TopicListener } from './definition
 import type { TopicsHost } from './host.ts'
 import { InterestFeeds } from './interest-feeds.ts'
 import { ListenerContexts } from './listener-contexts.ts'
-import { type Blockers, PauseWatch } from './pause-limits.ts'
+import { type LocalPublishers, PauseWatch } from './pause-limits.ts'
 import { BorrowedMessage } from './received-message.ts'
 import { StallWatch } from './stall-watch.ts'
 import { type Publishers, Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
@@ -43,12 +43,7 @@ export class Subscriptions {
    * @param onChange Called when this member's subscription state for a topic changes, or local publishers are paused or
    * resumed.
    */
-  constructor(
-    host: TopicsHost,
-    reports: TopicReports,
-    onChange: (topic: string) => void,
-    blockersOf: (topic: string) => Blockers | undefined,
-  ) {
+  constructor(host: TopicsHost, reports: TopicReports, onChange: (topic: string) => void, publishers: LocalPublishers) {
     const { system, counters } = host
     this.#host = host
     this.#onChange = onChange
@@ -61,7 +56,7 @@ export class Subscriptions {
       slice: new TimeSlice(system),
       stalls: new StallWatch(system, busy),
       pauses: new PauseWatch(system),
-      blockersOf,
+      publishers,
       countGap: (name) => {
         counters.topicGaps++
         const topic = this.#topics.get(name)
