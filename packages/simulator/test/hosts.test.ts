@@ -59,6 +59,31 @@ describe('a process on a host', () => {
     expect(server.state).toBe('running')
   })
 
+  it('reads 32 datagrams in each turn of a busy event loop, while streams and timers are not held up', async () => {
+    const { world, host, server, client, serverLog, dial } = await pair()
+    const { system } = server.options
+    const stream = await dial()
+    const turns: string[][] = []
+    const work = (): void => {
+      server.pause(1000)
+      system.arm(10, () => serverLog.push('timer'))
+      system.afterIo(() => turns.push(serverLog.splice(0)) < 3 && work())
+    }
+    work()
+    const packets = Array.from({ length: 100 }, (_, index) => `packet ${index}`)
+    for (const index of packets.keys()) client.options.transport.send(host.address, Uint8Array.of(index), 'gossip')
+    await world.advance(100)
+    stream.write(Uint8Array.of(1))
+    await world.advance(3000)
+    expect([...turns, serverLog]).toEqual([
+      ['timer', ...packets.slice(0, 32), 'data 1'],
+      ['timer', ...packets.slice(32, 64)],
+      ['timer', ...packets.slice(64, 96)],
+      packets.slice(96),
+    ])
+    expect(server.state).toBe('running')
+  })
+
   it('does nothing after a crash, and frees its address', async () => {
     const { world, host, server, serverLog, clientLog, dial } = await pair()
     const { system, transport } = server.options

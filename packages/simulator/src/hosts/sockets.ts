@@ -39,7 +39,7 @@ export class ProcessTransport implements Transport {
     const loop = this.#loop
     return loop.relay(
       this.#inner.listen({
-        onPacket: (from, bytes) => loop.deliver(() => handler.onPacket(from, bytes)),
+        onPacket: (from, bytes) => loop.deliverDatagram(() => handler.onPacket(from, bytes)),
         onDrop: (reason, peer, detail) => loop.deliver(() => handler.onDrop(reason, peer, detail)),
         onStream: (inner) => {
           // The operating system accepts connections for a paused process, too.
