@@ -173,9 +173,9 @@ describe('a search for a relay', () => {
 })
 
 describe('a member that is asked in a search', () => {
-  function relay(members = hosts) {
+  function relay() {
     const bench = new Bench()
-    for (const host of members) bench.known(host, 'alive', 1)
+    for (const host of [2, 3]) bench.known(host, 'alive', 1)
     /** Returns the ping that the request causes, if any. */
     const ask = (from = 2, to = 3, changes: Partial<IndirectPing> = {}) => {
       const source = { sourceAddress: ip(from), sourcePort: 7946, sourceNode: `n${from}` }
@@ -189,12 +189,6 @@ describe('a member that is asked in a search', () => {
   it('pings a target that has answered it again', () => {
     const { bench, ask, first } = relay()
     bench.hear(endpoint(3), { type: 'ack', seqNo: first.seqNo, payload: null })
-    bench.runTo(1000)
-    expect(ask()).toBeDefined()
-  })
-
-  it('pings a target that has not answered again if the cluster is small', () => {
-    const { bench, ask } = relay([2, 3])
     bench.runTo(1000)
     expect(ask()).toBeDefined()
   })
@@ -266,7 +260,7 @@ describe('the relay routes', () => {
     ['stop searching after two targets answered late', 33, 2, 14_999, 0],
     ['keep searching after one target answered late twice', 33, 1, 0, 31],
     ['keep searching if the late answers are 15 s apart', 33, 2, 15_000, 31],
-    ['keep searching in a small cluster', 32, 2, 0, 30],
+    ['stop searching in a small cluster too', 5, 2, 0, 0],
   ])('%s', (_, size, second, atMs, asked) => {
     const { routes, search } = routesOf(size)
     search(1)
