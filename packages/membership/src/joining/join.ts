@@ -7,7 +7,7 @@ import { JOIN_CONCURRENCY } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
 import type { PreviousAddress } from '../status/previous-address.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
-import { isOfSameWave } from '../sync/same-wave.ts'
+import { isOfSameWave } from './same-wave.ts'
 
 /**
  * Contacts each address once, a few at a time, and settles the request when all are done. `approve` decides
