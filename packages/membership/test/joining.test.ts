@@ -58,6 +58,7 @@ describe('a join over many addresses', () => {
     const known = {
       maySkip: () => true,
       introduce: (address: string) => void introduced.push(address),
+      ping: async () => {},
       startedAtMs: (address: string) => startsMs[addresses.indexOf(address)],
     }
     await joinSeeds([seed], { ...host, known }, undefined)

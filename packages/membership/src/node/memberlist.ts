@@ -705,12 +705,12 @@ export class Memberlist {
       contact: (address: string) => this.#contact(address, signal, purpose),
       isTransferringState: (address: string) => this.#network.streams.isTransferringState(address),
       silent: areEnough && { timers: this.#settings.system, isDialling, areEnough },
-      known: isStartup && areEnough ? this.#knownMembers(areEnough) : undefined,
+      known: isStartup && areEnough ? this.#knownMembers(areEnough, signal) : undefined,
     }
     return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
   }
 
-  #knownMembers(areEnough: SilentAddresses['areEnough']): KnownMembers {
+  #knownMembers(areEnough: SilentAddresses['areEnough'], signal: AbortSignal | undefined): KnownMembers {
     const memberAt = (address: string): Member | undefined => {
       const name = this.#livePeerAt(address)
       return name === undefined ? undefined : this.member(name)
@@ -722,6 +722,7 @@ export class Memberlist {
         areEnough(outcomes) &&
         !this.#listeners.delegates.needsState(),
       introduce: (to) => this.#input({ kind: 'introduce', to }),
+      ping: (address) => this.ping(memberAt(address)?.name ?? '', { signal }),
       startedAtMs: (address) => startedAtMs(memberAt(address)?.incarnation ?? 0),
     }
   }

@@ -67,6 +67,8 @@ export interface KnownMembers {
   maySkip(address: string, outcomes: readonly SeedOutcome[]): boolean
   /** Sends the local member's alive message to an address. */
   introduce(address: string): void
+  /** Pings the member at an address with a packet. Rejects unless it answers. */
+  ping(address: string): Promise<unknown>
   /** When the member at an address started. Go members do not reveal that. */
   startedAtMs(address: string): number | undefined
 }
@@ -121,7 +123,7 @@ export async function joinSeeds(
   }
   do await Promise.all([...found.values()].map(trySeed))
   while (contacts.nextBatch() && !signal?.aborted)
-  if (contacts.skipped.size > 0) await contacts.reachOldest()
+  if (contacts.skipped.size > 0) await contacts.reachSkipped()
   failAllIfNameInUse(contacts)
   const results = seeds.map((seed) => resultOf(found.get(seed)!, contacts))
   const joinedCount = results.filter((result) => result.ok).length
@@ -229,12 +231,23 @@ class Contacts {
     return isCut
   }
 
+  /** Contacts the skipped members that are still needed: the oldest, or all if packets do not reach them. */
+  async reachSkipped(): Promise<void> {
+    const sample = [...this.skipped].slice(0, JOIN_CONCURRENCY)
+    const isAnswered = Promise.any(sample.map((address) => this.#host.known?.ping(address))).then(
+      () => true,
+      () => false,
+    )
+    await this.#reachOldest()
+    if (!(await isAnswered) && !this.#signal?.aborted) await this.#contactSkipped([...this.skipped])
+  }
+
   /**
    * Contacts the oldest of the skipped members, and one of unknown age unless such a member was reached. The others
    * may all be starting too, and list the cluster without having its state yet. The exchange also gives the alive
    * messages time to arrive before the application starts.
    */
-  async reachOldest(): Promise<void> {
+  async #reachOldest(): Promise<void> {
     const startOf = (address: string): number => this.#host.known?.startedAtMs(address) ?? UNKNOWN_START
     // The batches grow and share the join's grace period, so that an unreachable zone costs only one timeout.
     for (let count = 1; !this.#signal?.aborted; count *= JOIN_CONCURRENCY) {
@@ -244,9 +257,13 @@ class Contacts {
       const unknown = [...this.skipped].filter((each) => startOf(each) === UNKNOWN_START)
       const next = [...older.slice(0, count), ...unknown.slice(0, reached.includes(UNKNOWN_START) ? 0 : count)]
       if (next.length === 0) return
-      for (const address of next) this.skipped.delete(address)
-      await Promise.all(next.map((address) => this.#contact(address, false, this.#startedAtMs)))
+      await this.#contactSkipped(next)
     }
+  }
+
+  async #contactSkipped(addresses: readonly string[]): Promise<void> {
+    for (const address of addresses) this.skipped.delete(address)
+    await Promise.all(addresses.map((address) => this.#contact(address, false, this.#startedAtMs)))
   }
 
   /** Skips the address of a known member once another one has accepted the local member. Returns whether it did. */

@@ -100,6 +100,36 @@ it.each([4, 10])('a start that connects two halves of %i spreads the data of bot
   expect(members.map(({ node }) => node.members().length)).toEqual(members.map(() => 2 * count + 1))
 })
 
+it.each([
+  ['one seed in each', (a: Member[], b: Member[]) => [a[0]!, b[0]!]],
+  ['all as seeds', (a: Member[], b: Member[]) => [...a, ...b]],
+])('a start that connects two new groups gossips their rings, with %s', async (_, seedsOf) => {
+  const cluster = new Cluster()
+  const [a, b] = [await group(cluster, 'a', 8), await group(cluster, 'b', 8)]
+  const rings = [...a, ...b].map(({ node }) => node.ring('work'))
+  await cluster.finish(Promise.all(rings.map((ring) => ring.join())))
+  await cluster.wait(5000)
+  await cluster.start('new', undefined, { join: addressesOf(seedsOf(a, b)) })
+  // Ten rounds of gossip. Anti-entropy alone takes 3 s or more.
+  await cluster.wait(2000)
+  expect(rings.map((ring) => ring.instances().length)).toEqual(rings.map(() => 16))
+})
+
+it.each(['either side', 'the joiner'])(
+  'all 16 seeds list a member once it has started, if no packets pass from %s',
+  async (blocked) => {
+    const cluster = new Cluster()
+    const members = await group(cluster, 'a', 16)
+    const { address } = cluster.hosts.named('new')
+    for (const other of addressesOf(members)) {
+      cluster.network.link(address, other, { loss: 1 })
+      if (blocked === 'either side') cluster.network.link(other, address, { loss: 1 })
+    }
+    await cluster.start('new', undefined, dnsSeed(cluster, members))
+    expect(members.filter(({ node }) => node.member('new'))).toHaveLength(16)
+  },
+)
+
 // Without forwarding of the catch-up, seed 10 waits for anti-entropy.
 it.each([10, 1, ...nightlyOnly(2, 3)])(
   'neighbours that start together get a concurrent write, seed %i',
