@@ -39,7 +39,12 @@ export class ProcessTransport implements Transport {
     const loop = this.#loop
     return loop.relay(
       this.#inner.listen({
-        onPacket: (from, bytes) => loop.deliverDatagram(() => handler.onPacket(from, bytes)),
+        onPacket: (from, bytes) => {
+          const run = (): void => handler.onPacket(from, bytes)
+          // With `carriedPackets`, this stands in for the `tcp` transport, whose packets are not datagrams.
+          if ('carriedPackets' in this) loop.deliver(run)
+          else loop.deliverDatagram(run)
+        },
         onDrop: (reason, peer, detail) => loop.deliver(() => handler.onDrop(reason, peer, detail)),
         onStream: (inner) => {
           // The operating system accepts connections for a paused process, too.
