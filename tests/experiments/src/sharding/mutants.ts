@@ -48,6 +48,6 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'end-wait',
     change: drop,
     invariants: ['no-exception'],
-    seed: 2,
+    seed: 4,
   },
 ]
