@@ -1,7 +1,7 @@
 // Tests a `Memberlist` under faults: slow DNS, early shutdown, unresponsive peers and API misuse. Runs complete members
 // on virtual time.
 import type { TransportStream } from '@hearsay/transport'
-import { defaultVersions, encodePacket, Part } from '@hearsay/wire'
+import { defaultVersions, encodePacket, encodeStreamMessage, labelHeader, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { MemberlistOptions } from '../src/io/options.ts'
 import { Memberlist } from '../src/node/memberlist.ts'
@@ -177,7 +177,8 @@ describe('inbound traffic monitoring', () => {
       await stranger.listen({ onPacket() {}, onStream() {}, onDrop() {} })
       const stream = await world.finish(stranger.dial(a.address, { timeoutMs: 100 }))
       stream.receive(ignore)
-      stream.write(Uint8Array.of(0xf4, 1, 0x61, 0))
+      stream.write(labelHeader('a'))
+      stream.write(encodeStreamMessage({ type: 'ping', seqNo: 1, node: 'a' }))
       stream.end()
       await world.pass(5)
     }
