@@ -233,13 +233,16 @@ class Contacts {
 
   /** Contacts the skipped members that are still needed: the oldest, or all if packets do not reach them. */
   async reachSkipped(): Promise<void> {
-    const sample = [...this.skipped].slice(0, JOIN_CONCURRENCY)
+    // The skipped members may have crashed, and a reached address may be a load balancer's, so both kinds are pinged.
+    const reached = [...this.outcomes.values()].flatMap(({ ok, address }) => (ok ? address : []))
+    const sample = [reached, [...this.skipped]].flatMap((addresses) => addresses.slice(0, JOIN_CONCURRENCY / 2))
     const isAnswered = Promise.any(sample.map((address) => this.#host.known?.ping(address))).then(
       () => true,
       () => false,
     )
     await this.#reachOldest()
-    if (!(await isAnswered) && !this.#signal?.aborted) await this.#contactSkipped([...this.skipped])
+    if (this.skipped.size === 0 || (await isAnswered) || this.#signal?.aborted) return
+    await this.#contactSkipped([...this.skipped])
   }
 
   /**

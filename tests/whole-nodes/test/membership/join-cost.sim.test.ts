@@ -130,6 +130,16 @@ it.each(['either side', 'the joiner'])(
   },
 )
 
+it.each([9, 12])('a start does not wait for pings of crashed seeds, if 8 of %i seeds run', async (count) => {
+  const cluster = new Cluster()
+  const members = await group(cluster, 'a', count)
+  for (const { node } of members.slice(8)) cluster.crash(node.name)
+  const startMs = cluster.world.now
+  await cluster.start('new', undefined, { join: addressesOf(members) })
+  // The timeout of a ping.
+  expect(cluster.world.now - startMs).toBeLessThan(500)
+})
+
 // Without forwarding of the catch-up, seed 10 waits for anti-entropy.
 it.each([10, 1, ...nightlyOnly(2, 3)])(
   'neighbours that start together get a concurrent write, seed %i',
