@@ -54,7 +54,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects traffic from peers: {{ $labels.reason }}"
           description: >-
-            A peer has a different cluster label, encryption key or protocol version, a TLS certificate is missing or was rejected,
+            A peer has a different cluster label, encryption key or protocol version, does not use TLS, a TLS certificate was rejected,
             or the sender's address is not allowed.
             hearsay_drops_by_peer_total or the debug log names the host.
 

@@ -95,6 +95,15 @@ describe('a misconfigured member', () => {
     await soon(() => expect(blames()).toEqual(blamed))
   })
 
+  it.each<[string, NodeOptions, NodeOptions['tls']]>([
+    ['another CA', setups.TLS, { ...tls, ca: foreign.cert }],
+    ['another server name', setups.TLS, { ...tls, serverName: 'other' }],
+  ])('with %s reports that itself, since its seed cannot tell it from a health check', async (_, ours, tls) => {
+    const seed = await watched(ours)
+    const { blames } = await watched({ ...tcp, tls, join: [seed.node.address] })
+    await soon(() => expect(blames()).toEqual(['HEARSAY_SEED_UNREACHABLE', 'transport-tls-failed']))
+  })
+
   it.each(Object.entries({ label: setups['a label'], key: setups['a key'] }))(
     'with another transport is not blamed for its %s',
     async (_, options) => {

@@ -321,7 +321,9 @@ describe('a CA file that holds only an intermediate', async () => {
       const untrusted = 'is signed by a CA that is not in the given ca'
       expect((await failure(dial(a, b.bound))).message).toBe(`the certificate of ${b.bound} ${untrusted}.`)
       b.transport.send(a.bound, Uint8Array.of(1), 'gossip')
-      await until(() => expect(a.seen.drops).toMatchObject([{ detail: `its client certificate ${untrusted}` }]))
+      await until(() =>
+        expect(a.seen.drops).toMatchObject([{ peer: b.bound }, { detail: `its client certificate ${untrusted}` }]),
+      )
       expect(a.seen.packets).toEqual([])
     },
   )

@@ -20,7 +20,7 @@ import {
 import { encodePacketFrame, PacketReader, type PacketReaderEvents, streamConnection } from './dskit-packets.ts'
 import { type BindOptions, bindChecks, SocketTransport } from './socket-transport.ts'
 import { dialTcp, SocketStream } from './tcp.ts'
-import { acceptTls, afterDialError, TlsIdentity } from './tls.ts'
+import { acceptTls, afterDialError, isCertificateRejected, TlsIdentity } from './tls.ts'
 import type { TlsOptions } from './tls-options.ts'
 import { type WaitingPacket, WriterPool } from './writer-pool.ts'
 
@@ -184,7 +184,14 @@ class DskitTcpTransport extends SocketTransport {
       if (!isDialable(to)) throw invalidAddress(to)
       this.metrics.outgoing_streams_total++
     }
-    return super.dial(to, options)
+    try {
+      return await super.dial(to, options)
+    } catch (error) {
+      // The peer sees only a hang-up, which it cannot tell from a health check.
+      if (this.tls && error instanceof TransportError && isCertificateRejected(error.cause, this.tls))
+        this.counters.dropped('tls-failed', to, error.message)
+      throw error
+    }
   }
 
   stats(): TransportStats {

@@ -177,8 +177,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
  */
 function showsMember(start: Buffer, code: string, identity: TlsIdentity): boolean {
   if (isPlaintextMember(start)) return true
-  const isAboutCertificate = certificateFault(code, '', identity) !== undefined || /_ALERT_.*(CERT|_CA$)/.test(code)
-  return isAboutCertificate && !namesApplicationProtocol(start)
+  return isAboutCertificate(code, identity) && !namesApplicationProtocol(start)
 }
 
 /** Maximum number of characters of a certificate's names that are quoted in an error message. */
@@ -286,6 +285,13 @@ export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity)
       : `the TLS handshake with ${to} failed: ${code}`)
   return new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
 }
+
+/** Returns whether a dial failed because either side rejected the other's certificate. */
+export const isCertificateRejected = (cause: unknown, identity: TlsIdentity): boolean =>
+  isAboutCertificate(systemCode(cause), identity)
+
+const isAboutCertificate = (code: string, identity: TlsIdentity): boolean =>
+  code === NAME_MISMATCH || certificateFault(code, '', identity) !== undefined || /_ALERT_.*(CERT|_CA$)/.test(code)
 
 /**
  * Explains an error on a dialled connection after the handshake. In TLS 1.3, the client finishes first, and learns only
