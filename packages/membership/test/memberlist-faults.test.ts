@@ -178,7 +178,9 @@ describe('inbound traffic monitoring', () => {
       const stream = await world.finish(stranger.dial(a.address, { timeoutMs: 100 }))
       stream.receive(ignore)
       stream.write(labelHeader('a'))
-      stream.write(encodeStreamMessage({ type: 'ping', seqNo: 1, node: 'a' }))
+      stream.write(
+        encodeStreamMessage({ type: 'ping', seqNo: 1, node: 'a', sourceAddress: null, sourcePort: 0, sourceNode: '' }),
+      )
       stream.end()
       await world.pass(5)
     }
