@@ -13,8 +13,8 @@ const CACHED_CONTEXTS = 4096
 /** The subscription whose listener calls `publish`. */
 export interface Origin {
   readonly topic: string
-  /** Called when such a call waits for a paused topic, until `resumed` resolves. */
-  waitsFor(resumed: Promise<void>): void
+  /** Called when such a call begins to wait for a paused topic. */
+  waitBegan(): void
 }
 
 /**

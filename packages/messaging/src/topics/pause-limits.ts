@@ -14,8 +14,6 @@ export const TOPIC_PAUSE_BYTES = 1024 * 1024
  * Without that check, each caller adds a second message to a full queue.
  */
 export const UNCHECKED_BYTES = 4 * 1024 * 1024
-/** Upper bound of the allowance for differences between one round of messages and the next. */
-const VARIATION_BYTES = 12 * 1024 * 1024
 /**
  * A long pause is divided into rounds, so that a single burst is soon forgotten. A caller that is still waiting sends
  * another message each time that its wait expires, so two rounds always include it.
@@ -41,8 +39,8 @@ export interface Blockers {
 /** The interface through which subscriptions query the local `publish` calls that are waiting. */
 export interface LocalPublishers {
   blockersOf(topic: string): Blockers | undefined
-  /** Returns the bytes that the waiting calls are expected to publish to a topic once it is resumed. */
-  expectedBytes(topic: string): number
+  /** Returns the bytes that the waiting calls are expected to publish next, to one topic or to all. */
+  expectedBytes(topic?: string): number
   /** Whether a call outside any listener has waited since `sinceMs`, for any topic but the given one. */
   hasHiddenWait(exceptTopic: string, sinceMs: number): boolean
 }
@@ -77,11 +75,6 @@ export class PauseLimit {
   /** The bytes that remote publishers are expected to send once they are resumed. */
   get expectedRemoteBytes(): number {
     return Math.max(this.#roundBytes, this.#previousRoundBytes)
-  }
-
-  /** The capacity to keep free, because publishers may send a few messages more than expected, or larger ones. */
-  get reserveBytes(): number {
-    return Math.max(this.#largestBytes, UNCHECKED_BYTES + Math.min(4 * this.#largestBytes, VARIATION_BYTES))
   }
 
   /** Accounts for a message that has paused remote publishers, or has arrived while they were paused. */

@@ -107,10 +107,11 @@ export class PauseWaits {
     return this.#waiters.size > 0 ? { ownPublishes } : undefined
   }
 
-  /** Returns the bytes that the waiting calls are expected to publish to a topic once it is resumed. */
-  expectedBytes(topic: string): number {
+  /** Returns the bytes that the waiting calls are expected to publish next, to one topic or to all. */
+  expectedBytes(topic?: string): number {
     let bytes = 0
-    for (const { expectedBytes } of this.#waiters.get(topic)?.values() ?? []) bytes += expectedBytes
+    for (const each of topic === undefined ? this.#waiters.keys() : [topic])
+      for (const { expectedBytes } of this.#waiters.get(each)?.values() ?? []) bytes += expectedBytes
     return bytes
   }
 

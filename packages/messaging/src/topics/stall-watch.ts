@@ -11,30 +11,6 @@ export interface Watched {
   stall(): void
 }
 
-/** Measures how long a listener call has waited in `publish`. Concurrent waits count once. */
-export class WaitClock {
-  #waits = 0
-  #sinceMs = 0
-  #earlierMs = 0
-
-  began(nowMs: number): void {
-    if (this.#waits++ === 0) this.#sinceMs = nowMs
-  }
-
-  ended(nowMs: number): void {
-    if (--this.#waits === 0) this.#earlierMs += nowMs - this.#sinceMs
-  }
-
-  reset(nowMs: number): void {
-    this.#earlierMs = 0
-    this.#sinceMs = nowMs
-  }
-
-  totalMs(nowMs: number): number {
-    return this.#earlierMs + (this.#waits > 0 ? nowMs - this.#sinceMs : 0)
-  }
-}
-
 export class StallWatch {
   readonly #system: MessagingSystem
   readonly #busy: ReadonlySet<Watched>

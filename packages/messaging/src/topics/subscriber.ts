@@ -25,7 +25,7 @@ import {
   TOPIC_PAUSE_BYTES,
 } from './pause-limits.ts'
 import type { BorrowedMessage, Decodable, KeptMessage } from './received-message.ts'
-import { type StallWatch, WaitClock, type Watched } from './stall-watch.ts'
+import type { StallWatch, Watched } from './stall-watch.ts'
 import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
@@ -39,6 +39,15 @@ export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
  * so that stuck listeners leave capacity for the others.
  */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
+/**
+ * Additional capacity of a queue whose limit has been increased. An increase resumes all waiting publishers at once,
+ * and each sends another message.
+ */
+export const MAX_QUEUE_OVERSHOOT_BYTES = 32 * 1024 * 1024
+/** The capacity that an increase leaves free, because publishers may send more than they are expected to. */
+const RESERVE_BYTES = MAX_QUEUE_OVERSHOOT_BYTES / 2
+/** The time after which a listener call counts as stuck, even if it keeps waiting in `publish`. */
+export const MAX_LISTENER_CALL_MS = 120_000
 /** Estimated memory of one queue slot. */
 const SLOT_BYTES = 16
 /** Hysteresis: publishers are resumed this far below the limit, which avoids sending an update for each message. */
@@ -108,7 +117,8 @@ export class Subscriber implements Watched, PausingQueue, Origin {
   readonly #schema: StandardSchema | undefined
   readonly #onGap: SubscribeOptions['onGap']
   #backlog: Backlog | undefined
-  #waitClock: WaitClock | undefined
+  /** When a `publish` in the listener's context last began to wait. */
+  #waitBeganMs = Number.NEGATIVE_INFINITY
   #pausesLocal = false
   /** Whether remote publishers are paused. Always true if {@link #pausesLocal} is. */
   #pausesRemote = false
@@ -154,23 +164,22 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     backlog.endsWithGap = true
   }
 
-  waitsFor(resumed: Promise<void>): void {
-    const { system } = this.#host
-    this.#waitClock ??= new WaitClock()
-    this.#waitClock.began(system.now())
-    void resumed.then(() => this.#waitClock!.ended(system.now()))
+  waitBegan(): void {
+    this.#waitBeganMs = this.#host.system.now()
   }
 
   /**
-   * A listener that is waiting in `publish` is not stuck, so that time does not count. A wait outside any listener's
-   * context may or may not be this listener's, so it extends the timeout once, by the longest time that it can last.
+   * A listener that is waiting in `publish` is not stuck, so its timeout starts again after the longest time that the
+   * wait can last. The total is bounded, because the context also covers calls that the listener does not await. A wait
+   * outside any listener's context may or may not be this listener's, so it extends the timeout once.
    */
   msUntilStall(nowMs: number): number {
     const sinceMs = this.runningSinceMs
     if (sinceMs === undefined || this.isStalled) return Number.POSITIVE_INFINITY
-    const remainingMs = sinceMs + (this.#waitClock?.totalMs(nowMs) ?? 0) + CONSUMER_STALL_MS - nowMs
-    const isExtended = remainingMs <= 0 && this.#host.publishers.hasHiddenWait(this.topic, sinceMs)
-    return isExtended ? remainingMs + CONSUMER_STALL_MS : remainingMs
+    let fromMs = sinceMs
+    if (this.#waitBeganMs >= sinceMs) fromMs = this.#waitBeganMs + CONSUMER_STALL_MS
+    else if (this.#host.publishers.hasHiddenWait(this.topic, sinceMs)) fromMs += CONSUMER_STALL_MS
+    return Math.min(fromMs + CONSUMER_STALL_MS, sinceMs + MAX_LISTENER_CALL_MS) - nowMs
   }
 
   stall(): void {
@@ -192,15 +201,15 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     const localBytes = this.#host.publishers.expectedBytes(this.topic)
     const allBytes = localBytes + limit.expectedRemoteBytes
     const max = {
-      localBytes: this.#maxLimit(limit, localBytes, admittedBytes),
-      allBytes: this.#maxLimit(limit, allBytes, admittedBytes),
+      localBytes: this.#maxLimit(localBytes, admittedBytes),
+      allBytes: this.#maxLimit(allBytes, admittedBytes),
     }
     const admitsAll = backlog.sizeBytes <= max.allBytes
     const admitsLocal = this.#pausesLocal && localBytes > 0 && backlog.sizeBytes <= max.localBytes
     if (!admitsAll && !admitsLocal) return 0
     limit.raise(blockers, backlog, this.#pausesLocal, max, nowMs)
     this.#setPausing(false, !admitsAll || limit.remoteBytes < limit.localBytes)
-    return limit.localBytes - backlog.sizeBytes + limit.reserveBytes + (this.#pausesRemote ? localBytes : allBytes)
+    return limit.localBytes - backlog.sizeBytes + RESERVE_BYTES + (this.#pausesRemote ? localBytes : allBytes)
   }
 
   end(): void {
@@ -210,8 +219,8 @@ export class Subscriber implements Watched, PausingQueue, Origin {
   }
 
   /** Returns the highest limit at which the queue can hold `bytes` more, while other queues receive `otherBytes`. */
-  #maxLimit({ reserveBytes }: PauseLimit, bytes: number, otherBytes = 0): number {
-    return capacityAt(this.#host.queuedBytes + bytes + otherBytes) - bytes - reserveBytes
+  #maxLimit(bytes: number, otherBytes = 0): number {
+    return capacityAt(this.#host.queuedBytes + bytes + otherBytes) + MAX_QUEUE_OVERSHOOT_BYTES - RESERVE_BYTES - bytes
   }
 
   #enqueue(backlog: Backlog, message: KeptMessage): void {
@@ -219,7 +228,8 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     const limitBytes = capacityAt(host.queuedBytes)
     const isOwn = message.context.from === host.name
     const wasPausing = this.#pausesRemote
-    if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > limitBytes) {
+    const overshootBytes = backlog.limit?.isRaised && !this.isStalled ? MAX_QUEUE_OVERSHOOT_BYTES : 0
+    if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > limitBytes + overshootBytes) {
       host.counters.drop('subscription-full')
       this.gap(message.context.from)
     } else {
@@ -254,9 +264,11 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     else if (hasExpired) this.#setPausing(this.#pausesRemote, this.#pausesRemote)
   }
 
-  #canHoldAll({ sizeBytes }: Backlog, limit: PauseLimit): boolean {
-    const bytes = this.#host.publishers.expectedBytes(this.topic) + limit.expectedRemoteBytes
-    return sizeBytes <= this.#maxLimit(limit, bytes)
+  /** Assumes that the other topics are resumed too, because their queues share the memory. */
+  #canHoldAll({ sizeBytes }: Backlog, { expectedRemoteBytes }: PauseLimit): boolean {
+    const { publishers } = this.#host
+    const localBytes = publishers.expectedBytes(this.topic)
+    return sizeBytes <= this.#maxLimit(localBytes + expectedRemoteBytes, publishers.expectedBytes() - localBytes)
   }
 
   #dequeue(backlog: Backlog): Entry {
@@ -273,7 +285,6 @@ export class Subscriber implements Watched, PausingQueue, Origin {
    */
   #deliver(message: Decodable): Running {
     const { context } = message
-    this.#waitClock?.reset(this.#host.system.now())
     let body: unknown
     try {
       body = message.decode()

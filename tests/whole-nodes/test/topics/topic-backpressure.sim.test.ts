@@ -47,15 +47,18 @@ describe('loops that await publish lose nothing to a listener on member a', () =
     expect([received, gaps(a)]).toEqual([32, 0])
   })
 
-  it('when eight topics share the memory for queues', async () => {
+  it.each([
+    { topicCount: 8, loops: 2, mebibytes: 3 },
+    { topicCount: 4, loops: 4, mebibytes: 4 },
+  ])('when $topicCount topics share the memory for queues', async ({ topicCount, loops, mebibytes }) => {
     const { cluster, a } = await trio()
     let received = 0
-    const topics = upTo(8).map((id) => `x${id}`)
+    const topics = upTo(topicCount).map((id) => `x${id}`)
     for (const topic of topics)
       await cluster.finish(a.node.topic(topic).subscribe(() => sleep(cluster, 1000).then(() => received++)))
-    for (const topic of topics) for (const _ of upTo(2)) void loop(a, topic, 8, 3 * MIB)
-    await cluster.wait(20_000)
-    expect([received, gaps(a)]).toEqual([128, 0])
+    for (const topic of topics) for (const _ of upTo(loops)) void loop(a, topic, 10, mebibytes * MIB)
+    await cluster.wait(loops * 10_000 + 5000)
+    expect([received, gaps(a)]).toEqual([topicCount * loops * 10, 0])
   })
 })
 
@@ -118,7 +121,7 @@ describe('a stuck listener is detected', () => {
     await cluster.finish(c.node.topic('full').subscribe(() => sleep(cluster, 2000)))
     await cluster.finish(Promise.all(upTo(200).map(() => b.node.topic('full').publish(padding.subarray(0, 20 * KIB)))))
     await cluster.wait(100)
-    return { cluster, a, b, forward: () => b.node.topic('full').publish(0) }
+    return { cluster, a, b, c, forward: () => b.node.topic('full').publish(0) }
   }
   const hang = () => new Promise(() => {})
 
@@ -156,6 +159,48 @@ describe('a stuck listener is detected', () => {
     void loop(b, 'full', 10, 1).catch(() => {})
     await cluster.publish(a, 'x', 0)
     await expectDetectionAfter(60_000, cluster, b)
+  })
+
+  it.each(['an earlier call', 'the stuck call'])(
+    'after 120 s if a loop that %s has started keeps waiting in publish',
+    async (starter) => {
+      const { cluster, a, b, c } = await withFullTopic()
+      const listener = (body: unknown) => {
+        if (body === 'start') void loop(b, 'full', 1000, 20 * KIB).catch(() => {})
+        return body === 'start' && starter === 'an earlier call' ? undefined : hang()
+      }
+      await cluster.finish(b.node.topic('x').subscribe(listener))
+      const heard = await cluster.listen(c, 'x')
+      await cluster.publish(a, 'x', 'start')
+      void loop(a, 'x', 200, 20 * KIB)
+      await expectDetectionAfter(120_000, cluster, b)
+      expect(heard.length).toBe(201)
+    },
+  )
+})
+
+describe('a listener that awaits large replies on its own topic through a work queue does not stall', () => {
+  it.each([
+    { from: 'a', loops: 3, count: 4, mebibytes: 4 },
+    { from: 'a', loops: 3, count: 1, mebibytes: 8 },
+    { from: 'b', loops: 3, count: 4, mebibytes: 4 },
+    { from: 'a', loops: 39, count: 1, mebibytes: 1 },
+  ] as const)('$loops loops on $from, $count × $mebibytes MiB', async ({ from, loops, count, mebibytes }) => {
+    const { cluster, ...members } = await trio()
+    const topic = members.a.node.topic('x')
+    const forward = forwarders['through an iterator'](topic)
+    const reply = new Uint8Array(mebibytes * MIB).fill(1)
+    let received = 0
+    const listener = async (body: unknown) => {
+      received++
+      await sleep(cluster, 5)
+      if ((body as Uint8Array)[0] === 0) await forward(reply)
+    }
+    await cluster.finish(topic.subscribe(listener))
+    for (const _ of upTo(loops)) void loop(members[from], 'x', count, mebibytes * MIB)
+    // A stall would last until a wait expires, after 30 s.
+    await cluster.wait(5000)
+    expect([received, gaps(members.a)]).toEqual([2 * loops * count, 0])
   })
 })
 
