@@ -220,6 +220,8 @@ export class Copy {
     if (updates.length === 0) return
     const updated = (bytes: Uint8Array): Uint8Array => withFields(bytes, updates, this.#key, this.#settings)
     this.base &&= updated(this.base)
+    // Each possible write can become the base, where old stamps would look like the changes of methods.
+    this.#inherited &&= updated(this.#inherited)
     this.attempts = this.attempts.map(([bytes, isRefused]) => [updated(bytes), isRefused])
     const isInPlace = this.state !== undefined && this.#settings.snapshot === undefined
     if (isInPlace || !this.detach(updated(this.snapshot()))) applyDifferences(this.state, updates)

@@ -146,8 +146,13 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'durability --level saved --seed SEED',
-    seeds: [6, 28, 36, 59, 123],
+    seeds: [28, 36, 59, 123],
     reason: 'a changed key was not saved during its delivery to a crashed receiver',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [6],
+    reason: 'a handed-over copy kept an old modification time, and its own save then counted as a conflict',
   },
   {
     command: 'durability --level saved --seed SEED',
