@@ -258,7 +258,7 @@ const stalledProblem = ({ handler }: StalledConsumer): MemberProblem => ({
 
 const stalledTopicProblem = (topic: string): MemberProblem => ({
   code: 'HEARSAY_CONSUMER_STALLED',
-  message: `a listener of the topic ${shown(topic)} has not finished for 30 s, and is blocking later messages; find what it is waiting for`,
+  message: `a listener of the topic ${shown(topic)} has not finished for at least 30 s, and is blocking later messages; find what it is waiting for`,
 })
 
 const rethrow = (error: unknown): never => {

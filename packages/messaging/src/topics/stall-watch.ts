@@ -38,9 +38,9 @@ export class StallWatch {
       if (remainingMs > 0) nextMs = Math.min(nextMs, remainingMs)
       else stalled.push(each)
     }
-    this.#disarm = Number.isFinite(nextMs)
-      ? this.#system.arm(Math.max(nextMs, CHECK_INTERVAL_MS), () => this.#check())
-      : undefined
+    // A call that begins later does not arm the timer again, so the timer must not outlast that call's timeout.
+    const delayMs = Math.min(Math.max(nextMs, CHECK_INTERVAL_MS), CONSUMER_STALL_MS)
+    this.#disarm = Number.isFinite(nextMs) ? this.#system.arm(delayMs, () => this.#check()) : undefined
     for (const each of stalled) each.stall()
   }
 }

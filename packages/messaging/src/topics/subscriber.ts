@@ -220,7 +220,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
 
   /** Returns the highest limit at which the queue can hold `bytes` more, while other queues receive `otherBytes`. */
   #maxLimit(bytes: number, otherBytes = 0): number {
-    return capacityAt(this.#host.queuedBytes + bytes + otherBytes) + MAX_QUEUE_OVERSHOOT_BYTES - RESERVE_BYTES - bytes
+    return capacityAt(this.#host.queuedBytes + bytes + otherBytes, MAX_QUEUE_OVERSHOOT_BYTES) - RESERVE_BYTES - bytes
   }
 
   #enqueue(backlog: Backlog, message: KeptMessage): void {
@@ -229,7 +229,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     const isOwn = message.context.from === host.name
     const wasPausing = this.#pausesRemote
     const overshootBytes = backlog.limit?.isRaised && !this.isStalled ? MAX_QUEUE_OVERSHOOT_BYTES : 0
-    if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > limitBytes + overshootBytes) {
+    if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > capacityAt(host.queuedBytes, overshootBytes)) {
       host.counters.drop('subscription-full')
       this.gap(message.context.from)
     } else {
@@ -430,9 +430,9 @@ export class Subscriber implements Watched, PausingQueue, Origin {
   }
 }
 
-/** Returns the capacity of one queue while all queues together hold `queuedBytes`. */
-const capacityAt = (queuedBytes: number): number =>
-  Math.min(MAX_SUBSCRIPTION_QUEUE_BYTES, MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES - queuedBytes)
+/** Returns the capacity of one queue while all queues together hold `queuedBytes`. No overshoot raises the total. */
+const capacityAt = (queuedBytes: number, overshootBytes = 0): number =>
+  Math.min(MAX_SUBSCRIPTION_QUEUE_BYTES + overshootBytes, MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES - queuedBytes)
 
 /**
  * Wraps a listener in a span. Inlined in its caller, the closure would be allocated for each message even without

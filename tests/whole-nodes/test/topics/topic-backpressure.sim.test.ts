@@ -60,6 +60,31 @@ describe('loops that await publish lose nothing to a listener on member a', () =
     await cluster.wait(loops * 10_000 + 5000)
     expect([received, gaps(a)]).toEqual([topicCount * loops * 10, 0])
   })
+
+  it('when the raised queues of 24 busy topics are beside that of a healthy one', async () => {
+    const { cluster, a, b } = await trio()
+    let received = 0
+    const busy = upTo(24).map((id) => `x${id}`)
+    for (const topic of busy) await cluster.finish(a.node.topic(topic).subscribe(() => sleep(cluster, 1000)))
+    await cluster.finish(a.node.topic('small').subscribe(() => sleep(cluster, 20).then(() => received++)))
+    void loop(b, 'small', 1000, 8 * KIB)
+    for (const topic of busy) void loop(a, topic, 6, 4 * MIB)
+    await cluster.wait(25_000)
+    expect([received, gaps(a)]).toEqual([1000, 0])
+  })
+})
+
+it('a hung listener counts as stuck after 30 s, although another one has been given longer', async () => {
+  const { cluster, a, b } = await trio()
+  await cluster.finish(b.node.topic('slow').subscribe(() => sleep(cluster, 110)))
+  await cluster.finish(a.node.topic('slow').publish(1))
+  await cluster.finish(a.node.topic('forwarded').subscribe(() => loop(a, 'slow', 420, 64 * KIB)))
+  await cluster.finish(a.node.topic('hung').subscribe(() => new Promise(() => {})))
+  await cluster.finish(b.node.topic('forwarded').publish(1))
+  await cluster.wait(31_000)
+  await cluster.finish(b.node.topic('hung').publish(1))
+  await cluster.wait(31_000)
+  expect(problems(a)).toEqual(['HEARSAY_CONSUMER_STALLED'])
 })
 
 type Forward = (body: unknown) => Promise<unknown>
