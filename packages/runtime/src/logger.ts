@@ -94,7 +94,7 @@ export const MAX_LOSS_WARNINGS = 10
 
 /**
  * Returns a logger that passes warnings and errors to `process.emitWarning`. Losses are rate-limited, and everything
- * else is emitted once per combination of code, peer and error.
+ * else is emitted once per combination of code, peer and error, or once per message if it names a `call`.
  */
 function processWarnings(): ProblemLogger {
   const emitted = new Set<string>()
@@ -112,7 +112,7 @@ function processWarnings(): ProblemLogger {
       } else if (++period.count > MAX_LOSS_WARNINGS) return
     } else {
       // Deduplicate by host, since a peer that reconnects has a different source port.
-      const subject = [code, hostOf(peer), error].join(' ')
+      const subject = [code, hostOf(peer), error, fields.call === undefined ? '' : message].join(' ')
       if (emitted.has(subject) || emitted.size >= MAX_LOGGED_SUBJECTS) return
       emitted.add(subject)
     }

@@ -142,7 +142,7 @@ export const unknownOptions = (options: object, names: object): string[] =>
 export const NO_SUCH_OPTION = 'no such option'
 
 /** Returns the error message for an unknown option, which suggests a similar name or lists the valid ones. */
-function noSuchOption(name: string, known: readonly string[]): string {
+export function noSuchOption(name: string, known: readonly string[]): string {
   const synonym = known.find((candidate) => candidate === synonyms.get(name))
   const meant = synonym ?? nearest(known, name, Math.floor(name.length / 3))
   const isLike = (candidate: string) =>
