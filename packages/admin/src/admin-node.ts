@@ -31,7 +31,7 @@ export interface AdminRing
     readonly zoneAwareness?: boolean | undefined
     readonly replicationFactor?: number | undefined
     readonly heartbeatTimeoutMs?: number | undefined
-  }): AdminRingView & Partial<Pick<RingView, 'shard' | 'without'>>
+  }): AdminRingView & Partial<Pick<RingView, 'shard' | 'without' | 'preferred'>>
 }
 
 export interface AdminPartitionRing {

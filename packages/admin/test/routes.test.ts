@@ -187,6 +187,7 @@ describe('/api/v1/rings', () => {
     expect(await ask('&zone-aware=false')).toEqual({
       token: 0,
       owner: 'i-1',
+      keyOwner: 'i-1',
       replicas: [one, three, two],
       maxErrors: 1,
       why: 'the first token after the key is 0, held by i-1; next in the ring: i-3, i-2',

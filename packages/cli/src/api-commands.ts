@@ -14,11 +14,13 @@ import {
   type RingSummaryJson,
   reasons,
   type TimelineJson,
-  type WriteJson,
 } from '@hearsay/admin'
 import { keyProblem } from '@hearsay/config/internal'
+import type { PlainValue } from '@hearsay/kv'
+import { toJsonValue } from '@hearsay/kv/internal'
+import { tagsInMeta } from '@hearsay/membership/internal'
 import { decodeTags } from '@hearsay/node'
-import type { Client } from './client.ts'
+import { type Client, keyPath, RefusedError } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import {
   type Colour,
@@ -54,12 +56,18 @@ export function membersTable(list: readonly MemberJson[], colour: boolean): stri
 /** The magic first byte of Serf agent metadata that contains tags. */
 const SERF_TAGS = 0xff
 
+/** Returns a member's tags as `name=value` pairs. Metadata in another format stays in base64. */
 function metaText(base64: string): string {
   const meta = Buffer.from(base64, 'base64')
-  if (meta[0] !== SERF_TAGS) return base64
-  return Object.entries(decodeTags(meta))
-    .map((tag) => tag.join('='))
-    .join(' ')
+  const isSerf = meta[0] === SERF_TAGS
+  const tags = Object.entries(isSerf ? decodeTags(meta) : tagsInMeta(meta))
+  if (tags.length === 0 && !isSerf) return base64
+  return tags.map(([name, value]) => `${name}=${tagText(value)}`).join(' ')
+}
+
+function tagText(tag: unknown): string {
+  const json = toJsonValue(tag as PlainValue)
+  return typeof json === 'string' ? json : JSON.stringify(json)
 }
 
 /** The member filter and the output of `hearsay events`. */
@@ -131,45 +139,6 @@ export async function kvGet(client: Client, key: string, view: View): Promise<st
   return view.json ? jsonLine(value) : `${prettyJson(value)}\n`
 }
 
-/** Options of `hearsay kv put`. */
-export interface PutOptions {
-  readonly codec?: string | undefined
-  /** If set, the value is replaced instead of merged, and only if its version has this ETag. */
-  readonly ifMatch?: string | undefined
-}
-
-export async function kvPut(
-  client: Client,
-  key: string,
-  value: string,
-  { codec, ifMatch }: PutOptions,
-  view: View,
-): Promise<string> {
-  try {
-    JSON.parse(value)
-  } catch (error) {
-    throw new CommandError(`the value is not JSON: ${(error as Error).message}`, exitCodes.usage)
-  }
-  const response = await client.request(
-    keyPath(key) + (codec === undefined ? '' : `?codec=${encodeURIComponent(codec)}`),
-    {
-      method: 'PUT',
-      body: value,
-      headers: {
-        'content-type': 'application/json',
-        ...(ifMatch === undefined ? {} : { 'if-match': quoted(ifMatch) }),
-      },
-    },
-  )
-  const answer = (await response.json()) as WriteJson
-  if (view.json) return jsonLine(answer)
-  if (!answer.changed) return `${printable(key)}: no change, still version ${answer.version}\n`
-  const note = answer.staysHere ? '; it is not replicated, because the other members do not know its codec' : ''
-  const etag = response.headers.get('etag')
-  const tag = etag === null ? '' : `, tag ${printable(etag)}`
-  return `${printable(key)}: version ${answer.version}${tag}${note}\n`
-}
-
 export async function kvDelete(client: Client, key: string, view: View): Promise<string> {
   await client.request(keyPath(key), { method: 'DELETE' })
   return view.json ? jsonLine({ key, deleted: true }) : `${printable(key)}: deleted\n`
@@ -184,10 +153,6 @@ export async function kvWatch(
 ): Promise<void> {
   for await (const { data } of client.events(`${keyPath(key)}/watch`, signal)) write(`${data}\n`)
 }
-
-const keyPath = (key: string) => `/api/v1/kv/${encodeURIComponent(key)}`
-
-const quoted = (tag: string) => (tag === '*' || /^(W\/)?".*"$/.test(tag) ? tag : `"${tag}"`)
 
 export async function ringList(client: Client, view: View): Promise<string> {
   const answer = await client.json<{ rings: readonly RingSummaryJson[] }>('/api/v1/rings')
@@ -277,7 +242,12 @@ export async function lookup(
   const settings = { rf, 'zone-aware': zoneAware, 'heartbeat-timeout': timeoutS || undefined, 'shard-size': shardSize }
   for (const [name, value] of Object.entries({ key, token, tenant, labels, hash, op, ...settings }))
     if (value !== undefined) query.set(name, value)
-  const answer = await client.json<LookupJson>(`/api/v1/rings/${encodeURIComponent(ring)}/lookup?${query}`)
+  const path = `/api/v1/rings/${encodeURIComponent(ring)}/lookup?${query}`
+  const answer = await client.json<LookupJson>(path).catch((error: unknown) => {
+    // A key has an owner even without a quorum. With --op or --rf, the user asks about the quorum itself.
+    if (!(error instanceof RefusedError && error.problem.withoutQuorum) || (op ?? rf) !== undefined) throw error
+    return error.problem.withoutQuorum as LookupJson
+  })
   if (view.json) return jsonLine(answer)
   const table = formatTable(answer.replicas, replicaColumns, view.colour)
   const errors = answer.maxErrors === 0 ? 'all replicas are required' : `${answer.maxErrors} of them may fail`
@@ -286,7 +256,8 @@ export async function lookup(
   )
   const hashed = labels === undefined ? [] : [`tenant and labels hash to ${printable(answer.keyToken)}`]
   const assumed = (answer.assumed ?? []).map((setting) => `assumed: ${printable(setting)}`)
-  return `${table}${[...skipped, ...hashed, `${errors}; ${printable(answer.why)}`, ...assumed].join('\n')}\n`
+  const owner = answer.keyOwner === undefined ? [] : [`owner: ${printable(answer.keyOwner)}`]
+  return `${table}${[...owner, ...skipped, ...hashed, `${errors}; ${printable(answer.why)}`, ...assumed].join('\n')}\n`
 }
 
 /** The actions of `hearsay keys`. */

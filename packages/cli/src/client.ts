@@ -14,6 +14,24 @@ interface RequestOptions {
   readonly signal?: AbortSignal
 }
 
+/** The daemon refused a request. */
+export class RefusedError extends CommandError {
+  readonly status: number
+  /** The problem's type without its prefix, such as `codec-required`. */
+  readonly kind: string
+  /** The body of the response. */
+  readonly problem: Readonly<Record<string, unknown>>
+
+  constructor(message: string, status: number, kind: string, problem: Readonly<Record<string, unknown>>) {
+    super(message, exitCodeOf(status, kind))
+    this.status = status
+    this.kind = kind
+    this.problem = problem
+  }
+}
+
+export const keyPath = (key: string): string => `/api/v1/kv/${encodeURIComponent(key)}`
+
 /** HTTP client for a daemon. Every failure is thrown as a {@link CommandError} with a one-sentence message. */
 export class Client {
   readonly #base: string
@@ -45,7 +63,11 @@ export class Client {
 
   /** Sends a request and resolves with the parsed JSON body. */
   async json<T>(path: string, options: RequestOptions = {}): Promise<T> {
-    const response = await this.request(path, options)
+    return this.body(await this.request(path, options))
+  }
+
+  /** Reads and parses the JSON body of a response. */
+  async body<T>(response: Response): Promise<T> {
     try {
       return (await response.json()) as T
     } catch (error) {
@@ -86,7 +108,7 @@ export class Client {
 
   async #refused(response: Response): Promise<CommandError> {
     const { status } = response
-    const problem = (await response.json().catch(() => ({}))) as { type?: unknown; title?: unknown; detail?: unknown }
+    const problem = Object(await response.json().catch(() => ({}))) as Readonly<Record<string, unknown>>
     const message = problem.detail ?? problem.title
     if (message === undefined)
       return new CommandError(
@@ -95,7 +117,7 @@ export class Client {
     const kind = String(problem.type).replace(/^urn:hearsay:problem:/, '')
     const isWrongToken = kind === 'token-required' && this.#token !== undefined
     const text = isWrongToken ? 'the daemon rejected the token; check --token-file' : (remedies.get(kind) ?? message)
-    return new CommandError(printable(text), exitCodeOf(status, kind))
+    return new RefusedError(printable(text), status, kind, problem)
   }
 
   #unreachable(error: unknown): CommandError {
@@ -130,7 +152,6 @@ function baseUrl(text: string): string {
 
 /** Replacement messages, in terms of CLI options, for problems whose message refers to the HTTP API. */
 const remedies: ReadonlyMap<string, string> = new Map([
-  ['codec-required', 'the key is new: specify its codec with --codec, for example --codec ringDesc'],
   ['token-required', "writes require the daemon's bearer token: pass the file that contains it with --token-file"],
   [
     'loopback-only',

@@ -60,6 +60,8 @@ const width = (text: string): number => [...text].length
 export interface View {
   readonly json: boolean
   readonly colour: boolean
+  /** Prints a warning on stderr. It does not change the exit status. */
+  readonly warn: (message: string) => void
 }
 
 export const jsonLine = (answer: unknown): string => `${JSON.stringify(answer)}\n`

@@ -10,12 +10,10 @@ import {
   kvDelete,
   kvGet,
   kvList,
-  kvPut,
   kvWatch,
   type LookupOptions,
   lookup,
   members,
-  type PutOptions,
   pastEvents,
   ringList,
   ringShow,
@@ -27,8 +25,9 @@ import { type DecodeFlags, decode } from './decode.ts'
 import { type DoctorFlags, doctor } from './doctor/doctor.ts'
 import { forget, forgetThroughDaemon, forgottenText } from './doctor/forget.ts'
 import { CommandError, exitCodes } from './errors.ts'
+import { kvPut, type PutOptions } from './kv-put.ts'
 import { observeCommand } from './observe.ts'
-import { jsonLine, type View } from './output.ts'
+import { jsonLine, printable, type View } from './output.ts'
 import { randomKey, readStdin } from './system.ts'
 
 /** The I/O and process hooks that {@link runCli} needs from its caller. */
@@ -98,7 +97,11 @@ function build(io: CliIo, end: (status: number) => void): Command {
       'after',
       '\nExit status: 0 success, 1 failure, 2 invalid arguments, 3 not found, 4 conflict,\n5 doctor reported a finding.',
     )
-  const viewOf = ({ json = false }: GlobalOptions): View => ({ json, colour: io.stdoutColour ?? false })
+  const viewOf = ({ json = false }: GlobalOptions): View => ({
+    json,
+    colour: io.stdoutColour ?? false,
+    warn: (message) => warn(io, message),
+  })
   const api =
     (command: ApiCommand) =>
     async (...given: unknown[]) => {
@@ -209,13 +212,15 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
     .description('print a value as JSON')
     .action(api((client, view, [key]) => kvGet(client, key!, view)))
   kv.command('put <key> [value]')
-    .description('merge a JSON value into the stored one; reads standard input if the value is - or omitted')
-    .option('--codec <id>', 'codec of the value; required for a new key')
+    .description('write plain JSON, or merge the format of kv get; reads standard input if the value is - or omitted')
+    .option('--codec <id>', 'codec of a new key; the default is a plain value (hearsay.register)')
     .option('--if-match <tag>', 'replace the value instead of merging, if its version has this tag')
     .action(
       api((client, view, [key, value], own: PutOptions) => {
         const text = value === undefined || value === '-' ? (io.stdin ?? readStdin)() : value
-        return kvPut(client, key!, text, own, view)
+        const options = { codec: own.codec, 'if-match': own.ifMatch, ...daemonOptions(program) }
+        const given = Object.entries(options).filter((option): option is [string, string] => option[1] !== undefined)
+        return kvPut(client, { ...own, key: key!, text, given }, view)
       }),
     )
   kv.command('delete <key>')
@@ -334,6 +339,14 @@ function keyAction(): Argument {
   const argument = new Argument('[action]', `one of ${keyActions.join(', ')}`).default('list')
   argument.argChoices = [...keyActions]
   return argument
+}
+
+const warn = (io: CliIo, message: string): void => io.stderr(`hearsay: warning: ${printable(message)}\n`)
+
+/** Returns the options that select a daemon, by their long names, if they are on the command line. */
+function daemonOptions(program: Command): Readonly<Record<string, string | undefined>> {
+  const { http, tokenFile } = program.opts<GlobalOptions>()
+  return { http: program.getOptionValueSource('http') === 'cli' ? http : undefined, 'token-file': tokenFile }
 }
 
 const collect = (value: string, before: readonly string[] = []): string[] => [...before, value]

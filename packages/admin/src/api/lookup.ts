@@ -15,6 +15,8 @@ export interface LookupJson {
   readonly token: number
   /** The instance with that token, healthy or not. */
   readonly owner: string
+  /** The instance that `ring.owner` returns. Present for the `key` parameter, if any instance is ACTIVE and healthy. */
+  readonly keyOwner?: string
   /** Healthy replicas in ring order from the key. */
   readonly replicas: readonly ReplicaJson[]
   /** The key's position in the ring. Absent when the lookup used the `key` parameter. */
@@ -63,16 +65,25 @@ export function lookup(
   // Repeat the lookup with all states allowed and no heartbeat timeout, to find the unhealthy replicas that were
   // skipped.
   const lenient = { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY }
+  const preferred = typeof key === 'string' ? (ring.view(reading).preferred?.(key) ?? []) : []
+  const ofKey = { token: owner.token, owner: owner.instance.id, ...(preferred[0] && { keyOwner: preferred[0].id }) }
+  const withoutQuorum = (reason: string): LookupJson | undefined =>
+    preferred[0] && {
+      ...ofKey,
+      replicas: preferred.map(replicaJson),
+      maxErrors: 0,
+      why: `${preferred[0].id} is the first healthy instance after the key; an operation that needs a quorum would fail: ${reason}`,
+    }
   const candidates = explained(
     () => find(operationMasks[op] | operationMasks.reporting, lenient),
     [],
     assumed,
+    withoutQuorum,
   ).instances.flatMap(({ id }) => view.instances.find((each) => each.id === id) ?? [])
   const skipped = candidates.filter((each) => !each.serves(operationMasks[op]))
-  const { instances, maxErrors } = explained(() => find(operationMasks[op], reading), skipped, assumed)
+  const { instances, maxErrors } = explained(() => find(operationMasks[op], reading), skipped, assumed, withoutQuorum)
   return {
-    token: owner.token,
-    owner: owner.instance.id,
+    ...ofKey,
     replicas: instances.map(replicaJson),
     ...(typeof key === 'number' && { keyToken: key }),
     ...(skipped.length > 0 && { skipped: skipped.map((each) => ({ ...replicaJson(each), reason: faultOf(each) })) }),
@@ -90,11 +101,15 @@ function faultOf({ isHeartbeatHealthy, isDead, state }: InstanceView): string {
   return isDead ? 'its process is dead' : 'its heartbeat is too old'
 }
 
-/** Runs a search. If too few replicas remain, the error names the skipped instances and the assumed settings. */
+/**
+ * Runs a search. If too few replicas remain, the error names the skipped instances and the assumed settings, and
+ * includes the result of `withoutQuorum`.
+ */
 function explained(
   search: () => ReplicationSet,
   skipped: readonly InstanceView[],
   assumed: readonly string[],
+  withoutQuorum: (reason: string) => LookupJson | undefined,
 ): ReplicationSet {
   try {
     return search()
@@ -102,11 +117,8 @@ function explained(
     const { code, message } = error as Error & { readonly code?: unknown }
     if (typeof code !== 'string') throw error
     const reasons = skipped.slice(0, MAX_EXPLAINED).map((each) => `${each.id} is skipped because ${faultOf(each)}`)
-    throw new ProblemError(
-      'lookup-failed',
-      [message, ...reasons, ...assumed.map((setting) => `assumed: ${setting}`)].join('; '),
-      { code },
-    )
+    const detail = [message, ...reasons, ...assumed.map((setting) => `assumed: ${setting}`)].join('; ')
+    throw new ProblemError('lookup-failed', detail, { code, withoutQuorum: withoutQuorum(detail) })
   }
 }
 

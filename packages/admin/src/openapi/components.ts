@@ -176,6 +176,7 @@ const rings: Readonly<Record<string, Schema>> = {
   Lookup: object({
     token: meaning(token, 'The first token after the key'),
     owner: text,
+    'keyOwner?': meaning(text, 'The first ACTIVE and healthy instance after the key; only for the key parameter'),
     replicas: listOf(object(instance)),
     'keyToken?': meaning(token, 'The position of the key in the ring'),
     'skipped?': meaning(listOf(object({ ...instance, reason: text })), 'Replicas that cannot serve the operation'),
@@ -319,6 +320,7 @@ const node: Readonly<Record<string, Schema>> = {
       status: count,
       detail: text,
       path: meaning(text, 'Location of the problem in the request body'),
+      withoutQuorum: meaning(ref('Lookup'), 'For a key with too few replicas: its owner and the healthy instances'),
     },
     required: ['type', 'title', 'status', 'detail'],
   },
