@@ -1,9 +1,17 @@
 /** Store wrappers: one that prefixes keys, and one that switches between several stores. */
-import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
-import { cancellable, isInstance, messageOf, throwIfAny } from '@hearsay/runtime/internal'
+import { type Logger, loggerOf, OptionProblems, type ProblemLogger, shown } from '@hearsay/runtime'
+import {
+  cancellable,
+  isInstance,
+  messageOf,
+  throwIfAny,
+  warnOfIgnored,
+  warnOfIgnoredOptions,
+} from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
 import type { ValueType } from '../contract/value-type.ts'
+import { loggingOf, warnOfArgument, warnOfWatchArguments } from '../store/arguments.ts'
 import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from '../store/edits.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import { assertValidName, type KvChange, type WatchOptions } from '../store/subscribers.ts'
@@ -28,6 +36,18 @@ export interface KvClient extends Pick<KvStore, 'get' | 'keys' | 'cas' | 'mergeI
 export function prefixed<Client extends KvClient>(client: Client, prefix: string): Pick<Client, 'update'> & KvClient
 export function prefixed(client: KvClient, prefix: string): KvClient
 export function prefixed(client: KvClient, prefix: string): KvClient {
+  if (Object(client) !== client)
+    throw new KvError(
+      'OPTION_INVALID',
+      `the first argument must be a store, not ${shown(client)}: call prefixed(store, 'name/')`,
+    )
+  const logging = loggingOf(client)
+  if (typeof prefix !== 'string')
+    warnOfArgument(
+      logging,
+      'prefixed()',
+      `converts ${shown(prefix)} to text: pass a string, as in prefixed(store, 'name/')`,
+    )
   // An invalid key is passed on without the prefix, so that the store rejects it.
   const wired = (key: string): string => (typeof key === 'string' && key !== '' ? prefix + key : key)
   return {
@@ -35,9 +55,11 @@ export function prefixed(client: KvClient, prefix: string): KvClient {
     keys: (start = '') => client.keys(prefix + start).map((key) => key.slice(prefix.length)),
     update: (key, type, fn, options) => client.update(wired(key), type, fn, options),
     cas: (key, type, fn, options) => client.cas(wired(key), type, fn, options),
-    mergeIn: (key, type, state) => client.mergeIn(wired(key), type, state),
-    delete: (key) => client.delete(wired(key)),
-    watch: <State>(name: string, options: WatchOptions = {}) => {
+    // Surplus arguments are passed on, so that the store warns of them.
+    mergeIn: (key, type, state, ...surplus: []) => client.mergeIn(wired(key), type, state, ...surplus),
+    delete: (key, ...surplus: []) => client.delete(wired(key), ...surplus),
+    watch: <State>(name: string, options: WatchOptions = {}, surplus?: unknown) => {
+      warnOfWatchArguments(logging, options, surplus)
       // The default of `options.prefix` depends on the caller's name, before the namespace is added.
       assertValidName(name)
       const isPrefix = options.prefix ?? (name === '' || name.endsWith('/'))
@@ -108,7 +130,7 @@ export class MultiClient implements KvClient {
 
   /** Throws OPTION_INVALID, listing every invalid option. */
   constructor(options: MultiClientOptions) {
-    const names = Object.keys(options.stores)
+    const names = Object.keys(Object(options.stores))
     const problems = new OptionProblems()
     problems.require(names.length >= 2, 'stores', 'must contain at least two stores')
     problems.choice(options.primary, 'primary', names)
@@ -119,19 +141,27 @@ export class MultiClient implements KvClient {
     this.#logger = loggerOf<'warn'>(options.logger)
     this.#primary = options.primary
     this.#mirror = options.mirror ?? false
+    this.#warnOfIgnored('new MultiClient()', options, ['stores', 'primary', 'mirror', 'mirrorTimeoutMs', 'logger'])
+  }
+
+  #warnOfIgnored(call: string, options: Pick<MultiClientOptions, 'mirror'>, known: readonly string[]): void {
+    warnOfIgnoredOptions(this.#logger, call, options, known)
+    if (typeof options.mirror === 'string')
+      warnOfIgnored(this.#logger, call, "treats any text in `mirror` as true, even 'false': pass a boolean")
   }
 
   /**
    * Switches the primary store, or turns mirroring on or off. Watches move to the new store; calls in flight complete
    * on the old one. An unknown store name is logged and ignored.
    */
-  configure({
-    primary,
-    mirror,
-  }: {
+  configure(options: {
+    /** The name of the store to switch to. Default: unchanged. */
     readonly primary?: string | undefined
+    /** Whether to mirror writes. Default: unchanged. */
     readonly mirror?: boolean | undefined
   }): void {
+    this.#warnOfIgnored('configure()', options, ['primary', 'mirror'])
+    const { primary, mirror } = options
     if (mirror !== undefined) this.#mirror = mirror
     if (primary === undefined || primary === '' || primary === this.#primary) return
     if (!Object.hasOwn(this.#options.stores, primary)) {
@@ -190,15 +220,17 @@ export class MultiClient implements KvClient {
     return this.#written(key, type, (store) => store.cas(key, type, fn, options), options?.signal)
   }
 
-  mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
-    return this.#written(key, type, (store) => store.mergeIn(key, type, state))
+  mergeIn<State>(key: string, type: ValueType<State>, state: State, ...surplus: []): Promise<UpdateResult> {
+    return this.#written(key, type, (store) => store.mergeIn(key, type, state, ...surplus))
   }
 
-  delete(key: string): Promise<UpdateResult> {
-    return this.#store.delete(key)
+  delete(key: string, ...surplus: []): Promise<UpdateResult> {
+    return this.#store.delete(key, ...surplus)
   }
 
-  watch<State = unknown>(name: string, options: WatchOptions = {}): AsyncIterableIterator<KvChange<State>> {
+  watch<State = unknown>(name: string, options?: WatchOptions): AsyncIterableIterator<KvChange<State>>
+  watch<State>(name: string, options: WatchOptions = {}, surplus?: unknown): AsyncIterableIterator<KvChange<State>> {
+    warnOfWatchArguments({ logger: this.#logger }, options, surplus)
     const ended = new AbortController()
     const signal = options.signal ? AbortSignal.any([options.signal, ended.signal]) : ended.signal
     const begin = (): Watching<State> => {

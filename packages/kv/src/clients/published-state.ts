@@ -128,7 +128,7 @@ export class PublishedState {
 
   /** Returns the values that live members publish under a key, by member name. */
   published<T>(key: string): ReadonlyMap<string, T> {
-    const map = this.#store.get(key, type)
+    const map = this.#mapOf(key)
     const found = new Map<string, T>()
     if (map === undefined || map.size === 0) return found
     for (const { name, status } of this.#node.members()) {
@@ -275,9 +275,14 @@ export class PublishedState {
     }
   }
 
+  /** Returns the stored map. An invalid key does not reach the store, whose warning would name `kv.get()`. */
+  #mapOf(key: string): Publications | undefined {
+    return typeof key === 'string' || typeof storedKey(key) === 'string' ? this.#store.get(key, type) : undefined
+  }
+
   /** Returns a fingerprint of a view: its member names, each with the timestamp of its entry. */
   #versionOf(key: string, view: ReadonlyMap<string, unknown>): string {
-    const written = this.#store.get(key, type)?.written
+    const written = this.#mapOf(key)?.written
     return [...view.keys()]
       .sort()
       .map((name) => `${name}\n${written?.get(name)?.timestampMs}`)

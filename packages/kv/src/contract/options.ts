@@ -9,6 +9,7 @@ import {
   flag,
   internal,
   loggerWith,
+  must,
   number,
 } from '@hearsay/runtime/internal'
 import { KvError } from './errors.ts'
@@ -111,15 +112,18 @@ export function checkCallOptions<Options extends object>(options: Options, check
   if (options === null || Object.keys(options).length > 0) assertOptions(options, checks, invalidOptions)
 }
 
-/** The option names that each method accepts. The values are validated where they are used. */
+/** Accepts any stand-in for a signal, but not a controller, which has none of a signal's methods. */
+const signal = must('an AbortSignal, such as controller.signal', (value) => !(value instanceof AbortController))
+
+/** The option names that each method accepts. Most values are validated where they are used. */
 export const callChecks = {
-  update: each(['attempts', 'signal'], checkedLater),
-  cas: each(['attempts', 'expectVersion', 'noChangeRetryMs', 'signal'], checkedLater),
-  watch: each(['signal', 'prefix'], checkedLater),
-  whenPropagated: each(['fraction', 'minMembers', 'change', 'exchange', 'signal'], checkedLater),
+  update: { attempts: checkedLater, signal },
+  cas: { ...each(['attempts', 'expectVersion', 'noChangeRetryMs'], checkedLater), signal },
+  watch: { signal, prefix: checkedLater },
+  whenPropagated: { ...each(['fraction', 'minMembers', 'change', 'exchange'], checkedLater), signal },
   defineKey: each(['value', 'type'], checkedLater),
-  keyUpdate: each(['ttlMs', 'attempts', 'signal'], checkedLater),
-  keyWatch: each(['signal'], checkedLater),
+  keyUpdate: { ...each(['ttlMs', 'attempts'], checkedLater), signal },
+  keyWatch: { signal },
   write: each(['ttlMs'], checkedLater),
   add: each(['ttlMs', 'windowMs'], checkedLater),
 }

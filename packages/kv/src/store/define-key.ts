@@ -1,13 +1,14 @@
 /** Keys that are defined once, with their type, and used by both writers and readers. */
 import type { PlainData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
-import { isStandardSchema, type StandardSchema } from '@hearsay/runtime/internal'
+import { isStandardSchema, type StandardSchema, warnOfIgnored } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks, checkCallOptions, valueTypeProblems } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import type { OrSet } from '../values/or-set.ts'
 import type { Register } from '../values/register.ts'
+import { isSurplus } from './arguments.ts'
 
 /**
  * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from
@@ -52,6 +53,7 @@ export function defineKey<State>(
 export function defineKey(
   name: string,
   contents: { readonly value?: StandardSchema | undefined; readonly type?: AnyValueType | undefined } = {},
+  collection?: unknown,
 ): KeyDefinition<unknown> | CrdtKeyDefinition<unknown> {
   if (typeof name !== 'string' || name === '')
     throw new KvError('KEY_EMPTY', `the name of a key must be a non-empty string, not ${shown(name)}`)
@@ -59,6 +61,8 @@ export function defineKey(
   if (isStandardSchema(contents) || valueTypeProblems(contents).length === 0)
     throw invalid('write { value: schema } or { type: valueType } as the second argument')
   checkCallOptions(contents, callChecks.defineKey)
+  if (typeof contents !== 'object' && isSurplus(contents, collection))
+    warnOfIgnored(undefined, 'defineKey()', 'ignores its second argument: use { value: schema } or { type: valueType }')
   const { value: schema, type } = contents
   if (schema !== undefined && type !== undefined) throw invalid('give either value or type, not both')
   if (schema !== undefined && !isStandardSchema(schema))
@@ -71,7 +75,15 @@ export function defineKey(
 type Family<Contents> = Contents & { readonly name: string; for(id: string | number): Family<Contents> }
 
 function family<Contents extends object>(name: string, contents: Contents): Family<Contents> {
-  return Object.freeze({ ...contents, name, for: (id: string | number) => family(memberKey(name, id), contents) })
+  return Object.freeze({
+    ...contents,
+    name,
+    for: (id: string | number, surplus?: unknown, collection?: unknown) => {
+      if (isSurplus(surplus, collection))
+        warnOfIgnored(undefined, 'definition.for()', 'ignores all ids but the first: use `.for(a).for(b)`')
+      return family(memberKey(name, id), contents)
+    },
+  })
 }
 
 function memberKey(name: string, id: string | number): string {

@@ -436,7 +436,10 @@ function assertValidKey(key: unknown): void {
 export function storedKey(key: string): string {
   if (typeof key === 'string') return asReceived(key)
   if (typeof Object(key).for !== 'function') return key
-  throw new KvError('KEY_EMPTY', 'the key must be a string. For the result of defineKey(), use kv.key(definition)')
+  throw new KvError(
+    'KEY_EMPTY',
+    'the key must be a string. For the result of defineKey(), use kv.key(definition) or definition.name',
+  )
 }
 
 /** Creates the error for a local edit that the store rejected. */

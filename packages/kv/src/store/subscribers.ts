@@ -4,7 +4,7 @@
  */
 
 import { EventEmitter } from 'node:events'
-import { EventStream, Fifo } from '@hearsay/runtime'
+import { EventStream, Fifo, shown } from '@hearsay/runtime'
 import { guarded } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import type { KvSystem } from '../contract/system.ts'
@@ -84,10 +84,21 @@ export interface KvStoreEvents {
   fault: [error: unknown]
 }
 
+/** The names in {@link KvStoreEvents}. */
+export const EVENT_NAMES: readonly string[] = Object.keys({
+  change: true,
+  rejected: true,
+  implausible: true,
+  purged: true,
+  'type-failed': true,
+  fault: true,
+} satisfies Record<keyof KvStoreEvents, true>)
+
 /** Throws KEY_EMPTY if the key or prefix to watch is not a string, which is possible in plain JavaScript. */
 export function assertValidName(name: unknown): void {
-  if (typeof name !== 'string')
-    throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${name}`)
+  if (typeof name === 'string') return
+  const remedy = "Use kv.watch('') for all keys, or kv.key(definition).watch() for the result of defineKey()."
+  throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${shown(name)}. ${remedy}`)
 }
 
 /** Returns whether a listener needs a change. It must not throw. */

@@ -1,13 +1,15 @@
 /** Reads, writes and watches one defined key of a store. */
+import { compareBytes } from '@hearsay/encoding'
 import { droppableIf, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
 import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
-import { callChecks, checkCallOptions } from '../contract/options.ts'
+import { callChecks } from '../contract/options.ts'
 import type { ValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
-import { decodeValue } from '../values/msgpack.ts'
+import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
 import { type Register, register } from '../values/register.ts'
+import { checkOptionsOf, DELETES_WHOLE_KEY, NO_OPTIONS, warnOfArgument } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
 import type { KvStore } from './kv-store.ts'
@@ -21,12 +23,14 @@ export interface TypedKey<Value, Input = Value> {
   /** The local value, or `undefined` if there is none. Throws VALUE_INVALID if the stored value fails the schema. */
   get(): Value | undefined
   /**
-   * Replaces the value, even one that fails the schema. Rejects with VALUE_INVALID, and writes nothing, if the new
-   * value fails it.
+   * Replaces the value and its TTL, even a value that fails the schema. Rejects with VALUE_INVALID, and writes nothing,
+   * if the new value fails it.
    */
   set(value: Input, options?: WriteOptions): Promise<UpdatedValue<Value>>
   /**
-   * Replaces the value with what `fn` returns. This is atomic on this member only: among members, the last write wins.
+   * Replaces the value with what `fn` returns, and its TTL with `ttlMs`, or with none. If `fn` returns its argument,
+   * nothing is written, except that `ttlMs` applies to an existing value. This is atomic on this member only: among
+   * members, the last write wins.
    */
   update(
     fn: (current: Value | undefined) => Input | Promise<Input>,
@@ -55,7 +59,7 @@ export interface CrdtKey<State> {
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
 }
 
-type Store = Pick<KvStore, 'get' | 'entry' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'>
+type Store = Pick<KvStore, 'get' | 'entry' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing' | 'logger'>
 /** Reports an invalid value that a watcher skipped. */
 type OnSkipped = (key: string, error: unknown) => void
 
@@ -69,6 +73,16 @@ export function bindKey(
   return 'type' in definition ? crdtKey(store, definition, onSkipped) : valueKey(store, definition, onSkipped)
 }
 
+// Only a method call warns, because a callback, as in `.then(key.get)`, receives arguments that are not meant for it.
+const warnOfGet = (store: Store): void =>
+  warnOfArgument(
+    store,
+    'key.get()',
+    'ignores its argument, and returns the whole value: use `key.get().get(name)` for an entry of a map, or `??` for a default',
+  )
+const warnOfDelete = (store: Store): void =>
+  warnOfArgument(store, 'key.delete()', `ignores its argument, ${DELETES_WHOLE_KEY}`)
+
 function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, onSkipped: OnSkipped): CrdtKey<State> {
   if (store.type(type.codecId) === undefined) store.declare(type)
   const { isDeletionSticky } = rulesOf(type)
@@ -77,13 +91,20 @@ function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, 
     // The store keeps such a value readable until its purge, of which watchers are not notified.
     return state === undefined || (isDeletionSticky && store.entry(name)?.deleted) ? type.empty() : state
   }
-  return {
+  const key: CrdtKey<State> = {
     name,
-    get,
+    get(surplus?: unknown) {
+      if (surplus !== undefined && this === key) warnOfGet(store)
+      return get()
+    },
     update: (fn, options) => store.update(name, type, fn, options),
-    delete: () => store.delete(name),
-    watch: (options = {}) => watchKey(store, name, get, options, onSkipped),
+    delete(surplus?: unknown) {
+      if (surplus !== undefined && this === key) warnOfDelete(store)
+      return store.delete(name)
+    },
+    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, onSkipped),
   }
+  return key
 }
 
 function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkipped: OnSkipped): TypedKey<unknown> {
@@ -119,28 +140,61 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
   // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted
   const get = (): unknown => read(store.get(name, type))
-  return {
+  // The dates and bytes in a value, and the output of a schema, are not frozen, so they can be changed in place.
+  const isIntact = (state: Register<unknown>, value: unknown): boolean => {
+    if (typeof value !== 'object' || value === null) return true
+    const [bytes, stored] = [encodeValue(value as PlainValue), state.written!.bytes!]
+    if (compareBytes(bytes, stored) === 0) return true
+    // A schema's defaults, and conversions such as that of a bigint, make a value differ from what was written.
+    const copy = schema ? parsed(state, 'the stored value') : decodeValue(stored)
+    return compareBytes(bytes, encodeValue(copy as PlainValue)) === 0
+  }
+  const key: TypedKey<unknown> = {
     name,
-    get,
-    set: (value, options) => droppableIf(isClosed, () => write((state) => state.set(value, options), {})),
-    update: (fn, options = {}) =>
+    get(surplus?: unknown) {
+      if (surplus !== undefined && this === key) warnOfGet(store)
+      return get()
+    },
+    set: (value, options, collection?: unknown) =>
+      droppableIf(isClosed, () => {
+        // As a callback of `forEach`, this receives an index in the place of its options.
+        const isIndex = typeof options === 'number' && collection !== undefined
+        const hasOptions =
+          options !== undefined &&
+          !isIndex &&
+          checkOptionsOf(store, 'key.set()', options, callChecks.write, '`{ ttlMs }`')
+        return write((state) => state.set(value, hasOptions ? options : undefined), NO_OPTIONS)
+      }),
+    update: (fn, options = NO_OPTIONS) =>
       droppableIf(
         () => isClosed() || options?.signal?.aborted === true,
         () => {
-          checkCallOptions(options, callChecks.keyUpdate)
+          checkOptionsOf(store, 'key.update()', options, callChecks.keyUpdate)
           assertFunction(name, fn)
           const { ttlMs, ...rest } = options
           return write((state) => {
-            const next = fn(read(state))
-            const set = (value: unknown): Register<unknown> => state.set(value, { ttlMs })
+            const current = read(state)
+            const next = fn(current)
+            const set = (value: unknown): Register<unknown> => {
+              const isKept = Object.is(value, current) && (value === undefined || ttlMs === undefined)
+              if (isKept && isIntact(state, value)) return state
+              if (value !== undefined) return state.set(value, { ttlMs })
+              const remedy =
+                'Return the new value, or its argument to write nothing. To remove the value, call delete().'
+              throw new KvError('VALUE_INVALID', `${shown(name)}: the update function returned undefined. ${remedy}`)
+            }
             // A synchronous function stays synchronous, so that concurrent updates need no retries.
             return typeof Object(next).then === 'function' ? Promise.resolve(next).then(set) : set(next)
           }, rest)
         },
       ),
-    delete: () => store.delete(name),
-    watch: (options = {}) => watchKey(store, name, get, options, onSkipped),
+    delete(surplus?: unknown) {
+      if (surplus !== undefined && this === key) warnOfDelete(store)
+      return store.delete(name)
+    },
+    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, onSkipped),
   }
+  return key
 }
 
 function parse(schema: StandardSchema, value: unknown, subject: string): unknown {
@@ -170,9 +224,12 @@ function watchKey<Value>(
   name: string,
   get: () => Value,
   options: Pick<WatchOptions, 'signal'>,
+  surplus: unknown,
   onSkipped: OnSkipped,
 ): AsyncIterableIterator<Value> {
-  checkCallOptions(options, callChecks.keyWatch)
+  const usage = '`for await (const value of key.watch({ signal }))`'
+  checkOptionsOf(store, 'key.watch()', options, callChecks.keyWatch, usage)
+  if (surplus !== undefined) warnOfArgument(store, 'key.watch()', `ignores its second argument: use ${usage}`)
   const changes = store.watch(name, { ...options, prefix: false })
   const read = (): IteratorResult<Value> | undefined => {
     try {
