@@ -53,7 +53,7 @@ describe('an invalid key', () => {
   it.each([undefined, null, '', 5, {}])(
     'reads as undefined and is rejected by writes, with or without a prefix: %j',
     async (key) => {
-      const store = new KvStore()
+      const store = new KvStore({ logger: false })
       for (const client of [store, prefixed(store, 'p/')]) {
         const writes = [
           set(client, key as never, 'x'),
