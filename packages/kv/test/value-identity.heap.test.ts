@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
-import { KvStore, register } from '../src/index.ts'
+import { counter, KvStore, lastWriterMap, register } from '../src/index.ts'
 import { MAX_DECODED_KEYS } from '../src/replication/decoded-states.ts'
 
 setFlagsFromString('--expose-gc')
@@ -28,4 +28,24 @@ it('results, changes and reads share one object beyond the cache, which frees th
   expect(store.get('read late', register)!.value).toBe(readLate)
   expect(store.get('unheld', register)!.value).toEqual({ key: 'unheld' })
   store.close()
+})
+
+it('an edit does not retain the copy that it started from', async () => {
+  const copies: WeakRef<object>[] = []
+  const watched = <Copy extends object>(copy: Copy): Copy => {
+    copies.push(new WeakRef(copy))
+    return copy
+  }
+  const edit = () => {
+    const map = watched(lastWriterMap.fromJson({ entries: { a: { value: 1, timestampMs: 1 } } }))
+    const count = watched(counter.fromJson({ counts: { a: { epochMs: 1, added: 1 } } }))
+    watched(map.written.get('a')!)
+    watched(count.counts.get('a')!)
+    return [watched(map.set('b', 1)).delete('a'), count.clear()] as const
+  }
+  const [map, count] = edit()
+  await nextTurn()
+  collectGarbage()
+  expect(copies.filter((copy) => copy.deref())).toEqual([])
+  expect([map.size, count.value]).toEqual([1, 0])
 })

@@ -119,8 +119,9 @@ export type WarningCode =
   /** A ring's `onDrain` hook threw. The instance still leaves the ring. Fix: correct the hook; see `error`. */
   | 'HEARSAY_DRAIN_HOOK_FAILED'
   /**
-   * An update function called `set`, `add`, `delete` or `clear` and discarded the result, so that edit was not written.
-   * Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
+   * An update function called `set`, `add`, `delete` or `clear` and discarded the result, or assigned to a property, so
+   * that edit was not written. Fix: values are immutable; return the result, as in
+   * `(map) => map.set('a', 1).set('b', 2)`.
    */
   | 'HEARSAY_EDIT_DISCARDED'
   /**
@@ -394,6 +395,11 @@ export type WarningCode =
    * different one. Fix: set `-memberlist.nodename` to choose the name.
    */
   | 'HEARSAY_NAME_REPLACED'
+  /**
+   * An update function returned an edit of a map, set or counter that was read earlier, which removed the entries or
+   * counts added since. Fix: edit the function's argument, as in `key.update((map) => map.set(name, value))`.
+   */
+  | 'HEARSAY_OUTDATED_COPY_STORED'
   /**
    * Peers can connect to this member, but their packets do not arrive. Fix: open the port for UDP as well as TCP, or
    * use the TCP transport on all members: `transport: 'tcp'` in `createNode`, `tcpTransport()` for a `Memberlist`.

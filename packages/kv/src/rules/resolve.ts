@@ -45,6 +45,7 @@ function resolve(type: AnyValueType): TypeRules {
     isSoftState,
     guardsRecreatedKeys: !type.writtenAfter && !isSoftState,
     stateClass: origin('empty')?.stateClass,
+    absent: origin('empty')?.absent,
     traits: origin('merge') ?? (withoutRewrites ? { withoutRewrites } : {}),
     encodeBorrowed: (isPackable && type.encodePooled) || ((state) => type.encode(state)),
   }

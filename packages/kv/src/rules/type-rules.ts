@@ -62,6 +62,8 @@ export interface TypeRules extends OrderingRules {
   readonly guardsRecreatedKeys: boolean
   /** The class of the states, if it is a built-in one. */
   readonly stateClass: (abstract new () => object) | undefined
+  /** The empty state that a read of a missing key returns, if it is not `empty()`. */
+  readonly absent?: unknown
   readonly traits: MergeTraits<unknown>
   /** Encodes a state for a caller that copies the result immediately. */
   encodeBorrowed(state: unknown): Uint8Array

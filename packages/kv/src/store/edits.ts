@@ -4,7 +4,7 @@
  */
 
 import { asReceived } from '@hearsay/encoding/internal'
-import { shown, unlessAborted } from '@hearsay/runtime'
+import { type ProblemLogger, shown, unlessAborted } from '@hearsay/runtime'
 import { isInstance, messageOf } from '@hearsay/runtime/internal'
 import { assertCompatibleState, assertCompatibleType } from '../contract/copies.ts'
 import { KvError } from '../contract/errors.ts'
@@ -18,6 +18,7 @@ import type { KvMachine } from '../replication/machine.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { observeUpdate } from '../values/update-calls.ts'
+import { EditObserver } from './edit-observer.ts'
 import { RetryQueues } from './retry-queues.ts'
 import type { WarnOfKey } from './warnings.ts'
 
@@ -109,6 +110,7 @@ export interface EditedStore {
   readonly closing: AbortSignal
   readonly handle: (input: KvInput) => readonly KvEffect[]
   readonly warn: WarnOfKey
+  readonly logger: Pick<ProblemLogger, 'warn'>
 }
 
 type Settled = Extract<KvEffect, { readonly kind: 'settled' }>
@@ -127,6 +129,8 @@ interface CasEdit<State> {
   readonly options: CasOptions
   /** True for `update`, which returns the new value and does not retry an edit that changes nothing. */
   readonly isUpdate: boolean
+  /** The observer of the latest attempt. Custom types have none. */
+  observer: EditObserver | undefined
 }
 
 type RetryReason = Extract<KvOutcome, 'version-mismatch' | 'unchanged'>
@@ -152,11 +156,11 @@ export class Edits {
   ): Awaitable<UpdatedValue<State>> {
     const decide: Decide<State> = (current) => {
       assertFunction(key, fn)
-      const next = this.#call(key, type, fn, current ?? type.empty(), current !== undefined)
+      const next = this.#call(edit, fn, current ?? type.empty(), current !== undefined)
       return next instanceof Promise ? next.then((state) => required(key, state)) : required(key, next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
-    const edit = { key, type, decide, attempts, options, isUpdate: true }
+    const edit: CasEdit<State> = { key, type, decide, attempts, options, isUpdate: true, observer: undefined }
     return this.#compareAndSet(edit) as Awaitable<UpdatedValue<State>>
   }
 
@@ -166,14 +170,15 @@ export class Edits {
     }
     const decide: Decide<State> = (current) => {
       try {
-        const next = this.#call(key, type, fn, current, false)
+        const next = this.#call(edit, fn, current, false)
         return next instanceof Promise ? next.catch(fail) : next
       } catch (cause) {
         return fail(cause)
       }
     }
     const { attempts = DEFAULT_CAS_ATTEMPTS } = options
-    return this.#compareAndSet({ key, type, decide, attempts, options, isUpdate: false })
+    const edit: CasEdit<State> = { key, type, decide, attempts, options, isUpdate: false, observer: undefined }
+    return this.#compareAndSet(edit)
   }
 
   mergeIn<State>(key: string, type: ValueType<State>, state: State): UpdateResult {
@@ -197,15 +202,14 @@ export class Edits {
    * without reading them. `mayRewrite` is false for a new key, and for `cas`, which fails if it changes nothing.
    */
   #call<Input, Output>(
-    key: string,
-    type: AnyValueType,
+    edit: Pick<CasEdit<unknown>, 'key' | 'observer'> & { readonly type: AnyValueType },
     fn: (input: Input) => Output | Promise<Output>,
     input: Input,
     mayRewrite: boolean,
   ): Output | Promise<Output> {
-    const { stateClass, traits } = rulesOf(type)
-    const onUnused = stateClass && (() => this.#store.warn('unused-edit', key))
-    return observeUpdate(fn, input, onUnused, mayRewrite && traits.withoutRewrites !== undefined)
+    const rules = rulesOf(edit.type)
+    edit.observer = rules.stateClass && new EditObserver(this.#store.logger, this.#store.warn, edit.key, rules)
+    return observeUpdate(fn, input, edit.observer, mayRewrite && rules.traits.withoutRewrites !== undefined)
   }
 
   #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {
@@ -291,6 +295,7 @@ export class Edits {
     if (outcome === 'version-mismatch' || (outcome === 'unchanged' && !isUpdate)) return outcome
     const result = resultOf(settled, codecId, attempt)
     if (result.changed) this.#store.counters.casSuccesses++
+    if (result.changed && edit.observer?.removesUnseen) this.#store.warn('outdated-copy', key)
     if (!isUpdate) return result
     // The stored entry may already include the write of a listener, and parts may have expired while the function ran.
     const { machine, system } = this.#store
@@ -408,12 +413,17 @@ function assertStateClass(key: string, type: AnyValueType | undefined, state: un
   const stateClass = type && rulesOf(type).stateClass
   if (type === undefined || stateClass === undefined || state instanceof stateClass) return
   if (isCopyOf(type.empty() as object, Object(state))) return
-  throw writeError(key, type.codecId, 'merge-failed', new Error('pass the result of an edit, such as set or add'))
+  const given =
+    Object(state) === state ? `an instance of ${Object(state).constructor?.name ?? 'Object'}` : `a ${typeof state}`
+  const problem = `pass the result of an edit, such as ${'add' in stateClass.prototype ? 'add' : 'set'}(), not ${given}`
+  throw writeError(key, type.codecId, 'merge-failed', new Error(problem))
 }
 
-/** Whether `value` has every property and method of `model`, as a structural copy does. */
+/** Whether `value` has every property and method of `model`, as a structural copy does. It needs no `toJSON`. */
 const isCopyOf = (model: object, value: object): boolean =>
-  [...Object.keys(model), ...Object.getOwnPropertyNames(Object.getPrototypeOf(model))].every((name) => name in value)
+  [...Object.keys(model), ...Object.getOwnPropertyNames(Object.getPrototypeOf(model))].every(
+    (name) => name in value || name === 'toJSON',
+  )
 
 /** Throws KEY_DELETED if the key is deleted and its type rejects writes until the purge. */
 function assertNotDeleted(key: string, entry: Entry | undefined): void {

@@ -85,11 +85,13 @@ const warnOfDelete = (store: Store): void =>
 
 function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, onSkipped: OnSkipped): CrdtKey<State> {
   if (store.type(type.codecId) === undefined) store.declare(type)
-  const { isDeletionSticky } = rulesOf(type)
+  const { isDeletionSticky, absent } = rulesOf(type)
   const get = (): State => {
     const state = store.get(name, type)
     // The store keeps such a value readable until its purge, of which watchers are not notified.
-    return state === undefined || (isDeletionSticky && store.entry(name)?.deleted) ? type.empty() : state
+    return state === undefined || (isDeletionSticky && store.entry(name)?.deleted)
+      ? ((absent as State | undefined) ?? type.empty())
+      : state
   }
   const key: CrdtKey<State> = {
     name,

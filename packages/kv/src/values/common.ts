@@ -6,6 +6,7 @@ import { KvError } from '../contract/errors.ts'
 import { callChecks, checkCallOptions } from '../contract/options.ts'
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { PlainValue } from './msgpack.ts'
+import { warnOfArgument } from './update-calls.ts'
 
 /** Maximum accepted timestamp: the latest time that a `Date` can represent. */
 export const MAX_TIMESTAMP_MS = 8.64e15
@@ -43,6 +44,19 @@ export interface WriteOptions {
 export function lifetimeOf(options: WriteOptions): UnixMs | undefined {
   checkCallOptions(options, callChecks.write)
   return durationOf(options.ttlMs, 'ttlMs')
+}
+
+/**
+ * Checks that the options of an edit of `state` are an object, and not a bare TTL or a further value. It throws
+ * OPTION_INVALID for text and lists, and warns of what released programs may pass.
+ */
+export function checkEditOptions(state: object, method: string, options: unknown, usage: string): void {
+  const isList = Array.isArray(options)
+  if (typeof options === 'object' && !isList && !(options instanceof Date)) return
+  const kind = isList ? 'a list' : options instanceof Date ? 'a Date' : `a ${typeof options}`
+  const problem = `${kind} in the place of its options: use ${usage}`
+  if (Object.keys(options as object).length > 0) throw new KvError('OPTION_INVALID', `${method} got ${problem}`)
+  warnOfArgument(state, method, `ignores ${problem}`)
 }
 
 /** Parses an optional duration into whole milliseconds. Throws VALUE_INVALID if it is below 1. */

@@ -6,6 +6,7 @@ import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import {
   callable,
+  checkEditOptions,
   decodeNumbers,
   durationOf,
   encodeNumbers,
@@ -24,8 +25,9 @@ import { clearedLine, correctionsOf, isInUse, keepConcurrentAdds, removalsOf, re
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { contextAt, stampAfter } from './merge-context.ts'
 import { decodeValue, encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
+import { printAs } from './printing.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult } from './update-calls.ts'
+import { partsEditResult, unchangedResult } from './update-calls.ts'
 
 /** An edit that the store has not stamped yet. */
 interface PendingCount {
@@ -85,12 +87,18 @@ function sum(a: number, b: number): number {
   throw new KvError('VALUE_INVALID', 'counter overflow: the limit is 2^53 − 1')
 }
 
-/** The key of a counter's table. A private field would be unreachable through the proxy of {@link editResult}. */
+/** The key of a counter's table. A private field would be unreachable through the proxy of an edit result. */
 const TABLE = Symbol('table')
 
 /** Returns the table of a counter. A spread copy, or a counter from another copy of this package, has only `counts`. */
 const tableOf = (state: Counter): CountTable =>
   (state as { readonly [TABLE]?: CountTable })[TABLE] ?? CountTable.empty.with(state.counts)
+
+const isFromStore = (state: Counter): boolean => tableOf(state).size > 0 || state === absent
+
+/** Identifies a count together with its amounts, so that a later increment makes it a different one. */
+const countId = ([name, { epochMs, added, subtracted }]: readonly [string, Count]): string =>
+  `${epochMs} ${added} ${subtracted} ${name}`
 
 /** Defines `counts` as an own enumerable getter, so that the map is built only if it is read or copied. */
 const countsOnRead: PropertyDescriptor = {
@@ -102,11 +110,16 @@ const countsOnRead: PropertyDescriptor = {
 
 /**
  * A distributed counter that every store can increment and decrement without lost updates. Immutable: `add` returns a
- * new counter.
+ * new counter. It prints and converts as its number, also in `JSON.stringify`.
  */
 export class Counter {
   static {
     brandValue(Counter, 'Counter')
+    printAs(Counter, {
+      inspected: ({ value }, show) => `Counter ${show({ value })}`,
+      json: ({ value }) => value,
+      primitive: ({ value }) => value,
+    })
   }
 
   /** The per-writer counts, including those that were reset. */
@@ -129,17 +142,21 @@ export class Counter {
 
   /**
    * Returns a counter with an integer added, which may be negative. With `ttlMs`, this store's contribution expires
-   * that long after its last `add`; with `windowMs`, it expires at the end of the current window. Throws VALUE_INVALID.
+   * that long after its last `add`; with `windowMs`, it expires at the end of the current window. Stores nothing unless
+   * the function of an `update` returns the result. Throws VALUE_INVALID.
    */
   add(amount: number, options: CounterAddOptions = {}): Counter {
+    checkEditOptions(this, 'counter.add()', options, 'add(amount, { windowMs }) or add(amount, { ttlMs })')
     checkCallOptions(options, callChecks.add)
     const ttlMs = durationOf(options.ttlMs, 'ttlMs')
     const windowMs = durationOf(options.windowMs, 'windowMs')
     if (ttlMs && windowMs) throw new KvError('VALUE_INVALID', 'ttlMs and windowMs are mutually exclusive: set only one')
     const step = numberOf(amount)
-    if (!Number.isSafeInteger(step))
-      throw new KvError('VALUE_INVALID', `a counter amount must be an integer within ±(2^53 − 1), not ${shown(amount)}`)
-    if (step === 0 && !ttlMs && !windowMs) return this
+    if (!Number.isSafeInteger(step)) {
+      const given = typeof amount === 'bigint' ? 'a bigint: use Number(amount)' : shown(amount)
+      throw new KvError('VALUE_INVALID', `a counter amount must be an integer within ±(2^53 − 1), not ${given}`)
+    }
+    if (step === 0 && !ttlMs && !windowMs) return unchangedResult(this, isFromStore(this))
     const { pending } = this
     const next = new Counter(tableOf(this), {
       added: (pending?.added ?? 0) + Math.max(0, step),
@@ -147,12 +164,17 @@ export class Counter {
       ttlMs: longer(pending?.ttlMs, ttlMs),
       windowMs: longer(pending?.windowMs, windowMs),
     })
-    return editResult(this, next)
+    return partsEditResult(this, next, isFromStore(this))
   }
 
-  /** Returns this counter reset to 0. Only counts known to this store are removed, so concurrent additions survive. */
+  /**
+   * Returns this counter reset to 0. Only counts known to this store are removed, so concurrent additions survive.
+   * Stores nothing unless the function of an `update` returns the result.
+   */
   clear(): Counter {
-    return tableOf(this).size === 0 && !this.pending ? this : editResult(this, new Counter())
+    const table = tableOf(this)
+    if (table.size === 0 && !this.pending) return unchangedResult(this, isFromStore(this))
+    return partsEditResult(this, new Counter(), isFromStore(this), table.entries().map(countId))
   }
 }
 
@@ -170,6 +192,7 @@ export interface CounterJson {
 }
 
 const empty = new Counter()
+const absent = new Counter()
 
 /**
  * Applies changed counts. It reuses objects, so that the store can keep and forward the `received` bytes without
@@ -244,7 +267,7 @@ function replace(
  */
 function reducedTo(state: Counter, table: CountTable, kept: CountTable): Counter {
   if (kept.size === table.size) return state
-  return kept.size === 0 && !state.pending ? empty : new Counter(kept, state.pending)
+  return kept.size === 0 && !state.pending ? absent : new Counter(kept, state.pending)
 }
 
 const without = (table: CountTable, counts: readonly (readonly [string, Count])[]): CountTable =>
@@ -341,7 +364,9 @@ function fromJson(json: unknown): Counter {
     return [writer, countOf(jsonObject(count, path), path)]
   })
   const state = entries.length === 0 ? empty : new Counter(new Map(entries))
-  return add === undefined ? state : state.add(add as number, { ttlMs, windowMs } as CounterAddOptions)
+  if (add === undefined) return state
+  // Not `state.add`, which would count as an edit of an outdated copy if the JSON omits a count.
+  return new Counter(tableOf(state), empty.add(add as number, { ttlMs, windowMs } as CounterAddOptions).pending)
 }
 
 /** Maximum number of MessagePack items per writer in a counter: the array, the writer name and five numbers. */
@@ -394,6 +419,16 @@ export const counter = callable<ValueType<Counter, CounterJson>, () => ValueType
 export const counterTraits: BuiltIn<Counter> = {
   type,
   stateClass: Counter,
+  absent,
+  removedBy: (current, next) =>
+    tableOf(current)
+      .entriesUnlike(tableOf(next))
+      .filter(([name, count]) => isLive(count) && tableOf(next).get(name)?.epochMs !== count.epochMs)
+      .map(countId),
+  undoAssignment(state) {
+    const { sum } = tableOf(state)
+    return !state.pending && state.value !== sum && Reflect.set(state, 'value', sum)
+  },
   removesObserved: true,
   inheritsExpiry: true,
 }

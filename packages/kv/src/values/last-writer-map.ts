@@ -5,22 +5,37 @@ import { KvError } from '../contract/errors.ts'
 import { isPlausible } from '../contract/system.ts'
 import type { ValueType } from '../contract/value-type.ts'
 import type { ChunkedMap } from './chunked-map.ts'
-import { callable, jsonObject, type WriteOptions } from './common.ts'
+import { callable, checkEditOptions, jsonObject, type WriteOptions } from './common.ts'
 import { isRewriteOf, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
-import { PartMap, partMapMethods, withParts } from './part-map.ts'
+import { PartMap, partMapMethods, removedNames, wasWritten, withParts } from './part-map.ts'
+import { printAs } from './printing.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult, noteRewrite } from './update-calls.ts'
+import { noteRewrite, partsEditResult, unchangedResult, warnOfArgument } from './update-calls.ts'
 
 /**
  * Normalizes an entry name to the form that other members decode. A non-string from plain JavaScript is unchanged, and
  * matches nothing.
  */
-const storedName = (name: string): string => (typeof name === 'string' ? wellFormed(name) : name)
+function storedName(map: object, name: string): string {
+  if (typeof name === 'string') return wellFormed(name)
+  if (name !== undefined && name !== null)
+    warnOfArgument(map, 'map.get(), has() or delete()', 'ignores a name that is not a string: use String(name)')
+  return name
+}
 
-const withEntry = <T>(map: LastWriterMap<T>, name: string, written: Written<T> | undefined): LastWriterMap<T> =>
-  editResult(map, withParts<Written<T>, LastWriterMap<T>>(map, [[storedName(name), written]]))
+const isFromStore = <T>(map: LastWriterMap<T>): boolean => wasWritten(map) || Object.is(map, absent)
+
+function withEntry<T>(
+  map: LastWriterMap<T>,
+  name: string,
+  before: Written<T> | undefined,
+  written: Written<T> | undefined,
+): LastWriterMap<T> {
+  const result = withParts<Written<T>, LastWriterMap<T>>(map, [[name, written]])
+  return partsEditResult(map, result, isFromStore(map), before?.isStamped ? name : undefined)
+}
 
 /**
  * A map in which the last write to each entry wins. Immutable: `set` and `delete` return a new map that shares the
@@ -29,6 +44,10 @@ const withEntry = <T>(map: LastWriterMap<T>, name: string, written: Written<T> |
 export class LastWriterMap<T> extends PartMap<Written<T>> {
   static {
     brandValue(LastWriterMap, 'LastWriterMap')
+    printAs(LastWriterMap, {
+      inspected: (map, show) => show(new Map(map)).replace('Map', 'LastWriterMap'),
+      json: (map) => Object.fromEntries(Array.from(map, ([name, value]) => [name, toJsonValue(value)])),
+    })
   }
 
   /** Every entry with its value, timestamp and writer, including tombstones. */
@@ -36,12 +55,12 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /** Returns the frozen value of an entry, or `undefined` if there is none. */
   get(name: string): T | undefined {
-    return this.parts.get(storedName(name))?.value
+    return this.parts.get(storedName(this, name))?.value
   }
 
   /** Whether the map has an entry with this name. */
   has(name: string): boolean {
-    const written = this.parts.get(storedName(name))
+    const written = this.parts.get(storedName(this, name))
     written?.noteRead?.()
     return written?.isVisible ?? false
   }
@@ -59,7 +78,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
   /**
    * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
    * that value and does not expire; `update` then only renews the timestamp, unless its function has read the value.
-   * Throws VALUE_INVALID.
+   * Stores nothing unless the function of an `update` returns the result. Throws VALUE_INVALID.
    */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
     if (typeof name !== 'string')
@@ -67,18 +86,23 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
         'VALUE_INVALID',
         `the name of a map entry must be a string, not ${shown(name)}: use String(name)`,
       )
+    checkEditOptions(this, 'map.set()', options, 'set(name, value, { ttlMs })')
     const next = Written.edit(value, options)
-    const part = storedName(name)
+    const part = wellFormed(name)
     const written = this.parts.get(part)
-    if (!written?.isSameAs(next)) return withEntry(this, name, next)
-    return noteRewrite<LastWriterMap<T>>(this, written, (map) =>
+    if (!written?.isSameAs(next)) return withEntry(this, part, written, next)
+    return noteRewrite<LastWriterMap<T>>(unchangedResult(this, isFromStore(this)), written, (map) =>
       map.parts.get(part) === written ? withParts(map, [[part, rewriteOf(written)]]) : map,
     )
   }
 
-  /** Returns a map without this entry. */
+  /** Returns a map without this entry. Stores nothing unless the function of an `update` returns the result. */
   delete(name: string): LastWriterMap<T> {
-    return this.has(name) ? withEntry(this, name, undefined) : this
+    // biome-ignore lint/complexity/noArguments: a further parameter would be part of the public signature
+    if (arguments.length > 1) warnOfArgument(this, 'map.delete()', 'ignores further arguments: use delete(a).delete(b)')
+    if (!this.has(name)) return unchangedResult(this, isFromStore(this))
+    const part = wellFormed(name)
+    return withEntry(this, part, this.parts.get(part), undefined)
   }
 }
 
@@ -94,6 +118,7 @@ type Any = LastWriterMap<PlainValue>
 type Part = Written<PlainValue>
 
 const empty: Any = new LastWriterMap()
+const absent: Any = new LastWriterMap()
 
 function decode(bytes: Uint8Array): Any {
   const rows = decodeValue(bytes)
@@ -148,7 +173,7 @@ const type: LastWriterMapType<PlainValue> = {
     const entries = Object.entries(jsonObject(Object(json).entries, '$.entries'))
     const parts = new Map<string, Part>()
     for (const [name, entry] of entries)
-      parts.set(storedName(name), Written.fromJson(entry, `$.entries[${JSON.stringify(name)}]`))
+      parts.set(wellFormed(name), Written.fromJson(entry, `$.entries[${JSON.stringify(name)}]`))
     return withParts<Part, Any>(empty, [...parts])
   },
 }
@@ -163,6 +188,8 @@ export const lastWriterMap = callable<LastWriterMapType<PlainValue>, <T>() => La
 export const mapTraits: BuiltIn<Any> = {
   type,
   stateClass: LastWriterMap,
+  absent,
+  removedBy: removedNames,
   withoutRewrites(change, before) {
     const rewrites: [string, undefined][] = []
     for (const [name, written] of change.parts.entries())

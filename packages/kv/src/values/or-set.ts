@@ -7,6 +7,7 @@ import type { FindRemoval, MergeContext, Removal, ValueType } from '../contract/
 import type { ChunkedMap } from './chunked-map.ts'
 import {
   callable,
+  checkEditOptions,
   decodeNumbers,
   encodeNumbers,
   expiryOf,
@@ -22,10 +23,11 @@ import {
 import { encodeExactJson } from './exact-json.ts'
 import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, freeze, type PlainValue, toJsonValue, withSortedProperties } from './msgpack.ts'
-import { type Part, PartMap, partMapMethods, withParts } from './part-map.ts'
+import { type Part, PartMap, partMapMethods, removedNames, wasWritten, withParts } from './part-map.ts'
+import { printAs } from './printing.ts'
 import { coveringRemoval, deletion, replacement } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult } from './update-calls.ts'
+import { partsEditResult, unchangedResult, warnOfArgument } from './update-calls.ts'
 
 /**
  * An encoding of an element other than the canonical one, typically with its properties in another order. Earlier
@@ -358,8 +360,10 @@ function identify(given: Uint8Array): Identity {
 const nameOf = (value: unknown): string =>
   typeof value === 'string' ? wellFormed(value) : identify(encodeValue(value as PlainValue)).name
 
-const withElement = <T>(set: OrSet<T>, name: string, element: Element | undefined): OrSet<T> =>
-  editResult(set, withParts<Element, OrSet<T>>(set, [[name, element]]))
+const isFromStore = <T>(set: OrSet<T>): boolean => wasWritten(set) || Object.is(set, absent)
+
+const withElement = <T>(set: OrSet<T>, name: string, element: Element | undefined, removed?: string): OrSet<T> =>
+  partsEditResult(set, withParts<Element, OrSet<T>>(set, [[name, element]]), isFromStore(set), removed)
 
 /**
  * An observed-remove set (Shapiro et al., 2011), in which an addition wins over a concurrent removal. Immutable: `add`
@@ -368,6 +372,10 @@ const withElement = <T>(set: OrSet<T>, name: string, element: Element | undefine
 export class OrSet<T> extends PartMap<Element> {
   static {
     brandValue(OrSet, 'OrSet')
+    printAs(OrSet, {
+      inspected: (set, show) => show(new Set(set)).replace('Set', 'OrSet'),
+      json: (set) => Array.from(set, toJsonValue),
+    })
   }
 
   /** Every element by its name, removed ones included. */
@@ -390,9 +398,11 @@ export class OrSet<T> extends PartMap<Element> {
 
   /**
    * Returns a set with `value` added, which must be plain data. Adding an existing value is still a change, because the
-   * new addition survives a concurrent removal. Check {@link has} first to avoid that. Throws VALUE_INVALID.
+   * new addition survives a concurrent removal. Check {@link has} first to avoid that. Stores nothing unless the
+   * function of an `update` returns the result. Throws VALUE_INVALID.
    */
   add(value: T, options: WriteOptions = {}): OrSet<T> {
+    checkEditOptions(this, 'set.add()', options, 'add(value, { ttlMs }), or add(a).add(b) for several values')
     const ttlMs = lifetimeOf(options)
     const { name, bytes, variant } = identify(encodeValue(value as PlainValue))
     const before = this.parts.get(name)
@@ -402,10 +412,14 @@ export class OrSet<T> extends PartMap<Element> {
     return withElement(this, name, new Element(before?.bytes ?? bytes, before?.additions, pending))
   }
 
-  /** Returns a set without `value`. */
+  /** Returns a set without `value`. Stores nothing unless the function of an `update` returns the result. */
   delete(value: T): OrSet<T> {
+    // biome-ignore lint/complexity/noArguments: a further parameter would be part of the public signature
+    if (arguments.length > 1) warnOfArgument(this, 'set.delete()', 'ignores further arguments: use delete(a).delete(b)')
     const name = nameOf(value)
-    return this.parts.get(name)?.isVisible ? withElement(this, name, undefined) : this
+    const before = this.parts.get(name)
+    if (!before?.isVisible) return unchangedResult(this, isFromStore(this))
+    return withElement(this, name, undefined, wasWritten(before) ? name : undefined)
   }
 }
 
@@ -430,6 +444,7 @@ export type OrSetType<T> = ValueType<OrSet<T>, OrSetJson>
 type Any = OrSet<PlainValue>
 
 const empty: Any = new OrSet()
+const absent: Any = new OrSet()
 
 function itemsOf(_name: string, { bytes, additions, pending }: Element): readonly PlainValue[] {
   if (pending) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
@@ -617,6 +632,8 @@ export const orSet = callable<OrSetType<PlainValue>, <T>() => OrSetType<T>>(type
 export const setTraits: BuiltIn<Any> = {
   type,
   stateClass: OrSet,
+  absent,
+  removedBy: removedNames,
   removesObserved: true,
   replacementsFor: sameElements,
   withoutPremature,

@@ -169,6 +169,18 @@ export function withParts<P extends Part<P>, State extends PartMap<P>>(
   return next
 }
 
+/** Whether a store has written any part that this map has or had. */
+export const wasWritten = ({ earliestWriteMs }: { readonly earliestWriteMs: number }): boolean =>
+  earliestWriteMs !== Number.POSITIVE_INFINITY
+
+/** Returns the names that are visible in `current`, but not in `next`. */
+export function removedNames<P extends Part<P>>(current: PartMap<P>, next: PartMap<P>): string[] {
+  const names: string[] = []
+  for (const [name, part] of current.parts.entriesUnlike(next.parts))
+    if (part.isVisible && !next.parts.get(name)?.isVisible) names.push(name)
+  return names
+}
+
 /** Cache of the tombstone-free version of each state that has tombstones. */
 const visibleVersions = new WeakMap<object, unknown>()
 

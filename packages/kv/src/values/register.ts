@@ -2,9 +2,10 @@ import { brandValue } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
-import { callable, type WriteOptions } from './common.ts'
+import { callable, checkEditOptions, type WriteOptions } from './common.ts'
 import { isRewriteOf, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
-import { decodeValue, encodePooled, encodeValue, type PlainValue } from './msgpack.ts'
+import { decodeValue, encodePooled, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
+import { printAs } from './printing.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
 import { editResult, noteRewrite } from './update-calls.ts'
@@ -16,6 +17,11 @@ const NAME = 'value'
 export class Register<T> {
   static {
     brandValue(Register, 'Register')
+    printAs(Register, {
+      inspected: ({ value }, show) => `Register ${show({ value })}`,
+      json: ({ value }) => toJsonValue(value ?? null),
+      primitive: (state) => (typeof state.value === 'object' ? JSON.stringify(state) : state.value),
+    })
   }
 
   /**
@@ -36,10 +42,11 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Throws
-   * VALUE_INVALID.
+   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Stores nothing
+   * unless the function of an `update` returns the result. Throws VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
+    checkEditOptions(this, 'set()', options, 'set(value, { ttlMs })')
     const next = Written.edit(value, options)
     const { written } = this
     if (!written?.isSameAs(next)) return editResult(this, new Register(next))
@@ -48,7 +55,7 @@ export class Register<T> {
     )
   }
 
-  /** Returns a register without a value. */
+  /** Returns a register without a value. Stores nothing unless the function of an `update` returns the result. */
   clear(): Register<T> {
     return this.written === undefined ? this : editResult(this, new Register<T>())
   }
