@@ -347,8 +347,20 @@ function countOf(numbers: { readonly [name in keyof CountJson]?: unknown }, path
   }
 }
 
+/** Whether `value` was a counter's total at some time. Its JSON form does not say which counts had expired. */
+function isTotalOf(value: unknown, state: Counter): boolean {
+  const expiring = [...state.counts.values()].filter((count) => isLive(count) && count.expiresAtMs > 0)
+  let total = state.value
+  for (const { added, subtracted } of expiring.sort((a, b) => a.expiresAtMs - b.expiresAtMs)) {
+    if (total === value) return true
+    total -= added - subtracted
+  }
+  // Beyond 2^53, a total depends on the order of its terms.
+  return total === value || !Number.isSafeInteger(state.value)
+}
+
 function fromJson(json: unknown): Counter {
-  const { counts, add, ttlMs, windowMs } = jsonObject(json, '$')
+  const { value, counts, add, ttlMs, windowMs } = jsonObject(json, '$')
   if (counts === undefined && add === undefined) throw malformedJson('$', 'must have counts or add')
   if (add !== undefined && !Number.isSafeInteger(numberOf(add))) throw malformedJson('$.add', 'must be an integer')
   if (ttlMs !== undefined && !(add !== undefined && isTimestamp(ttlMs)))
@@ -364,6 +376,8 @@ function fromJson(json: unknown): Counter {
     return [writer, countOf(jsonObject(count, path), path)]
   })
   const state = entries.length === 0 ? empty : new Counter(new Map(entries))
+  if (value !== undefined && add === undefined && !isTotalOf(value, state))
+    throw malformedJson('$.value', `is the total of counts, ${state.value}, and cannot be edited: use add`)
   if (add === undefined) return state
   // Not `state.add`, which would count as an edit of an outdated copy if the JSON omits a count.
   return new Counter(tableOf(state), empty.add(add as number, { ttlMs, windowMs } as CounterAddOptions).pending)

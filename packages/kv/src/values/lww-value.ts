@@ -321,9 +321,15 @@ export const isRewriteOf = <T>(next: Written<T> | undefined, current: Written<T>
 const isExpiredEarly = ({ bytes, expiresAtMs }: Written<unknown>, expiryNow: UnixMs): boolean =>
   bytes === undefined && (expiresAtMs ?? 0) > expiryNow
 
+/** Whether `written` is an edited copy of `current`: it has the same timestamp, but another value or expiry. */
+const isEditOf = (written: Written<unknown>, current: Written<unknown>): boolean =>
+  written.timestampMs === current.timestampMs &&
+  (written.writer === current.writer || written.writer === '') &&
+  (written.expiresAtMs !== current.expiresAtMs || compareBytes(written.bytes!, current.bytes!) !== 0)
+
 /**
  * Gives a local write a timestamp later than every known write and deletion of its entry. A previously stored value
- * keeps its timestamp, unless a known deletion would remove it, and always keeps its expiry time.
+ * keeps its timestamp, unless it was edited or a known deletion would remove it, and always keeps its expiry time.
  */
 function afterKnown<T>(
   written: Written<T>,
@@ -335,7 +341,8 @@ function afterKnown<T>(
 ): Written<T> {
   const { bytes, expiresAtMs, isStamped, timestampMs } = written
   const currentMs = plausibleStamp(current, wallNow)
-  if (isStamped && (bytes === undefined || (currentMs > 0 && current?.isVisible))) return written
+  if (isStamped && (bytes === undefined || (currentMs > 0 && current?.isVisible && !isEditOf(written, current))))
+    return written
   const knownMs = Math.max(currentMs, removedUpTo(name, isStamped ? timestampMs : context.stampMs, context))
   if (isStamped && timestampMs > knownMs) return written
   const deadline = isStamped ? expiresAtMs : expiresAtMs && expiryOf(expiresAtMs, context.expiryNow)
