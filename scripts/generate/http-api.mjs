@@ -30,6 +30,15 @@ its \`type\` is \`urn:hearsay:problem:\` followed by a name from the last column
 
 ${routes().join('\n')}
 
+A write with an unknown or ambiguous parameter, or with a field that a built-in codec does not have, is refused with 400.
+A read ignores such a parameter, names it in the header \`Hearsay-Warning\`, and logs \`HEARSAY_ARGUMENT_IGNORED\` once.
+
+The result of \`GET\` can be edited and sent back with \`PUT\`. An edited entry of a register, a map or a ring is a new write.
+A counter's \`value\` cannot be edited: \`{"add": N}\` adds N, and with \`If-Match\` it sets the counter to N.
+
+- **With \`If-Match\`**, the body replaces the value, even if it is an older copy. If a part of it cannot be stored, such as a lower count, nothing is written, and the status is 409.
+- **Without \`If-Match\`**, the body is merged: entries that it omits stay, and so do entries that were written after it was read. \`warnings\` in the response names them.
+
 The HTML pages are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`. The last two match dskit's, and with \`Accept: application/json\` they return dskit's JSON.
 As on dskit's page, a \`POST\` of \`forget=ID\` to \`/rings/{key}\` removes any instance. With \`force=false\`, which the page's own form sends, it refuses a running one with 409.
 `)

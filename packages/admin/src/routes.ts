@@ -1,17 +1,19 @@
 /** The route table: every path that the handler serves, and the function that handles it. */
 import type { ProblemLogger } from '@hearsay/runtime'
+import { warnOfIgnored } from '@hearsay/runtime/internal'
 import { Hono } from 'hono'
 import type { Registry } from 'prom-client'
 import type { AdminOptions } from './admin.ts'
 import type { AdminNode } from './admin-node.ts'
 import { changeKeys, encryptionKeysJson } from './api/encryption-keys.ts'
-import { deleteValue, getValue, keysJson, putValue, watchValue } from './api/kv.ts'
+import { DELETE_SCOPE, deleteValue, getValue, keysJson, putValue, watchValue } from './api/kv.ts'
 import { lookup } from './api/lookup.ts'
 import { membersJson, readiness } from './api/members.ts'
 import { type ForgetLog, forget, ringJson, ringsJson } from './api/rings.ts'
 import { memberlistAction, memberlistJson, memberlistPage, memberlistView } from './dskit/memberlist.ts'
 import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
+import { assertKnownInForm, ignoredParameter, readForm } from './http/parameters.ts'
 import {
   type AdminEnv,
   DEFAULT_MAX_BODY_BYTES,
@@ -22,14 +24,14 @@ import {
   readJson,
   route,
 } from './http/requests.ts'
-import { openapi } from './openapi/document.ts'
+import { openapi, queryParametersOf } from './openapi/document.ts'
 import type { Overview } from './overview/overview.ts'
 import { pageScript, pageStyle } from './page/generated/assets.ts'
 import { livePage, pageIcon } from './page/live-page.ts'
 import type { AdminSystem } from './system.ts'
 
-/** The logger that the routes use. `info` is optional, because an application's logger may not have it. */
-type AdminLogger = Pick<ProblemLogger, 'error'> & Partial<Pick<ProblemLogger, 'info'>>
+/** The logger that the routes use. `info` and `warn` are optional, because an application's logger may lack them. */
+type AdminLogger = Pick<ProblemLogger, 'error'> & Partial<Pick<ProblemLogger, 'info' | 'warn'>>
 
 /** The dependencies of the route handlers. */
 interface Parts {
@@ -47,8 +49,11 @@ interface Parts {
 /** Creates the router for the API, the probes and the pages, including its 404 and error handlers. */
 export function router(parts: Parts): Hono<AdminEnv> {
   const app = new Hono<AdminEnv>({ strict: true })
-  for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, handlers)
-  app.notFound(({ req }) => problemResponse(new ProblemError('not-found', `no resource at ${req.path}`)))
+  for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, checked(path, handlers, parts))
+  app.notFound(({ req }) => {
+    const hint = /^(\/api\/v1)?\/(kv|rings)\/.+\/./.test(req.path) ? '; write a slash in a key as %2F' : ''
+    return problemResponse(new ProblemError('not-found', `no resource at ${req.path}${hint}`))
+  })
   app.onError((error, { req }) => {
     if (error instanceof ProblemError) return problemResponse(error)
     parts.logger().error('a request failed', {
@@ -60,6 +65,44 @@ export function router(parts: Parts): Hono<AdminEnv> {
     return problemResponse(new ProblemError('internal', "see the node's log for details"))
   })
   return app
+}
+
+/** The query parameters that the pages' forms are submitted with. dskit's ring pages keep `tokens` in their URL. */
+const formParameters: Readonly<Record<string, readonly string[]>> = {
+  'POST /rings/{key}': ['tokens'],
+  'POST /memberlist': ['deleteMessages'],
+}
+
+/**
+ * Adds a check of the query to each handler. A write with a parameter that would be ignored is refused. A read of the
+ * API only warns, because it is harmless and clients add parameters to bypass caches.
+ */
+function checked(path: string, handlers: Handlers, { logger }: Parts): Handlers {
+  const all: Record<string, Handlers['GET']> = { ...handlers }
+  for (const [method, handler] of Object.entries(handlers)) {
+    if (method === 'GET' && !path.startsWith('/api/')) continue
+    const name = `${method} ${path.replace(':key', '{key}')}`
+    const known = formParameters[name] ?? queryParametersOf(name)
+    all[method] = async (context) => {
+      const problem = ignoredParameter(new URL(context.req.url).searchParams, known)
+      if (problem === undefined) return handler(context)
+      if (method !== 'GET') throw new ProblemError('query-invalid', `${problem}${writeHints[method] ?? ''}`)
+      const response = await handler(context)
+      response.headers.set('hearsay-warning', problem.replace(/[^ -~]/g, '?'))
+      // The log omits the parameter, because any client can choose it, and it may be a secret.
+      const advice = `ignores an unknown or repeated query parameter; it takes ${known.join(', ') || 'none'}`
+      const log = logger()
+      if (log.warn) warnOfIgnored(log as Required<AdminLogger>, name, advice)
+      return response
+    }
+  }
+  return all
+}
+
+/** Advice for a client that sent an unknown parameter to a key, by method. */
+const writeHints: Readonly<Record<string, string>> = {
+  PUT: '. Everything else belongs in the body, such as {"value": VALUE, "ttlMs": 5000}',
+  DELETE: `. ${DELETE_SCOPE}`,
 }
 
 function resources(parts: Parts): Readonly<Record<string, Handlers>> {
@@ -111,7 +154,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       GET: ({ req }) => getValue(started(), keyOf(req.url), req.raw),
       PUT: async ({ req }) =>
         putValue(started(), keyOf(req.url), req.raw, await readJson(req.raw, maxBodyBytes), system.wallNowMs()),
-      DELETE: ({ req }) => deleteValue(started(), keyOf(req.url), req.raw.headers.get('if-match')),
+      DELETE: ({ req }) => deleteValue(started(), keyOf(req.url), req.raw, maxBodyBytes),
     },
     '/api/v1/kv/:key/watch': {
       GET: ({ req }) => {
@@ -165,7 +208,10 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
           ? Response.json(memberlistJson(node, system.wallNowMs()))
           : memberlistPage(node, system.wallNowMs())
       },
-      POST: ({ req }) => memberlistAction(started(), new URL(req.url).searchParams),
+      POST: async ({ req }) => {
+        assertKnownInForm(await readForm(req.raw, maxBodyBytes), ['deleteMessages'])
+        return memberlistAction(started(), new URL(req.url).searchParams)
+      },
     },
     '/assets/page.js': { GET: () => asset(pageScript, 'text/javascript; charset=utf-8') },
     '/assets/page.css': { GET: () => asset(pageStyle, 'text/css; charset=utf-8') },

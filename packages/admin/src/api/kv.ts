@@ -1,6 +1,6 @@
 /** `/api/v1/kv`: the keys of the store, and their values. */
 
-import type { AnyValueType, ForeignPair, KvChange, KvEntry, KvEntryInfo } from '@hearsay/kv'
+import type { AnyValueType, ForeignPair, KvChange, KvEntry, KvEntryInfo, UnixMs } from '@hearsay/kv'
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import { codeOf } from '@hearsay/runtime/internal'
 import type { AdminNode } from '../admin-node.ts'
@@ -12,7 +12,10 @@ import {
   matchesIfNoneMatch,
   ProblemError,
   type ProblemKind,
+  readText,
 } from '../http/requests.ts'
+import { checkEffect, rebased, type Write } from './edited-copy.ts'
+import { assertKnownFields, sampleWrites } from './value-fields.ts'
 
 /** The result of a write. */
 export interface WriteJson {
@@ -23,6 +26,8 @@ export interface WriteJson {
   readonly changed: boolean
   /** Present when the value is not replicated because the other members do not know its codec. */
   readonly staysHere?: true
+  /** Present when a merge left entries as they were, although the body differs from them. */
+  readonly warnings?: readonly string[]
 }
 
 /** Responds with a value in its codec's JSON form and its ETag, or with 304 if `If-None-Match` matches. */
@@ -52,7 +57,6 @@ export async function putValue(
 ): Promise<Response> {
   const { kv } = node
   const ifMatch = request.headers.get('if-match')
-  const ifNoneMatch = request.headers.get('if-none-match')
   const stored = kv.entry(key)
   const isGone = stored?.deleted && stored.type.writtenAfter !== undefined
   if (stored?.deleted && !isGone)
@@ -63,11 +67,9 @@ export async function putValue(
   const entry = isGone ? undefined : stored
   const type = typeFor(node, key, entry, new URL(request.url).searchParams.get('codec') ?? stored?.codecId)
   const version = entry?.version ?? 0
-  const etag = version > 0 ? etagOf(node.bootId, version) : undefined
-  if (ifNoneMatch !== null && matchesIfNoneMatch(ifNoneMatch, etag)) throw preconditionFailed(node, key)
-  if (ifMatch !== null && !matchesIfMatch(ifMatch, etag)) throw preconditionFailed(node, key)
-  const state = stateOf(type, body)
-  if (ringCodecs.has(type.codecId)) assertNoFutureTimestamps(body, nowMs)
+  assertPreconditions(node, key, request, version)
+  const write = entry && { type, stored: entry.state, visible: kv.get(key), isReplacement: ifMatch !== null, nowMs }
+  const { state, warnings } = prepare(type, body, write, nowMs)
   const result =
     ifMatch === null
       ? await kv.mergeIn(key, type, state).catch(translate(node, key))
@@ -78,10 +80,45 @@ export async function putValue(
     version: result.version,
     changed: result.changed,
     ...(node.sends?.(type.codecId) === false ? { staysHere: true } : {}),
+    ...(warnings.length > 0 && { warnings }),
   }
   const isAsSent = holds(node, key, result.version, body)
   const headers = isAsSent ? { etag: etagOf(node.bootId, result.version) } : {}
   return Response.json(answer, { status: entry === undefined && result.changed ? 201 : 200, headers })
+}
+
+/** Parses the body of a PUT. Throws a {@link ProblemError} if it is invalid, or if a replacement would lose a part. */
+function prepare(type: AnyValueType, body: unknown, write: Write | undefined, nowMs: number) {
+  const given = type.codecId === 'hearsay.counter' ? withoutTotal(type, body, write, nowMs) : body
+  const parsed = stateOf(type, given)
+  assertKnownFields(type.codecId, given)
+  if (ringCodecs.has(type.codecId)) assertNoFutureTimestamps(given, nowMs)
+  if (write === undefined) return { state: parsed, warnings: [] }
+  const state = stateOf(type, rebased(given, parsed, write))
+  try {
+    return { state, warnings: checkEffect(state, write) }
+  } catch (error) {
+    throw asProblem(error, problemOf)
+  }
+}
+
+/**
+ * Removes the `value` of a counter, which is derived from its counts. Throws a {@link ProblemError} if it was edited:
+ * it is neither the stored total nor the total of the body, with or without the counts that have expired.
+ */
+function withoutTotal(type: AnyValueType, body: unknown, write: Write | undefined, nowMs: number): unknown {
+  if (!Object.hasOwn(Object(body), 'value')) return body
+  const { value, ...rest } = body as Readonly<Record<string, unknown>>
+  if (rest.counts !== undefined || rest.add !== undefined) {
+    const counts = stateOf(type, { counts: rest.counts ?? {} })
+    const totals = [write?.visible, counts, type.expire?.(counts, nowMs as UnixMs).state, stateOf(type, rest)]
+    if (totals.some((counter) => Object(counter).value === value)) return rest
+  }
+  throw new ProblemError(
+    'value-invalid',
+    '$.value: is the total of counts, and cannot be edited: send {"add": N} to add N, or the same with If-Match to set the counter to N',
+    { path: '$.value' },
+  )
 }
 
 /** Whether the key is still at this version and its JSON form equals `body`. */
@@ -91,11 +128,18 @@ function holds({ kv }: AdminNode, key: string, version: number, body: unknown): 
   return JSON.stringify(entry.type.toJson(kv.get(key))) === JSON.stringify(body)
 }
 
+/** Explains DELETE to a client that tries to select a part of a value. */
+export const DELETE_SCOPE =
+  'DELETE removes the whole key. To remove one entry of a map, PUT {"entries": {"NAME": {"deleted": true}}}; for other types, PUT the value without the entry, with If-Match'
+
 /** Marks a key as deleted. */
-export async function deleteValue(node: AdminNode, key: string, ifMatch: string | null): Promise<Response> {
+export async function deleteValue(node: AdminNode, key: string, request: Request, maxBytes: number): Promise<Response> {
+  // Some HTTP clients send an empty JSON body with every request.
+  if (!['', '{}', 'null'].includes((await readText(request, maxBytes)).trim()))
+    throw new ProblemError('request-invalid', `the request must not have a body. ${DELETE_SCOPE}`)
   const entry = existing(node, key)
-  if (ifMatch !== null && !matchesIfMatch(ifMatch, etagOf(node.bootId, entry.version)))
-    throw preconditionFailed(node, key)
+  typeFor(node, key, entry, new URL(request.url).searchParams.get('codec') ?? entry.codecId)
+  assertPreconditions(node, key, request, entry.version)
   const { version, changed } = await node.kv.delete(key).catch(translate(node, key))
   const answer: WriteJson = { key, codec: entry.codecId, version, changed }
   return Response.json(answer, { headers: { etag: etagOf(node.bootId, version) } })
@@ -178,10 +222,14 @@ function typeFor({ kv }: AdminNode, key: string, entry: KvEntry | undefined, cod
   if (codecId === undefined)
     throw new ProblemError(
       'codec-required',
-      `${JSON.stringify(key)} is a new key: specify its codec, for example ?codec=ringDesc`,
+      `${JSON.stringify(key)} is a new key: specify its codec. For a plain value, use ?codec=hearsay.register and the body {"value": VALUE}`,
     )
   const type = kv.type(codecId)
-  if (!type) throw new ProblemError('codec-unknown', `codec ${JSON.stringify(codecId)} is not declared on this node`)
+  if (!type)
+    throw new ProblemError(
+      'codec-unknown',
+      `codec ${JSON.stringify(codecId)} is not declared on this node; the built-in ones are ${[...sampleWrites.keys()].join(', ')}`,
+    )
   if (entry && entry.codecId !== codecId)
     throw new ProblemError('codec-mismatch', `${JSON.stringify(key)} holds a ${entry.codecId}, not a ${codecId}`)
   return type
@@ -194,7 +242,9 @@ function stateOf(type: AnyValueType, body: unknown): unknown {
     const detail = (error as Error).message
     // Codecs start their error messages with the path of the first invalid field.
     const path = /^\$\S*?(?=:? )/.exec(detail)?.[0]
-    throw new ProblemError('value-invalid', detail, path === undefined ? {} : { path })
+    const sample = sampleWrites.get(type.codecId)
+    const hint = sample === undefined ? '' : `. A write to a ${type.codecId} looks like ${sample}`
+    throw new ProblemError('value-invalid', detail + hint, path === undefined ? {} : { path })
   }
 }
 
@@ -228,10 +278,19 @@ async function replace(node: AdminNode, key: string, type: AnyValueType, state: 
   }
 }
 
-const preconditionFailed = (node: AdminNode, key: string): ProblemError => {
+/** Throws a {@link ProblemError} unless If-Match and If-None-Match hold for a version, which is 0 for a new key. */
+function assertPreconditions(node: AdminNode, key: string, { headers }: Request, version: number): void {
+  const [ifMatch, ifNoneMatch] = [headers.get('if-match'), headers.get('if-none-match')]
+  const etag = version > 0 ? etagOf(node.bootId, version) : undefined
+  if (ifNoneMatch !== null && matchesIfNoneMatch(ifNoneMatch, etag)) throw preconditionFailed(node, key)
+  if (ifMatch === null || matchesIfMatch(ifMatch, etag)) return
+  throw preconditionFailed(node, key, /["*]/.test(ifMatch) ? '' : '; the ETag in If-Match needs its double quotes')
+}
+
+const preconditionFailed = (node: AdminNode, key: string, hint = ''): ProblemError => {
   const entry = node.kv.entry(key)
   const now = entry && !entry.deleted ? `it is now ${etagOf(node.bootId, entry.version)}` : 'it does not exist'
-  return new ProblemError('precondition-failed', `the precondition on ${JSON.stringify(key)} failed: ${now}`)
+  return new ProblemError('precondition-failed', `the precondition on ${JSON.stringify(key)} failed: ${now}${hint}`)
 }
 
 /** Maps the store's error codes to HTTP problem kinds. */

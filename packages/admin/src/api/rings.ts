@@ -6,6 +6,7 @@ import type { RingFacts, ServerFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
 import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
 import { assumedTimeoutJson } from '../checks/ring-health.ts'
+import { noSuchName } from '../http/parameters.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** An entry in the list of rings. */
@@ -139,10 +140,15 @@ export async function forget(
   log: ForgetLog,
 ): Promise<Response> {
   const { instance, force = false, ...others }: Record<string, unknown> = Object(await readJson(request, maxBytes))
-  if (typeof instance !== 'string' || Object.keys(others).length > 0)
+  if (typeof instance !== 'string')
     throw new ProblemError('request-invalid', 'the body must be {"instance": ID}, with the ID of an instance', {
       path: '$.instance',
     })
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) {
+    const detail = `${JSON.stringify(unknown)}: ${noSuchName('field', unknown, ['instance', 'force'])}`
+    throw new ProblemError('request-invalid', detail, { path: '$' })
+  }
   if (typeof force !== 'boolean')
     throw new ProblemError('request-invalid', 'force must be true or false', { path: '$.force' })
   await forgetInstance(node, key, instance, force, log)

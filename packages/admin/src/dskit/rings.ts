@@ -6,7 +6,8 @@ import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/r
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { type ForgetLog, forgetInstance, ringOf } from '../api/rings.ts'
 import type { ServerFacts } from '../checks/facts.ts'
-import { ProblemError, readText } from '../http/requests.ts'
+import { assertKnownInForm, readForm } from '../http/parameters.ts'
+import { ProblemError } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
 /**
@@ -33,7 +34,7 @@ export async function ringAction(
   maxBytes: number,
   log: ForgetLog,
 ): Promise<Response> {
-  const form = new URLSearchParams(await readText(request, maxBytes))
+  const form = await readForm(request, maxBytes)
   await (isPartitionRing(node, key) ? changePartition(node, key, form) : forget(node, key, form, log))
   return new Response(null, { status: 302, headers: { location: '#' } })
 }
@@ -76,8 +77,20 @@ ${table(
 async function forget(node: AdminNode, key: string, form: URLSearchParams, log: ForgetLog): Promise<void> {
   const id = form.get('forget')
   if (!id) throw new ProblemError('request-invalid', 'POST needs the form value forget=ID')
-  const force = !form.has('force') || form.getAll('force').includes('true')
+  const force =
+    !form.has('force') ||
+    form
+      .getAll('force')
+      .map((text) => booleanOf('force', text))
+      .includes(true)
+  form.delete('force')
+  assertKnownInForm(form, ['forget', 'force'])
   await forgetInstance(node, key, id, force, log)
+}
+
+function booleanOf(name: string, text: string | null): boolean {
+  if (text !== 'true' && text !== 'false') throw new ProblemError('request-invalid', `${name} must be true or false`)
+  return text === 'true'
 }
 
 const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
@@ -168,6 +181,7 @@ ${table(
 }
 
 async function changePartition(node: AdminNode, key: string, form: URLSearchParams): Promise<void> {
+  assertKnownInForm(form, ['action', 'partition_id', 'partition_state', 'locked'])
   const { editor } = node.partitionRing(key)
   const id = Number(/^-?\d+$/.test(form.get('partition_id') ?? '') ? form.get('partition_id') : Number.NaN)
   if (Number.isNaN(id)) throw new ProblemError('request-invalid', 'partition_id must be a whole number')
@@ -181,7 +195,7 @@ async function changePartition(node: AdminNode, key: string, form: URLSearchPara
         await editor.setStateChangeLock(id, true)
         break
       case 'state_change_lock':
-        await editor.setStateChangeLock(id, form.get('locked') === 'true')
+        await editor.setStateChangeLock(id, booleanOf('locked', form.get('locked')))
         break
       default:
         throw new ProblemError(

@@ -141,6 +141,7 @@ const kinds = {
   'partition-refused': { status: 400, title: 'The partition change is not allowed' },
   'lookup-failed': { status: 409, title: 'The ring lookup failed' },
   'value-undeclared': { status: 409, title: 'This node cannot decode the value' },
+  'value-superseded': { status: 409, title: 'The stored value takes precedence over the replacement' },
   'precondition-failed': { status: 412, title: 'Precondition failed' },
   'request-invalid': { status: 400, title: 'Invalid request body' },
   'encryption-key-invalid': { status: 400, title: 'Invalid encryption key' },

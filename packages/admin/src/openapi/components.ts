@@ -113,6 +113,10 @@ const store: Readonly<Record<string, Schema>> = {
       flag,
       'Present when the value is not replicated because the other members do not know its codec',
     ),
+    'warnings?': meaning(
+      listOf(text),
+      'Present when a merge left entries as they were, although the body differs from them',
+    ),
   }),
   Ring: {
     type: 'object',

@@ -34,7 +34,7 @@ interface Parameter {
   readonly required?: boolean
 }
 
-const ofWrites: readonly ProblemKind[] = ['origin-refused', 'token-required', 'loopback-only']
+const ofWrites: readonly ProblemKind[] = ['origin-refused', 'token-required', 'loopback-only', 'query-invalid']
 const ofBodies: readonly ProblemKind[] = ['json-malformed', 'body-too-large']
 
 /** Builds an OpenAPI operation object. */
@@ -184,7 +184,11 @@ const operations: Readonly<Record<string, OperationParts>> = {
     key: 'A key of the store',
     summary: 'Merges a value; with If-Match, replaces that version and removes entries that are absent',
     parameters: [
-      query('codec', text, 'Codec of a new key, such as ringDesc; optional for an existing key'),
+      query(
+        'codec',
+        text,
+        'Codec of a new key, such as hearsay.register for a plain value; optional for an existing key',
+      ),
       ifMatch,
       header('If-None-Match', text, '*: write only if the key does not exist'),
     ],
@@ -199,6 +203,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
       'codec-mismatch',
       'value-invalid',
       'key-buried',
+      'value-superseded',
       'precondition-failed',
       'store-full',
     ],
@@ -207,9 +212,22 @@ const operations: Readonly<Record<string, OperationParts>> = {
     id: 'deleteValue',
     key: 'A key of the store',
     summary: 'Marks a key as deleted',
-    parameters: [ifMatch],
+    parameters: [
+      query('codec', text, 'Delete only a value with this codec'),
+      ifMatch,
+      header('If-None-Match', text, 'Apply only to another version'),
+    ],
     answers: { 200: json('The result', ref('Write'), etag) },
-    problems: ['key-unknown', 'key-deleted', 'value-undeclared', 'precondition-failed'],
+    problems: [
+      'key-unknown',
+      'key-deleted',
+      'value-undeclared',
+      'precondition-failed',
+      'codec-unknown',
+      'codec-mismatch',
+      'request-invalid',
+      ...ofBodies,
+    ],
   },
   'GET /api/v1/kv/{key}/watch': {
     id: 'watchValue',
@@ -343,6 +361,10 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
 }
 
+/** Returns the names of the query parameters of an operation, such as `PUT /api/v1/kv/{key}`. */
+export const queryParametersOf = (name: string): readonly string[] =>
+  (operations[name]?.parameters ?? []).flatMap((each) => (each.in === 'query' ? each.name : []))
+
 const paths: Record<string, object> = {}
 for (const [name, parts] of Object.entries(operations)) {
   const [method = '', path = ''] = name.split(' ')
@@ -359,6 +381,7 @@ export const openapi = {
     description: [
       'Inspects and changes a member of a gossip cluster: its member list, its key-value store and its hash rings.',
       'Writes require the bearer token if one is configured. Otherwise they are accepted from loopback only.',
+      'A write with an unknown parameter or field is refused. A read ignores such a parameter, and names it in the header `Hearsay-Warning`.',
       'Every error response is `application/problem+json` with a stable `type`.',
     ].join(' '),
     license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
