@@ -33,7 +33,7 @@ ${routes().join('\n')}
 A write with an unknown or ambiguous parameter, or with a field that a built-in codec does not have, is refused with 400.
 A read ignores such a parameter, names it in the header \`Hearsay-Warning\`, and logs \`HEARSAY_ARGUMENT_IGNORED\` once.
 
-The result of \`GET\` can be edited and sent back with \`PUT\`. An edited entry of a register, a map or a ring is a new write.
+The result of \`GET\` can be edited and sent back with \`PUT\`. An edited entry of a register, a map or a ring is a new write, and so is an entry without \`timestampMs\`, even with the stored value.
 A counter's \`value\` cannot be edited: \`{"add": N}\` adds N, and with \`If-Match\` it sets the counter to N.
 
 - **With \`If-Match\`**, the body replaces the value, even if it is an older copy. If a part of it cannot be stored, such as a lower count, nothing is written, and the status is 409.

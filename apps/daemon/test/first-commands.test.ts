@@ -36,15 +36,23 @@ function runSuggested(message: string) {
 }
 
 describe('hearsay kv put', () => {
-  it.each(['{"beta":true}', '5', '-1.5', '"text"', 'false', 'null', '[1,2]', '{"entries":3}', '{"deleted":false}'])(
-    'stores %s in a new key, and over another value',
-    async (json) => {
-      for (const value of [json, '{"beta":false}', json]) {
-        expect(await hearsay('kv', 'put', `k${json}`, value)).toMatchObject({ status: 0, err: '' })
-        expect(read(`k${json}`)).toEqual(JSON.parse(value))
-      }
-    },
-  )
+  it.each([
+    '{"beta":true}',
+    '5',
+    '-1.5',
+    '"text"',
+    'false',
+    'null',
+    '[1,2]',
+    '[]',
+    '{"entries":3}',
+    '{"deleted":false}',
+  ])('stores %s in a new key, and over another value', async (json) => {
+    for (const value of [json, '{"beta":false}', json]) {
+      expect(await hearsay('kv', 'put', `k${json}`, value)).toMatchObject({ status: 0, err: '' })
+      expect(read(`k${json}`)).toEqual(JSON.parse(value))
+    }
+  })
 
   it('writes a key that a program defined without a type, also after its deletion', async () => {
     const key = daemon.node.kv.key(defineKey('flags'))
@@ -54,6 +62,15 @@ describe('hearsay kv put', () => {
     await key.delete()
     await hearsay('kv', 'put', 'flags', '3')
     expect(key.get()).toBe(3)
+  })
+
+  it('stores an edit of what kv get printed, and warns when that copy has become outdated', async () => {
+    await hearsay('kv', 'put', 'limit', '{"value":{"max":50}}')
+    const { out } = await hearsay('kv', 'get', 'limit')
+    const putMax = (max: number) => hearsay('kv', 'put', 'limit', out.replace('"max": 50', `"max": ${max}`))
+    expect(await putMax(10)).toMatchObject({ status: 0, err: '' })
+    expect((await putMax(20)).err).toContain('not written')
+    expect(read('limit')).toEqual({ max: 10 })
   })
 
   it('reads an object with "value" in the format of kv get, for a new key too', async () => {
@@ -74,14 +91,14 @@ describe('hearsay kv put', () => {
     expect(read(`r${text}`)).toEqual(value)
   })
 
-  it('warns that [] does not replace a value, and prints a command that does', async () => {
-    expect(await hearsay('kv', 'put', 'list', '[]')).toMatchObject({ status: 0, err: '' })
-    expect(read('list')).toEqual([])
-    await hearsay('kv', 'put', 'list', '[1]')
-    const { status, err } = await hearsay('kv', 'put', 'list', '[]')
-    expect([status, read('list')]).toEqual([0, [1]])
+  it('warns that {} does not replace a value, and prints a command that does', async () => {
+    expect(await hearsay('kv', 'put', 'empty', '{}')).toMatchObject({ status: 0, err: '' })
+    expect(read('empty')).toEqual({})
+    await hearsay('kv', 'put', 'empty', '{"a":1}')
+    const { status, err } = await hearsay('kv', 'put', 'empty', '{}')
+    expect([status, read('empty')]).toEqual([0, { a: 1 }])
     await runSuggested(err)
-    expect(read('list')).toEqual([])
+    expect(read('empty')).toEqual({})
   })
 
   it('does not round a large integer', async () => {

@@ -2,7 +2,6 @@
  * Writing back a value that was read and edited. Such a copy still has its old timestamps, so a merge would prefer the
  * stored entries.
  */
-import { isDeepStrictEqual } from 'node:util'
 import type { AnyValueType, MergeContext, UnixMs } from '@hearsay/kv'
 import { ProblemError } from '../http/requests.ts'
 
@@ -24,6 +23,9 @@ interface Collection {
 
 const without = (entry: Json, ...fields: readonly string[]): Json =>
   Object.fromEntries(Object.entries(entry).filter(([field]) => !fields.includes(field)))
+
+/** Compares results of `toJson`, whose fields have a fixed order. */
+const isSameJson = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 const hasExpired = ({ expiresAtMs }: Json, nowMs: number): boolean => Number(expiresAtMs) <= nowMs
 
@@ -126,7 +128,7 @@ export function rebased(body: unknown, state: unknown, write: Write): unknown {
 }
 
 const differ = ({ content }: Collection, a: Json, b: Json, nowMs: number): boolean =>
-  !isDeepStrictEqual(content(a, nowMs), content(b, nowMs))
+  !isSameJson(content(a, nowMs), content(b, nowMs))
 
 /**
  * Returns warnings about the parts of a merge that will have no effect. Throws a {@link ProblemError} if that is true
@@ -145,14 +147,14 @@ export function checkEffect(state: unknown, write: Write): readonly string[] {
   const superseded: string[] = []
   const kept: string[] = []
   // Omitting an entry is normal in a merge, but in an edited copy it is an attempt to remove the entry.
-  let isCopy = isDeepStrictEqual(sentJson, type.toJson(type.empty()))
+  let isCopy = isSameJson(sentJson, type.toJson(type.empty()))
   for (const collection of all) {
     const [sent, visible, after] = [sentJson, visibleJson, mergedJson].map((json) => entriesOf(json, collection))
     for (const [path, entry] of sent!) {
       if (collection.isNew?.(entry)) continue
       const [before, result] = [visible!.get(path), after!.get(path)]
       // Every ring entry has timestamps, so only an unchanged one shows that the body is a copy.
-      isCopy ||= type.writtenAfter !== undefined || isDeepStrictEqual(entry, before)
+      isCopy ||= type.writtenAfter !== undefined || isSameJson(entry, before)
       // The built-in types restore a removed entry, possibly under another name.
       if (!before && type.writtenAfter) continue
       if (result && differ(collection, entry, result, nowMs)) superseded.push(path)
