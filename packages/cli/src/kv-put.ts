@@ -47,7 +47,7 @@ export async function kvPut(client: Client, put: Put, view: View): Promise<strin
   const isEmpty = typeof json === 'object' && json !== null && Object.keys(json).length === 0
   if (isEmpty && text === put.text && answer.codec === register.codecId)
     view.warn(`${put.text.trim()} is read as a key without a value; to store it, run: ${plainCommand(put)}`)
-  for (const warning of answer.warnings ?? []) view.warn(warning)
+  else for (const warning of answer.warnings ?? []) view.warn(warning)
   if (view.json) return jsonLine(answer)
   const key = printable(put.key)
   if (!answer.changed) return `${key}: no change, still version ${answer.version}\n`
