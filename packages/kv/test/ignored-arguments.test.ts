@@ -122,3 +122,9 @@ it('prints a store as a summary without values', async () => {
   const { untyped } = await setUp()
   expect(inspect(untyped.kv)).toBe('KvStore { keys: 1, isAttached: false, isClosed: false }')
 })
+
+it('prints the type of a definition or an entry by its name', async () => {
+  const { untyped } = await setUp()
+  expect(inspect(defineKey('c', { type: counter }))).toContain('type: [ValueType hearsay.counter],')
+  expect(inspect(untyped.kv.entry('k'))).toContain('type: [ValueType hearsay.register],')
+})

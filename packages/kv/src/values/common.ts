@@ -127,7 +127,11 @@ export const malformedJson = (path: string, what: string): KvError => new KvErro
 export function callable<Type extends object, Call extends () => unknown>(type: Type): Type & Call {
   // `Object.assign` would put the function into V8's dictionary mode, in which every call of a method needs a hash
   // lookup.
-  return Object.defineProperties(() => type, Object.getOwnPropertyDescriptors(type)) as unknown as Type & Call
+  return Object.defineProperties(() => type, {
+    ...Object.getOwnPropertyDescriptors(type),
+    // Otherwise every key definition and entry would print all methods of its type.
+    [Symbol.for('nodejs.util.inspect.custom')]: { value: () => `[ValueType ${Object(type).codecId}]` },
+  }) as unknown as Type & Call
 }
 
 /** Digests have 48 bits, so that sums of two are exact. */
