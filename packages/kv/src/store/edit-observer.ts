@@ -31,7 +31,9 @@ export class EditObserver implements UpdateObserver {
     if (input.constructor !== stateClass) return
     const model = input === type.empty() ? Reflect.construct(stateClass, []) : type.empty()
     let wasAssigned = traits.undoAssignment?.(input) ?? false
-    for (const name in input) if (!(name in model) && Reflect.deleteProperty(input, name)) wasAssigned = true
+    // Counting first is several times faster than looking up each name.
+    if (Object.keys(input).length > Object.keys(model).length)
+      for (const name in input) if (!(name in model) && Reflect.deleteProperty(input, name)) wasAssigned = true
     if (wasAssigned) this.#warn('assigned-property', this.#key)
   }
 
