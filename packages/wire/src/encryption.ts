@@ -5,7 +5,8 @@
 
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type DecipherGCM } from 'node:crypto'
 import { concatBytes, equalBytes } from '@hearsay/encoding'
-import { brandError, brandValue } from '@hearsay/runtime/internal'
+import { brandError, brandValue, warnOfIgnored } from '@hearsay/runtime/internal'
+import { assertBytes, isArrayLike, kindOf } from './byte-arguments.ts'
 import { labelBytes } from './label.ts'
 import { MAX_FRAME_BYTES, MAX_KEYS } from './limits.ts'
 import { MessageType, plainBytes } from './messages.ts'
@@ -43,6 +44,12 @@ export function sealing(encryption: Encryption | undefined): Sealing | undefined
   return { key, version, nonce: nonce() }
 }
 
+/** Warns of a keyring that was passed in the place of `encryption`, since the message is then sent as plaintext. */
+export function warnOfMisplacedKeyring(call: string, options: object): void {
+  if ((options as Partial<Encryption>).keyring !== undefined)
+    warnOfIgnored(undefined, call, 'ignores keyring, and does not encrypt: pass { encryption: { keyring } }')
+}
+
 /** Returns whether unencrypted messages are rejected. */
 export const requiresEncryption = (encryption: Encryption | undefined): boolean =>
   encryption !== undefined && encryption.keyring.size > 0 && encryption.verifyIncoming !== false
@@ -58,7 +65,10 @@ export const KEY_LENGTHS_BYTES: readonly number[] = [16, 24, 32]
 
 /** Stable codes of {@link KeyringError}. */
 export type KeyringErrorCode =
-  /** A key is not 16, 24 or 32 bytes long. Fix: generate one with `randomBytes(32)`. */
+  /**
+   * A key is not 16, 24 or 32 bytes, or is text. Fix: generate one with `randomBytes(32)`, and decode text with
+   * `Buffer.from(text, 'base64')`.
+   */
   | 'KEY_LENGTH'
   /** The key is not in the keyring. Fix: `add` it first. */
   | 'UNKNOWN_KEY'
@@ -88,16 +98,34 @@ export class KeyringError extends Error {
  *
  * To rotate a key in a running cluster, `add` the new key on every member, then `use` it on every member, then `remove`
  * the old one.
+ *
+ * Keys are bytes: decode text with `Buffer.from(text, 'base64')`. A printed keyring shows only fingerprints.
  */
 export class Keyring {
   static {
     brandValue(Keyring, 'Keyring')
+    const printed = (keyring: Keyring) => ({ fingerprints: keyring.fingerprints() })
+    // Not declared as methods, which would add them to the type.
+    Object.defineProperties(Keyring.prototype, {
+      toJSON: {
+        value(this: Keyring) {
+          return printed(this)
+        },
+      },
+      [Symbol.for('nodejs.util.inspect.custom')]: {
+        value(this: Keyring, _depth: number, options: object, inspect: (value: unknown, options: object) => string) {
+          return `Keyring ${inspect(printed(this), options)}`
+        },
+      },
+    })
   }
 
   #keys: readonly Uint8Array[] = []
 
   /** The first key is the primary key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`. */
   constructor(keys: readonly Uint8Array[] = []) {
+    if (typeof keys === 'string' || ArrayBuffer.isView(keys))
+      throw new KeyringError('KEY_LENGTH', `a keyring takes a list of keys, such as [${DECODE}], not ${kindOf(keys)}`)
     for (const key of keys) this.add(key)
   }
 
@@ -120,23 +148,29 @@ export class Keyring {
     return this.#keys.map(keyFingerprint)
   }
 
-  /** Adds a copy of a key, unless it is already present. The first key added becomes the primary key. */
+  /**
+   * Adds a copy of a key, unless it is already present. The first key added becomes the primary key. Throws the same
+   * errors as the constructor.
+   */
   add(key: Uint8Array): void {
+    key = keyBytes(key, 'KEY_LENGTH')
     checkKeyLength(key)
     if (this.#has(key)) return
     if (this.#keys.length >= MAX_KEYS)
       throw new KeyringError('TOO_MANY_KEYS', `a keyring holds at most ${MAX_KEYS} keys; remove one first`)
-    this.#keys = [...this.#keys, Uint8Array.from(key)]
+    this.#keys = [...this.#keys, key]
   }
 
   /** Makes an installed key the primary key. Throws `UNKNOWN_KEY`. */
   use(key: Uint8Array): void {
+    key = keyBytes(key, 'UNKNOWN_KEY')
     if (!this.#has(key)) throw new KeyringError('UNKNOWN_KEY', 'the key is not in the keyring; add it first')
     this.#keys = [...this.#keys.filter((each) => equalBytes(each, key)), ...this.#others(key)]
   }
 
-  /** Removes a key if it is present. Throws `PRIMARY_KEY`. */
+  /** Removes a key if it is present. Throws `PRIMARY_KEY`, or `KEY_LENGTH` if it is not bytes. */
   remove(key: Uint8Array): void {
+    key = keyBytes(key, 'KEY_LENGTH')
     const { primary } = this
     if (primary && equalBytes(primary, key))
       throw new KeyringError('PRIMARY_KEY', 'the primary key cannot be removed; use another key first')
@@ -145,6 +179,8 @@ export class Keyring {
 
   /** Replaces all keys atomically. The first becomes the primary key. Throws the same errors as the constructor. */
   replace(keys: readonly Uint8Array[]): void {
+    if (keys === undefined && this.size > 0)
+      warnOfIgnored(undefined, 'keyring.replace()', 'was given no list, and turns encryption off: pass the keys, or []')
     this.#keys = new Keyring(keys).#keys
   }
 
@@ -158,7 +194,27 @@ export class Keyring {
 }
 
 /** Identifies a key without revealing it: the first 16 hex digits of its SHA-256 hash. */
-export const keyFingerprint = (key: Uint8Array): string => createHash('sha256').update(key).digest('hex').slice(0, 16)
+export function keyFingerprint(key: Uint8Array): string {
+  if (typeof key === 'string')
+    warnOfIgnored(undefined, 'keyFingerprint()', `hashes text without decoding it: pass ${DECODE}`)
+  return createHash('sha256').update(key).digest('hex').slice(0, 16)
+}
+
+const DECODE = "Buffer.from(text, 'base64')"
+
+/** Returns a copy of a key. Throws if the copy would lose information, as it would by turning letters into zeros. */
+function keyBytes(key: unknown, code: KeyringErrorCode): Uint8Array {
+  if (isArrayLike(key) && Array.from(key).every(isByte)) return Uint8Array.from(key as ArrayLike<number>)
+  const found = isArrayLike(key) ? 'a list of other values' : kindOf(key)
+  const remedy = `Decode text with ${DECODE}, or wrap an ArrayBuffer in a Uint8Array. randomBytes(32) makes a new key.`
+  throw new KeyringError(code, `a key must be 16, 24 or 32 bytes, not ${found}. ${remedy}`)
+}
+
+/** Whether a value is a signed or unsigned byte, possibly in decimal digits, as in the result of `'1,2'.split(',')`. */
+function isByte(value: unknown): boolean {
+  const byte = typeof value === 'string' && value.trim() !== '' ? Number(value) : value
+  return Number.isInteger(byte) && (byte as number) >= -128 && (byte as number) <= 255
+}
 
 function checkKeyLength({ length }: Uint8Array): void {
   if (!KEY_LENGTHS_BYTES.includes(length))
@@ -192,6 +248,7 @@ export function sealBody(
   version: EncryptionVersion,
   nonce: Uint8Array,
 ): Uint8Array {
+  assertBytes(nonce, 'nonce')
   const body = new Uint8Array(bodySize(plaintext.length, version))
   sealInto(body, plaintext, aad, { key, version, nonce })
   return body

@@ -2,8 +2,10 @@
  * Encodes and decodes packets, which carry one or more messages in a datagram. The layers, outermost first, are the
  * label, encryption, the checksum, compression, and a compound message if there are several messages.
  */
+
 import { crc32 } from 'node:zlib'
 import { ByteReader, DecodeError } from '@hearsay/encoding'
+import { assertByteFields, assertBytes } from './byte-arguments.ts'
 import { type Compression, compressMessage, expandMessage, looksRandom, worstExpansion } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
@@ -14,6 +16,7 @@ import {
   requiresEncryption,
   sealInto,
   sealing,
+  warnOfMisplacedKeyring,
 } from './encryption.ts'
 import { checkLabel, type LabelMode, labelBytes, labelHeader, readLabel } from './label.ts'
 import {
@@ -45,10 +48,13 @@ export interface Seal {
 }
 
 /** Encrypts an encoded packet and prepends the label header, as configured. */
-export function sealPacket(payload: Uint8Array, { label = '', encryption }: Seal = {}): Uint8Array {
+export function sealPacket(payload: Uint8Array, options: Seal = {}): Uint8Array {
+  const { label = '', encryption } = options
+  if (encryption === undefined) warnOfMisplacedKeyring('sealPacket()', options)
   const header = labelHeader(label)
   const seal = sealing(encryption)
   if (header.length === 0 && !seal) return payload
+  if (!seal) assertBytes(payload, 'payload')
   const packet = new Uint8Array(header.length + (seal ? bodySize(payload.length, seal.version) : payload.length))
   packet.set(header)
   if (seal) sealInto(packet, payload, labelBytes(label), seal)
@@ -279,6 +285,7 @@ export class Part {
    * Creates a part from a message whose empty fields are omitted: `Part.of({ type: 'ping', seqNo: 1, node: 'api-1' })`.
    */
   static of(draft: MessageDraft): Part {
+    assertByteFields(draft)
     return new Part(completed(draft))
   }
 

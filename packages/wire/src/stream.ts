@@ -3,7 +3,9 @@
  * ignores later bytes. It never allocates on the basis of a declared length alone, and does not parse completed entries
  * again.
  */
+
 import { ByteReader, ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
+import { assertByteFields } from './byte-arguments.ts'
 import { type Compression, compressLargeMessage, compressMessage, expandMessage, looksRandom } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
@@ -14,6 +16,7 @@ import {
   requiresEncryption,
   sealFrame,
   sealing,
+  warnOfMisplacedKeyring,
 } from './encryption.ts'
 import { checkLabel, type LabelMode, readLabel } from './label.ts'
 import {
@@ -79,6 +82,8 @@ export interface StreamOptions {
  * header, but still authenticates the label when encrypted.
  */
 export function encodeStreamMessage(message: StreamMessage, options: StreamOptions = {}): Uint8Array {
+  assertByteFields(message)
+  if (options.encryption === undefined) warnOfMisplacedKeyring('encodeStreamMessage()', options)
   const compact = encodeCompact(message, options)
   const seal = sealing(options.encryption)
   return seal ? sealFrame(compact, options.label ?? '', seal) : compact

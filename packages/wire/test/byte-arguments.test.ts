@@ -1,0 +1,106 @@
+// Tests that text and other values that are not bytes are refused instead of becoming zeros.
+import { inspect } from 'node:util'
+import { runInNewContext } from 'node:vm'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { encodeStreamMessage, Keyring, keyFingerprint, Part, sealBody, sealPacket } from '../src/index.ts'
+
+const key = Uint8Array.from({ length: 32 }, (_, index) => 8 * index)
+const passphrase = 'correcthorsebatterystaplecorrect'
+const base64 = Buffer.from(key).toString('base64')
+const untyped = (value: unknown) => value as never
+
+function errorOf(run: () => unknown): Error & { code?: string } {
+  try {
+    run()
+  } catch (error) {
+    return error as Error
+  }
+  throw new Error('nothing was thrown')
+}
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe('a keyring', () => {
+  it.each<[string, unknown]>([
+    ['a passphrase of 32 letters', passphrase],
+    ['16 digits', '1234567890123456'],
+    ['base64', base64],
+    ['a list of letters', [...passphrase]],
+    ['a list with gaps', new Array(32)],
+    ['wider numbers', new Uint16Array(16).fill(256)],
+    ['fractions', new Float64Array(16).fill(0.5)],
+    ['an ArrayBuffer', key.buffer],
+    ['a number', 32],
+    ['an unset variable', undefined],
+  ])('refuses %s, and shows how to decode a key without repeating it', (_, given) => {
+    const keyring = new Keyring([key])
+    const calls: [string, () => unknown][] = [
+      ['KEY_LENGTH', () => new Keyring([untyped(given)])],
+      ['KEY_LENGTH', () => keyring.add(untyped(given))],
+      ['KEY_LENGTH', () => keyring.replace([untyped(given)])],
+      ['KEY_LENGTH', () => keyring.remove(untyped(given))],
+      ['UNKNOWN_KEY', () => keyring.use(untyped(given))],
+    ]
+    for (const [code, call] of calls) {
+      const error = errorOf(call)
+      expect(error).toMatchObject({ code, message: expect.stringContaining("Buffer.from(text, 'base64')") })
+      if (typeof given === 'string') expect(inspect(error)).not.toContain(given.slice(0, 8))
+    }
+    expect(keyring.keys()).toEqual([key])
+  })
+
+  it.each([passphrase, '', key])('refuses a key in the place of the list (%#)', (given) => {
+    expect(() => new Keyring([key]).replace(untyped(given))).toThrow('takes a list of keys')
+  })
+
+  it.each<[string, unknown]>([
+    ['a Buffer', Buffer.from(key)],
+    ['an array', [...key]],
+    ['decimal strings', key.join().split(',')],
+    ['signed bytes', new Int8Array(key.buffer)],
+    ['a Uint8ClampedArray', Uint8ClampedArray.from(key)],
+    ['a Uint16Array of bytes', Uint16Array.from(key)],
+    ['an array-like object', { ...key, length: 32 }],
+    ['bytes of another realm', runInNewContext('Uint8Array').from(key)],
+  ])('accepts %s', (_, given) => {
+    expect(new Keyring([untyped(given)]).keys()).toEqual([key])
+  })
+
+  it('prints fingerprints only', () => {
+    const keyring = new Keyring([key])
+    expect(inspect(keyring)).toBe(`Keyring { fingerprints: [ '${keyFingerprint(key)}' ] }`)
+    expect(JSON.stringify(keyring)).toBe(`{"fingerprints":["${keyFingerprint(key)}"]}`)
+  })
+})
+
+describe('encoders', () => {
+  const alive = { type: 'alive', incarnation: 1, node: 'a', address: key.slice(0, 4), port: 1, versions: null } as const
+
+  it.each<[string, (value: never) => unknown]>([
+    ['payload', (payload) => Part.of({ type: 'user', payload })],
+    ['payload', (payload) => Part.of({ type: 'ack', seqNo: 1, payload })],
+    ['meta', (meta) => Part.of({ ...alive, meta })],
+    ['address', (address) => Part.of({ ...alive, address })],
+    ['payload', (payload) => encodeStreamMessage({ type: 'user', payload })],
+    ['userState', (userState) => encodeStreamMessage({ type: 'push-pull', join: false, nodes: [], userState })],
+    ['payload', (payload) => sealPacket(payload, { label: 'a' })],
+    ['nonce', (nonce) => sealBody(key, key, key, 1, nonce)],
+  ])('refuse text and an ArrayBuffer as %s (%#)', (name, encode) => {
+    for (const value of ['twelve chars', new ArrayBuffer(12)])
+      expect(() => encode(untyped(value))).toThrow(`${name} must be a Uint8Array`)
+  })
+})
+
+it.each<[string, () => unknown]>([
+  ['sealPacket() ignores keyring', () => sealPacket(key, untyped({ keyring: new Keyring([key]) }))],
+  [
+    'encodeStreamMessage() ignores keyring',
+    () => encodeStreamMessage({ type: 'user', payload: key }, untyped({ keyring: new Keyring([key]) })),
+  ],
+  ['turns encryption off', () => new Keyring([key]).replace(untyped(undefined))],
+  ['hashes text without decoding it', () => keyFingerprint(untyped(base64))],
+])('warns: %s', (message, call) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  call()
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining(message)])
+})
