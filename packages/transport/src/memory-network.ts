@@ -1,11 +1,12 @@
 /** An in-process network of transports and links, for tests, demos and simulations. */
 
-import { type Checks, callable, checkedLater, count, number } from '@hearsay/runtime/internal'
+import { type Checks, callable, checkedLater, count, number, warnOfIgnored } from '@hearsay/runtime/internal'
 import { dialAborted, dialRefused, dialTimedOut, notOpen, TransportError } from './errors.ts'
 import { MemoryStream } from './memory-stream.ts'
 import { realSchedule, type Schedule } from './system.ts'
 import {
   type Address,
+  assertBytes,
   Counters,
   checkOptions,
   DialBudget,
@@ -113,6 +114,7 @@ export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork
   const network = new Network(options)
   const link = (from: Address, to: Address, own: LinkOptions) => {
     checkOptions(own, linkChecks)
+    warnOfInvalidLink('network.link()', from, to)
     network.own.set(linkKey(from, to), own)
     network.retransmit(linkKey(from, to))
   }
@@ -125,16 +127,26 @@ export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork
     link,
     wire: link,
     cut(from, to, directions = 'one') {
+      warnOfInvalidLink('network.cut()', from, to, directions)
       network.cut.add(linkKey(from, to))
       if (directions === 'both') network.cut.add(linkKey(to, from))
     },
     heal(from, to, directions = 'one') {
+      if (from !== undefined || to !== undefined) warnOfInvalidLink('network.heal()', from, to, directions)
       if (from === undefined || to === undefined) for (const each of [...network.cut]) network.heal(each)
       else network.heal(linkKey(from, to))
       if (from !== undefined && to !== undefined && directions === 'both') network.heal(linkKey(to, from))
     },
     stats: () => ({ ...network.stats }),
   }
+}
+
+/** Warns of arguments that name no link, since a test would then pass without the fault that it means to inject. */
+function warnOfInvalidLink(call: string, from: unknown, to: unknown, directions = 'one'): void {
+  if (typeof from !== 'string' || typeof to !== 'string')
+    warnOfIgnored(undefined, call, 'ignores a link that is not two addresses: pass a.address, b.address')
+  if (directions !== 'one' && directions !== 'both')
+    warnOfIgnored(undefined, call, "ignores its third argument: pass 'one' or 'both'")
 }
 
 const linkKey = (from: Address, to: Address) => `${from}>${to}`
@@ -295,6 +307,7 @@ class MemoryTransport implements Transport {
   }
 
   send(to: Address, packet: Uint8Array, _lane: Lane): void {
+    assertBytes(packet, 'A packet')
     const inFlight = this.#inFlight.get(to) ?? 0
     if (this.#phase !== 'open') {
       this.#counters.dropped('closed', to, 'the transport is not open')

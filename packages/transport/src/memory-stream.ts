@@ -3,6 +3,7 @@ import { alreadyReceiving, closedEarly, TransportError } from './errors.ts'
 import type { Network } from './memory-network.ts'
 import {
   type Address,
+  assertBytes,
   type Counters,
   MAX_STREAM_QUEUE_BYTES,
   type StreamHandler,
@@ -66,6 +67,7 @@ export class MemoryStream implements TransportStream {
 
   write(bytes: Uint8Array): void {
     if (this.#closed || this.#ended || bytes.length === 0) return
+    assertBytes(bytes, 'The data')
     if (this.#unreadBytes + bytes.length > MAX_STREAM_QUEUE_BYTES) {
       this.#counters.dropped(
         'queue-full',

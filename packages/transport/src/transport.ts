@@ -361,6 +361,12 @@ export class DialBudget {
   }
 }
 
+/** Throws {@link TransportError} `OPTION_INVALID` for text, a number or a `DataView`, whose copy has other bytes. */
+export function assertBytes(bytes: Uint8Array, name: string): void {
+  if (typeof bytes === 'object' && (bytes.length !== undefined || bytes instanceof ArrayBuffer)) return
+  throw new TransportError('OPTION_INVALID', `${name} must be a Uint8Array: convert text with Buffer.from(text).`)
+}
+
 /**
  * Throws {@link TransportError} with all problems: `OPTION_UNKNOWN` if an option does not exist, otherwise
  * `OPTION_INVALID`.

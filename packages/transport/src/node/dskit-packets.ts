@@ -10,7 +10,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Socket } from 'node:net'
-import { type Address, formatAddress, parseAddress, type TransportDropReason } from '../transport.ts'
+import { type Address, assertBytes, formatAddress, parseAddress, type TransportDropReason } from '../transport.ts'
 
 /** First byte of a connection that carries one packet. */
 export const packetConnection = 1
@@ -30,6 +30,7 @@ export type PacketFrame =
 
 /** Encodes the contents of a packet connection. Throws a `RangeError` if the address exceeds 255 bytes. */
 export function encodePacketFrame(advertised: Address, payload: Uint8Array): Uint8Array {
+  assertBytes(payload, 'A packet')
   if (advertised.length > 255)
     throw new RangeError(`an address of ${advertised.length} bytes does not fit into a frame`)
   const frame = new Uint8Array(2 + advertised.length + payload.length + md5Bytes)

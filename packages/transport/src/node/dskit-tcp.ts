@@ -7,6 +7,7 @@ import { invalidAddress, systemCode, TransportError } from '../errors.ts'
 import { realSchedule, socketTimeout } from '../system.ts'
 import {
   type Address,
+  assertBytes,
   type CarriedPacketCounters,
   type DialOptions,
   isDialable,
@@ -211,6 +212,7 @@ class DskitTcpTransport extends SocketTransport {
   }
 
   protected sendPacket(to: Address, packet: Uint8Array, lane: Lane): void {
+    assertBytes(packet, 'A packet')
     if (!isDialable(to)) this.counters.dropped('send-failed', to, 'not an IP address with a port')
     else if (packet.length > this.packetBudgetBytes)
       this.counters.dropped(

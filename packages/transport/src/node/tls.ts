@@ -20,7 +20,7 @@ export class TlsIdentity {
   reloads = 0
   /** Number of reloads that failed because the changed files were invalid. */
   reloadErrors = 0
-  readonly options: TlsOptions
+  readonly #options: TlsOptions
   readonly #onBrokenReload: (detail: string) => void
   #stamp: string
   #loaded: LoadedTls
@@ -28,13 +28,18 @@ export class TlsIdentity {
 
   /** Reads the files. Throws {@link TransportError} `TLS_INVALID` with all problems. */
   constructor(options: TlsOptions, onBrokenReload: (detail: string) => void) {
-    this.options = options
+    this.#options = options
     this.#onBrokenReload = onBrokenReload
     // Take the fingerprint before reading, so that a file that changes in between is reloaded.
     this.#stamp = fileStamp(options)
     const { loaded, problems } = loadTls(options)
     if (loaded === undefined) throw new TransportError('TLS_INVALID', `TLS cannot be used: ${list(problems, options)}.`)
     this.#loaded = loaded
+  }
+
+  /** A getter, so that printing a transport does not show the private key or its passphrase. */
+  get options(): TlsOptions {
+    return this.#options
   }
 
   /** Returns the secure context for the next handshake, after reloading any changed files. */
