@@ -137,6 +137,6 @@ export class Observation {
    */
   ring(key: string): RingView | undefined {
     const ring = this.kv.entry(key)?.codecId === ringDesc.codecId ? this.kv.get(key, ringDesc) : undefined
-    return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()))
+    return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()), { key })
   }
 }

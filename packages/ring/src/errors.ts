@@ -94,6 +94,13 @@ export class RingError extends Error {
   }
 }
 
+/** Creates an EMPTY_RING error. `key` is `undefined` for a view that was created without one. */
+export const emptyRing = (key: string | undefined, lack: string): RingError =>
+  new RingError(
+    'EMPTY_RING',
+    `the ring ${key === undefined ? '' : `${key} `}has ${lack}. Check the ring's key, and call ring.join() on a member`,
+  )
+
 /** Creates the error factory for invalid options. `where` is appended to the message to identify their owner. */
 export const invalidOptions =
   (where = ''): ErrorFactory =>

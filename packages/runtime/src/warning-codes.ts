@@ -474,6 +474,11 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_KEYS_NOT_HASHED'
   /**
+   * `node.ring()` returns one object for each set of options, and a call was made on another object than the one that
+   * joined. Fix: keep the object that joined, or call `node.ring(key)` without options after the join.
+   */
+  | 'HEARSAY_RING_OTHER_HANDLE'
+  /**
    * Two instances chose the same tokens. This one lost the conflict and is generating new tokens. Fix: if it recurs,
    * look for two instances that share a tokens file.
    */

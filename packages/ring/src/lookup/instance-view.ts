@@ -1,9 +1,18 @@
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
 import { markIn, withMark } from '../instances/marks.ts'
+import { serializeAs } from '../printing.ts'
 import { type Operation, servesIn } from './replicas.ts'
 
 /** A snapshot of one instance in a ring. */
 export class InstanceView {
+  static {
+    serializeAs(InstanceView, (instance) => ({
+      ...instance,
+      tokens: Array.from(instance.tokens),
+      versions: Object.fromEntries(Array.from(instance.versions, ([id, version]) => [id, String(version)])),
+    }))
+  }
+
   /** The name of the entry. */
   readonly id: string
   /** `host:port` that peers connect to. */

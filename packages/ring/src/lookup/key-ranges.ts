@@ -3,6 +3,7 @@
  * snapshots.
  */
 
+import { warnOfIgnored } from '@hearsay/runtime/internal'
 import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
 import { takesWork } from './replicas.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
@@ -109,6 +110,7 @@ function rangesFrom(
 
 /** Whether a key lies in one of the ranges. */
 export function rangesInclude(ranges: TokenRanges, key: number): boolean {
+  if (typeof key === 'string') warnOfIgnored(undefined, 'rangesInclude()', 'does not hash a key: pass fnv1a32(key)')
   const count = ranges.length / 2
   const at = firstWhere(count, (range) => ranges[2 * range + 1]! >= key)
   return at < count && ranges[2 * at]! <= key

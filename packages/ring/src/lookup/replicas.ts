@@ -1,5 +1,7 @@
 /** Replica lookup for one key or all keys: operations, replication strategies, and the walk through the tokens. */
-import { RingError } from '../errors.ts'
+import { shown } from '@hearsay/runtime'
+import { warnOfIgnored } from '@hearsay/runtime/internal'
+import { emptyRing, RingError } from '../errors.ts'
 import type { TokenIndex } from '../instances/token-index.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
 import type { Roster } from './roster.ts'
@@ -43,14 +45,30 @@ export function makeOperation(
   return mask >>> 0
 }
 
+/** The names of the predefined operations, for messages. */
+export const OPERATION_NAMES: string = Object.keys(operations).join(', ')
+
+/** Resolves the names that `Ring.replicas` takes. As a mask, a name would select no instance. */
+function maskOf(operation: Operation): Operation {
+  if (typeof operation === 'number') return operation
+  const named = operations[operation as OperationName]
+  if (named === undefined)
+    warnOfIgnored(
+      undefined,
+      'A ring lookup',
+      `does not know the operation ${shown(operation)}: use operations.read or another of ${OPERATION_NAMES}`,
+    )
+  return named ?? operation
+}
+
 /** Whether an instance in this state can serve; never in a state beyond 15. */
 export function servesIn(operation: Operation, state: number): boolean {
-  return state >= 0 && state < 16 && ((operation >>> state) & 1) === 1
+  return state >= 0 && state < 16 && ((maskOf(operation) >>> state) & 1) === 1
 }
 
 /** Whether an instance in this state extends the replica set. */
 export function extendsIn(operation: Operation, state: number): boolean {
-  return state >= 0 && state < 16 && ((operation >>> (16 + state)) & 1) === 1
+  return state >= 0 && state < 16 && ((maskOf(operation) >>> (16 + state)) & 1) === 1
 }
 
 /** Bit flags for an instance's role in a lookup. */
@@ -118,10 +136,9 @@ export function wholeRingSet(
   topology: Topology,
   roster: Roster,
   roles: Uint8Array,
-  { replicationFactor, zoneAwareness }: ViewRules,
+  { key, replicationFactor, zoneAwareness }: ViewRules,
 ): ReplicationSet {
-  if (topology.held.every(({ length }) => length === 0))
-    throw new RingError('EMPTY_RING', 'no instance in the ring has tokens')
+  if (topology.held.every(({ length }) => length === 0)) throw emptyRing(key, 'no instance with tokens')
   if (!zoneAwareness) {
     const instances = servingInstances(roster, roles)
     const needed = Math.max(roster.size, replicationFactor) - Math.floor(replicationFactor / 2)
@@ -231,7 +248,7 @@ export class ReplicaLookup {
   /** See `RingView.get`. */
   replicas(token: number, operation: Operation, requested: number): ReplicationSet {
     const search = this.#ringSearch()
-    if (search === undefined) throw new RingError('EMPTY_RING', 'no instance in the ring has tokens')
+    if (search === undefined) throw emptyRing(this.#rules.key, 'no instance with tokens')
     const { strategy, replicationFactor: configured } = this.#rules
     // NaN is treated as no override.
     const replicationFactor = Math.max(requested || 0, configured)

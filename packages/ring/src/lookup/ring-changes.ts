@@ -1,13 +1,15 @@
-import { EventStream, whenAborted } from '@hearsay/runtime'
-import { cancellable } from '@hearsay/runtime/internal'
+import { EventStream, shown, whenAborted } from '@hearsay/runtime'
+import { cancellable, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import { InstanceState, type InstanceStateName, sameTokens } from '../instances/instance-desc.ts'
+import { InstanceState, type InstanceStateName, sameTokens, stateNumber } from '../instances/instance-desc.ts'
 import type { MemberMarks } from '../instances/marks.ts'
+import { RingDesc } from '../instances/ring-desc.ts'
 import { firstWhere } from '../instances/token-index.ts'
+import { printAs } from '../printing.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { type MovedRange, movedRanges } from './key-ranges.ts'
 import { type Operation, operations, servesIn } from './replicas.ts'
-import { type InstanceView, type RingView, tokenOf } from './ring-view.ts'
+import { type InstanceView, RingView, tokenOf } from './ring-view.ts'
 
 /** Differences between ring snapshots, and streams of such changes. */
 
@@ -79,8 +81,21 @@ export interface RingMoment {
   readonly alive: RingView
 }
 
+/** Maximum number of items that `console.log` shows of each list in a change, which may have thousands of ranges. */
+const PRINTED_ITEMS = 10
+
 /** The difference between two snapshots of a ring, ignoring routine heartbeats. */
 export class RingChange {
+  static {
+    const fields = (change: RingChange) => ({
+      ...change,
+      gained: change.gained,
+      lost: change.lost,
+      moved: change.moved,
+    })
+    printAs(RingChange, 'RingChange', fields, PRINTED_ITEMS)
+  }
+
   /** The ring now. */
   readonly view: RingView
   /** Ids of new instances, in byte order. */
@@ -165,6 +180,13 @@ export function changeBetween(before: RingMoment, now: RingMoment, self: string)
   return joined.length + left.length + changed.length === 0
     ? undefined
     : new RingChange(before, now, self, { joined, left, changed })
+}
+
+/** Returns a snapshot as a change from an empty ring, even if it is empty too. */
+export function initialChange(now: RingMoment, self: string): RingChange {
+  const empty = new RingView(RingDesc.empty, now.view.wallNow)
+  const joined = now.view.instances.map(({ id }) => id)
+  return new RingChange({ view: empty, alive: empty }, now, self, { joined, left: [], changed: [] })
 }
 
 /** Returns the instances of two snapshots, without the views that they share at the start and at the end. */
@@ -276,6 +298,9 @@ export interface StabilityOptions extends RingWaitOptions {
   readonly mindsStates?: boolean | undefined
 }
 
+const WAIT_OPTIONS = ['timeoutMs', 'signal', 'system']
+const STABILITY_OPTIONS = ['minStableMs', 'operation', 'mindsStates', ...WAIT_OPTIONS]
+
 const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 1000
 
@@ -286,6 +311,12 @@ export function whenInState(
   state: InstanceStateName,
   options: RingWaitOptions = {},
 ): Promise<void> {
+  warnOfIgnoredOptions(undefined, 'whenInState()', options, WAIT_OPTIONS)
+  // A state that this version does not know appears as its number.
+  if (stateNumber(state) === undefined && !/^-?\d+$/.test(state))
+    return Promise.reject(
+      new RingError('OPTION_INVALID', `state: must be ACTIVE, JOINING, PENDING or LEAVING, not ${shown(state)}`),
+    )
   return until(() => ring.view().instance(id)?.state === state, `${id} is ${state}`, options)
 }
 
@@ -295,6 +326,9 @@ export function whenInState(
  * the signal's reason.
  */
 export function whenStable(ring: ViewSource, options: StabilityOptions): Promise<void> {
+  if (Number.isNaN(Number(options?.minStableMs)))
+    return Promise.reject(new RingError('OPTION_INVALID', 'minStableMs: must be given, as in { minStableMs: 5000 }'))
+  warnOfIgnoredOptions(undefined, 'whenStable()', options, STABILITY_OPTIONS)
   const { minStableMs, operation = operations.reporting, mindsStates = true, system = nodeSystem } = options
   let before: readonly InstanceView[] | undefined
   let since = 0
@@ -354,13 +388,15 @@ export class Readiness {
   #isReady = false
 
   constructor(options: ReadinessOptions = {}) {
+    warnOfIgnoredOptions(undefined, 'new Readiness()', options, ['minReadyMs', 'checksRingHealth'])
     this.#options = options
   }
 
   /**
-   * Returns the reason why instance `id` is not ready, or `undefined` if it is ready. `now` is monotonic milliseconds.
+   * Returns the reason why instance `id` is not ready, or `undefined` if it is ready. `now` is monotonic milliseconds,
+   * and defaults to the clock of Node.js.
    */
-  whyNot(view: RingView, id: string, now: number): string | undefined {
+  whyNot(view: RingView, id: string, now: number = nodeSystem.now()): string | undefined {
     if (this.#isReady) return undefined
     const { minReadyMs = 15_000, checksRingHealth = true } = this.#options
     const own = view.instance(id)

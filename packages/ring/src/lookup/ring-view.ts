@@ -2,10 +2,12 @@ import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { type Given, shown } from '@hearsay/runtime'
-import { assertOptions, count, must } from '@hearsay/runtime/internal'
-import { assertCompatible, invalidOptions, RingError } from '../errors.ts'
+import { assertOptions, count, must, mustWithoutValue, required, warnOfIgnored } from '@hearsay/runtime/internal'
+import { assertCompatible, emptyRing, invalidOptions, RingError } from '../errors.ts'
 import type { MemberMarks } from '../instances/marks.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
+import { warnOfInvalid } from '../lenient-checks.ts'
+import { printAs } from '../printing.ts'
 import type { InstanceView } from './instance-view.ts'
 import { type OwnershipShare, replicaRanges, type TokenRanges } from './key-ranges.ts'
 import {
@@ -49,6 +51,10 @@ export interface ShardOptions {
  * position in the ring, so pass ids as strings. Indexes are built lazily.
  */
 export class RingView {
+  static {
+    printAs(RingView, 'RingView', ({ wallNow, instances }) => ({ wallNow, instances }))
+  }
+
   /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
   readonly #rules: ViewRules
@@ -146,7 +152,7 @@ export class RingView {
    * without instances.
    */
   allHealthy(operation: Operation = operations.reporting): ReplicationSet {
-    if (this.#roster.size === 0) throw new RingError('EMPTY_RING', 'the ring has no instances')
+    if (this.#roster.size === 0) throw emptyRing(this.key, 'no instances')
     return { instances: servingInstances(this.#roster, rolesFor(this.#roster, operation)), maxErrors: 0 }
   }
 
@@ -182,6 +188,7 @@ export class RingView {
     const sinceS = since === undefined ? undefined : Math.floor(since / 1000)
     const window = sinceS === undefined ? -1 : this.#topology.changesSince(sinceS)
     return this.#shards.get(identifier, size, window, () => {
+      warnOfShardArguments(identifier, size, since)
       const isZoneAware = this.#rules.zoneAwareness
       const topology = this.#topology.shards(isZoneAware).get(identifier, size, window, () => {
         const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS })
@@ -210,6 +217,11 @@ export class RingView {
   hash(): string {
     this.#hash ??= ringHash(this.#roster.all())
     return this.#hash
+  }
+
+  /** @internal The ring's key in the store, if it is known. */
+  get key(): string | undefined {
+    return this.#rules.key
   }
 
   /** @internal The instances, with their topology and health. */
@@ -243,6 +255,18 @@ export function tokenOf(key: number | string, onNumericKey?: (key: number) => vo
   return key
 }
 
+const shardChecks = {
+  identifier: required(mustWithoutValue('a string, such as String(id)', (value) => typeof value === 'string')),
+  size: required(must('a number', (value) => !Number.isNaN(Number(value)))),
+  since: mustWithoutValue('a time in Unix milliseconds', (value) => !Number.isNaN(Number(value))),
+}
+
+/** Warns of arguments that select another shard than the caller means. */
+export function warnOfShardArguments(identifier: string, size: number, since: number | undefined): void {
+  if (typeof identifier !== 'string' || !Number.isInteger(size) || (since !== undefined && typeof since !== 'number'))
+    warnOfInvalid(undefined, 'shard()', { identifier, size, since }, shardChecks)
+}
+
 function invalidKey(key: unknown): RingError {
   const given = typeof key === 'bigint' ? `the bigint ${key}` : shown(key)
   const remedy = typeof key === 'bigint' || typeof key === 'number' ? '. Pass an id as String(id).' : ''
@@ -270,6 +294,8 @@ export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000
 
 /** Options for creating a {@link RingView}. */
 export interface ViewOptions extends RingViewOptions {
+  /** The ring's key in the store, which errors name. Default: none. */
+  readonly key?: string | undefined
   /**
    * Reports instances whose process is dead, which are treated as having no recent heartbeat. Default: only heartbeats
    * are used.
@@ -286,7 +312,8 @@ export interface ViewOptions extends RingViewOptions {
 }
 
 /** The view options with defaults applied. */
-export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'deaths' | 'marks' | 'onNumericKey'>
+export type ViewRules = Required<Given<RingViewOptions>> &
+  Pick<ViewOptions, 'key' | 'deaths' | 'marks' | 'onNumericKey'>
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function viewRules(options: ViewOptions): ViewRules {
@@ -298,6 +325,7 @@ export function viewRules(options: ViewOptions): ViewRules {
     heartbeatTimeoutMs: options.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS,
     excludedZones: options.excludedZones ?? [],
     strategy: options.strategy ?? quorumReplication,
+    key: options.key,
     deaths: options.deaths,
     marks: options.marks,
     onNumericKey: options.onNumericKey,
@@ -312,6 +340,8 @@ const PRIME = 0x01000193
 
 /** Hashes a key with 32-bit FNV-1a over UTF-8, as Mimir does. A lone surrogate is hashed as U+FFFD. */
 export function fnv1a32(text: string): number {
+  if (text.length === undefined)
+    warnOfIgnored(undefined, 'fnv1a32()', 'returns the same hash for every value that is not a string: pass String(id)')
   let hash = OFFSET_BASIS
   for (let index = 0; index < text.length; index++) {
     const codeUnit = text.charCodeAt(index)

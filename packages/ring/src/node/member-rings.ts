@@ -11,6 +11,7 @@ import {
   required,
   runsHearsay,
   type TimeLimit,
+  warnOfIgnored,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
 import { withOrigin, withRandomId } from '../instances/marks.ts'
@@ -97,6 +98,7 @@ const checks: Checks<MemberRingsOptions> = {
 export class MemberRings {
   readonly #options: MemberRingsOptions
   readonly #store: RingStore
+  readonly #logger: ReturnType<typeof ringLoggerOf>
   /** Whether the rings are in etcd or Consul instead of the member's own store. */
   readonly #isExternal: boolean
   readonly #writesMarks: boolean
@@ -116,6 +118,7 @@ export class MemberRings {
         'the memberlist has already been started. Create MemberRings before memberlist.start().',
       )
     this.#options = options
+    this.#logger = ringLoggerOf(options)
     this.#store = node?.ringStore ?? store
     this.#isExternal = this.#store !== store
     // Entries in an external store do not record their member: readers in other clusters would not know it, and treat
@@ -143,6 +146,12 @@ export class MemberRings {
    * determines the member's address.
    */
   get(key: string, options: Omit<NodeRingOptions, 'tokensFile'> = {}): Ring {
+    if (typeof options !== 'object')
+      warnOfIgnored(
+        this.#logger,
+        'node.ring()',
+        `ignores a ${typeof options} in the place of its options: pass an object`,
+      )
     return this.#rings.get(key, options, () => {
       const requestOwner = this.#requestOwner
       const ask: AskInstance | undefined =
@@ -194,7 +203,7 @@ export class MemberRings {
     const { hasDefaultId, hasHostId, ...rest } = others
     // With a wildcard address, clients would connect to their own host.
     if (isWildcard(String(address)))
-      ringLoggerOf(this.#options).warn(
+      this.#logger.warn(
         'the ring instance has a wildcard address, which clients cannot connect to; set address to a routable address of this host',
         { ring: key, instance: instanceId, address, code: 'HEARSAY_RING_ADDRESS_WILDCARD' },
       )
@@ -210,6 +219,7 @@ export class MemberRings {
       ...rest,
       isPartOfNode: true,
       hasRandomId,
+      handles: { hasDefaultId: isNamedAfterMember, hasJoined: (id) => this.#rings.hasJoined(key, id) },
       isNamedAfterHost: hasHostId,
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,

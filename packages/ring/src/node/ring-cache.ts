@@ -24,6 +24,13 @@ export class RingCache {
     return ring
   }
 
+  /** Whether a ring with this key has joined, with this instance id if it is given. */
+  hasJoined(key: string, instanceId?: string): boolean {
+    for (const ring of this.#byKey.get(key) ?? [])
+      if (ring.isJoined && (instanceId === undefined || ring.instance.id === instanceId)) return true
+    return false
+  }
+
   all(): readonly Ring[] {
     return [...this.#rings.values()]
   }

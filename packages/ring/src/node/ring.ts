@@ -1,20 +1,24 @@
 /** The application-facing hash ring: joining, leaving, key lookups and change notifications. */
 
 import type { UnixMs } from '@hearsay/kv/contract'
-import { shown, whenAborted } from '@hearsay/runtime'
+import { type ProblemLogger, shown, whenAborted } from '@hearsay/runtime'
 import {
   cancellable,
+  flag,
   isRequestDefinition,
   type RequestArguments,
   type RequestDefinition,
   type RequestTypes,
   type WithPlainClock,
+  warnOfIgnored,
+  warnOfIgnoredOptions,
 } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc, tombstone } from '../instances/merge-and-tombstones.ts'
 import { MAX_BACKDATING_MS, removalDate } from '../instances/removal-date.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
+import { warnOfInvalid } from '../lenient-checks.ts'
 import {
   type EntryRequest,
   type LifecyclerMetrics,
@@ -23,8 +27,22 @@ import {
   type ShutdownStep,
 } from '../lifecycler/registration.ts'
 import { NumericKeys } from '../lookup/numeric-keys.ts'
-import { type Operation, type OperationName, operations, type ReplicationSet, takesWork } from '../lookup/replicas.ts'
-import { changeBetween, changeStream, DeadInstances, type RingChange, type RingMoment } from '../lookup/ring-changes.ts'
+import {
+  OPERATION_NAMES,
+  type Operation,
+  type OperationName,
+  operations,
+  type ReplicationSet,
+  takesWork,
+} from '../lookup/replicas.ts'
+import {
+  changeBetween,
+  changeStream,
+  DeadInstances,
+  initialChange,
+  type RingChange,
+  type RingMoment,
+} from '../lookup/ring-changes.ts'
 import {
   DEFAULT_HEARTBEAT_TIMEOUT_MS,
   type InstanceView,
@@ -41,9 +59,13 @@ import {
   type RingInstanceOptions,
   type RingOptions,
   ringLoggerOf,
+  warnOfJoinOptions,
+  warnOfLeaveOptions,
+  warnOfRingOptions,
 } from '../options/ring-options.ts'
 import { type OwnerRequestOptions, requestFromOwner } from '../requests/owner-request.ts'
 import { type Disarm, nodeSystem, type RingSystem } from '../system.ts'
+import { OtherHandles } from './other-handles.ts'
 
 /** Options of {@link Ring.replicas}. */
 export interface ReplicaOptions {
@@ -66,6 +88,22 @@ export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zo
   readonly wallNow?: RingView['wallNow'] | undefined
   /** @internal Determines how many replicas must be healthy. */
   readonly strategy?: RingViewOptions['strategy']
+}
+
+const NO_OPTIONS = {}
+const READING_OPTIONS = ['replicationFactor', 'zoneAwareness', 'heartbeatTimeoutMs', 'followsMembership']
+/** The options that `view` applies although {@link Reading} does not offer them. */
+const UNLISTED_READING_OPTIONS = ['wallNow', 'strategy', 'excludedZones']
+
+/** Options of {@link Ring.changes}. */
+export interface RingChangesOptions {
+  /** Ends the iteration when it aborts. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * First yield the present ring as a change from an empty one: every instance has joined, and this instance has gained
+   * the ranges that it owns. Default false.
+   */
+  readonly initial?: boolean | undefined
 }
 
 /** The owner of a key. */
@@ -111,6 +149,8 @@ export class Ring {
   /** A separate cache for shards, so that shard lookups do not evict the latest result for the whole ring. */
   readonly #deadInShards: DeadInstances
   readonly #numericKeys: NumericKeys
+  readonly #logger: Pick<ProblemLogger, 'warn'>
+  readonly #otherHandles: OtherHandles
   #last: Registration | undefined
   /** Number of calls to {@link leave}, used to cancel a join that is waiting. */
   #leaves = 0
@@ -121,7 +161,10 @@ export class Ring {
     const settings = options as RingOptions
     checkRingOptions(settings)
     this.#options = settings
-    this.#numericKeys = new NumericKeys(settings.key, ringLoggerOf(settings))
+    this.#logger = ringLoggerOf(settings)
+    warnOfRingOptions(this.#logger, settings)
+    this.#otherHandles = new OtherHandles(settings.key, settings.instance.id, settings.handles, this.#logger)
+    this.#numericKeys = new NumericKeys(settings.key, this.#logger)
     this.#viewOptions = { ...settings, deaths: undefined, onNumericKey: this.#numericKeys.note }
     this.key = settings.key
     this.instance = settings.instance
@@ -131,7 +174,7 @@ export class Ring {
     settings.store.declare?.(ringDesc)
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = settings
     if (heartbeatTimeoutMs < 1000)
-      ringLoggerOf(settings).warn(
+      this.#logger.warn(
         'the heartbeat timeout is below one second, the resolution of heartbeat timestamps. Specify it in milliseconds',
         {
           ring: settings.key,
@@ -162,6 +205,7 @@ export class Ring {
       options?.signal,
       async () => {
         checkJoinOptions(options, this.instance.id)
+        warnOfJoinOptions(this.#logger, options)
         const { signal } = options
         const leaves = this.#leaves
         if (this.#registration?.isLeaving) await this.#registration.leave({}).catch(() => {})
@@ -170,6 +214,7 @@ export class Ring {
           throw new RingError('ALREADY_JOINED', `${this.instance.id} has already joined ${this.key}`)
         if (signal?.aborted || this.#leaves > leaves)
           throw new RingError('NOT_JOINED', `the join of ${this.instance.id} to ${this.key} was cancelled`)
+        this.#otherHandles.joining()
         const registration = new Registration(this.#options, options)
         this.#last = registration
         const cancel = () => void registration.leave({}).catch(() => {})
@@ -183,8 +228,17 @@ export class Ring {
    * Removes this instance from the ring, if it has joined. The `onDrain` hook of {@link JoinOptions} runs while the
    * instance still owns its keys, and `onLeaving` runs after they have moved. Rejects with {@link RingError}
    * LEAVE_FAILED if the removal could not be written, or CLOSED if the ring is closed first.
+   *
+   * It must be called on the object that joined: on a node's other objects for this key, it only logs a warning.
    */
   leave(options: LeaveOptions = {}): Promise<void> {
+    warnOfLeaveOptions(this.#logger, options)
+    if (this.#registration === undefined) this.#otherHandles.leaving(this.#last !== undefined)
+    return this.leaveIfJoined(options)
+  }
+
+  /** @internal Like {@link leave}, without warnings, for a shutdown that leaves through all of a member's objects. */
+  leaveIfJoined(options: LeaveOptions): Promise<void> {
     return cancellable(options?.signal, async () => {
       this.#leaves++
       await this.#registration?.leave(options)
@@ -200,7 +254,10 @@ export class Ring {
     return cancellable(undefined, async () => {
       const number = stateNumber(state)
       if (number === undefined || number === InstanceState.LEFT)
-        throw new RingError('OPTION_INVALID', `state: invalid instance state: ${state} (instance ${this.instance.id})`)
+        throw new RingError(
+          'OPTION_INVALID',
+          `state: must be ACTIVE, JOINING, PENDING or LEAVING, not ${shown(state)} (instance ${this.instance.id})`,
+        )
       await this.#request({ kind: 'set-state', state: number })
     })
   }
@@ -211,7 +268,11 @@ export class Ring {
    */
   setReadOnly(readOnly: boolean): Promise<void> {
     return cancellable(undefined, async () => {
-      await this.#request({ kind: 'set-read-only', readOnly })
+      this.#requireRegistration()
+      if (readOnly === undefined || readOnly === null)
+        throw new RingError('OPTION_INVALID', `readOnly: must be true or false, not ${readOnly}`)
+      warnOfInvalid(this.#logger, 'ring.setReadOnly()', { readOnly }, { readOnly: flag })
+      await this.#request({ kind: 'set-read-only', readOnly: Boolean(readOnly) })
     })
   }
 
@@ -258,6 +319,14 @@ export class Ring {
     const view = isCurrent ? viewed.view : new RingView(ring, wallNow, { ...this.#viewOptions, marks }, viewed?.view)
     if (!isCurrent) this.#viewed = { ring, version, view }
     if (reading === undefined) return view
+    for (const name in reading)
+      if (!READING_OPTIONS.includes(name) && !UNLISTED_READING_OPTIONS.includes(name))
+        warnOfIgnoredOptions(
+          this.#logger,
+          'ring.view()',
+          { [name]: Reflect.get(Object(reading), name) },
+          READING_OPTIONS,
+        )
     const { followsMembership, ...rules } = reading
     const deaths = followsMembership ? this.#options.deaths : undefined
     // Views with custom options skip the numeric key warning, because diagnostic tools use them to look up raw tokens.
@@ -270,12 +339,18 @@ export class Ring {
    * the store's error or with {@link RingError} INSTANCE_UNKNOWN. Unless `evenIfHealthy` is set, also rejects with
    * INSTANCE_HEALTHY if the instance has a recent heartbeat and is not known to be dead.
    */
-  forget(id: string, { evenIfHealthy = false }: { readonly evenIfHealthy?: boolean | undefined } = {}): Promise<void> {
+  forget(id: string, options: { readonly evenIfHealthy?: boolean | undefined } = {}): Promise<void> {
+    const { evenIfHealthy = false } = options
     return cancellable(undefined, async () => {
+      warnOfIgnoredOptions(this.#logger, 'ring.forget()', options, ['evenIfHealthy'])
+      warnOfInvalid(this.#logger, 'ring.forget()', options, { evenIfHealthy: flag })
       this.#assertOpen()
       const { isHeartbeatHealthy, state } = this.#requireInstance(id, { followsMembership: true })
       if (isHeartbeatHealthy && !evenIfHealthy)
-        throw new RingError('INSTANCE_HEALTHY', `instance ${id} of ${this.key} is ${state} and has a recent heartbeat`)
+        throw new RingError(
+          'INSTANCE_HEALTHY',
+          `instance ${id} of ${this.key} is ${state} and has a recent heartbeat. Stop its process first`,
+        )
       const { store } = this.#options
       let removed: InstanceDesc | undefined
       await store.update(this.key, ringDesc, (ring) => {
@@ -318,8 +393,11 @@ export class Ring {
    * Returns a key's owner, or `undefined` if there is none. Instances that are not ACTIVE or have no recent heartbeat
    * are skipped. A number is not hashed: it is a position in the ring, so pass ids as strings.
    */
-  owner(key: string | number, options: { readonly replicationFactor?: number | undefined } = {}): KeyOwner | undefined {
-    return keyOwner(this.#alive(), this.instance.id, key, options.replicationFactor)
+  owner(key: string | number, options?: { readonly replicationFactor?: number | undefined }): KeyOwner | undefined {
+    // To keep lookups fast, their options are checked only if none is recognized.
+    if (options !== undefined && options?.replicationFactor === undefined)
+      warnOfIgnoredOptions(this.#logger, 'ring.owner()', options, ['replicationFactor'])
+    return keyOwner(this.#alive(), this.instance.id, key, options?.replicationFactor)
   }
 
   /**
@@ -327,6 +405,7 @@ export class Ring {
    * partition, two instances may both own a key. A numeric key is not hashed; see {@link owner}.
    */
   owns(key: string | number): boolean {
+    if (this.#last === undefined) this.#otherHandles.checkingOwnership()
     return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
   }
 
@@ -383,6 +462,7 @@ export class Ring {
       },
       options,
       this.#system,
+      this.key,
     ) as Promise<Answer>
   }
 
@@ -390,9 +470,14 @@ export class Ring {
    * Returns a key's replicas and quorum, exactly as dskit computes them. Throws {@link RingError} EMPTY_RING,
    * NOT_ENOUGH_REPLICAS or REPLICATION_FACTOR_UNSUPPORTED. A numeric key is not hashed; see {@link owner}.
    */
-  replicas(key: string | number, options: ReplicaOptions = {}): ReplicationSet {
+  replicas(key: string | number, options: ReplicaOptions = NO_OPTIONS): ReplicationSet {
     const { op = 'write', replicationFactor, reading } = options
-    return this.view(reading).get(key, typeof op === 'string' ? operations[op] : op, { replicationFactor })
+    if (options !== NO_OPTIONS && options.op === undefined && replicationFactor === undefined)
+      warnOfIgnoredOptions(this.#logger, 'ring.replicas()', options, ['op', 'replicationFactor', 'reading'])
+    const operation = typeof op === 'string' ? operations[op] : op
+    if (operation === undefined)
+      warnOfIgnored(this.#logger, 'ring.replicas()', `ignores the op ${shown(op)}: use one of ${OPERATION_NAMES}`)
+    return this.view(reading).get(key, operation, { replicationFactor })
   }
 
   /**
@@ -401,7 +486,9 @@ export class Ring {
    * milliseconds), also includes instances that have been in the shard since then, in order to read data written to
    * them.
    */
-  shard(tenant: string, size: number, options: { readonly since?: number | undefined } = {}): TenantShard {
+  shard(tenant: string, size: number, options: { readonly since?: number | undefined } = NO_OPTIONS): TenantShard {
+    if (options !== NO_OPTIONS && options.since === undefined)
+      warnOfIgnoredOptions(this.#logger, 'ring.shard()', options, ['since'])
     if (typeof tenant !== 'string') throw new RingError('OPTION_INVALID', `tenant: must be a string, not ${tenant}`)
     if (!Number.isInteger(size) || size < 0)
       throw new RingError('OPTION_INVALID', `size: must be a non-negative integer, not ${size}`)
@@ -418,17 +505,21 @@ export class Ring {
    * Yields subsequent changes: instances that join, leave or stop sending heartbeats, and the keys that move as a
    * result. Changes may be coalesced. Ends when the signal aborts or the ring closes.
    *
-   * Read the initial ownership after {@link join}: a process that restarts and takes over its former entry causes no
-   * change.
+   * To start work for the keys that this instance owns, pass `{ initial: true }`. Without it, keys gained before the
+   * call are not reported, nor are those of a process that restarts and takes over its former entry.
    */
-  changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<RingChange> {
+  changes(options: RingChangesOptions = {}): AsyncIterableIterator<RingChange> {
     this.#assertOpen()
+    const usage = 'for await (const change of ring.changes())'
+    warnOfIgnoredOptions(this.#logger, 'ring.changes()', options, ['signal', 'initial'], usage)
+    warnOfInvalid(this.#logger, 'ring.changes()', options, { initial: flag })
+    const { signal, initial } = options
     const { deaths, store } = this.#options
-    let before = this.#moment()
+    let before = initial ? undefined : this.#moment()
     let disarm: Disarm = () => {}
     const read = (): RingChange | undefined => {
       const now = this.#moment()
-      const change = changeBetween(before, now, this.instance.id)
+      const change = before ? changeBetween(before, now, this.instance.id) : initialChange(now, this.instance.id)
       before = now
       disarm()
       // A heartbeat timeout causes no store event, so it needs a timer.
@@ -492,13 +583,18 @@ export class Ring {
   #requireRegistration(): Registration {
     this.#assertOpen()
     const registration = this.#registration
-    if (registration === undefined) throw new RingError('NOT_JOINED', `${this.instance.id} has not joined ${this.key}`)
+    if (registration === undefined)
+      throw new RingError('NOT_JOINED', `${this.instance.id} has not joined ${this.key}${this.#otherHandles.advice}`)
     return registration
   }
 
   #requireInstance(id: string, reading?: Reading): InstanceView {
     const instance = this.view(reading).instance(id)
-    if (instance === undefined) throw new RingError('INSTANCE_UNKNOWN', `there is no instance ${id} in ${this.key}`)
+    if (instance === undefined)
+      throw new RingError(
+        'INSTANCE_UNKNOWN',
+        `there is no instance ${typeof id === 'string' ? id : `whose id is ${shown(id)}`} in ${this.key}`,
+      )
     return instance
   }
 

@@ -4,6 +4,7 @@ import { loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
+  callable,
   checkedLater,
   checkOptions,
   count,
@@ -18,8 +19,11 @@ import {
   oneOf,
   required,
   throwIfAny,
+  warnOfIgnored,
+  warnOfIgnoredOptions,
 } from '@hearsay/runtime/internal'
 import { invalidOptions } from '../errors.ts'
+import { warnOfInvalid } from '../lenient-checks.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/ring-view.ts'
 import type { RingSystem } from '../system.ts'
@@ -133,6 +137,16 @@ export interface RingOptions extends RingViewOptions {
   readonly hasRandomId?: boolean | undefined
   /** @internal Whether the id defaults to the host name. The instance then takes over tokens saved under another id. */
   readonly isNamedAfterHost?: boolean | undefined
+  /** @internal Set by `MemberRings`, which may have several `Ring` objects with this key. */
+  readonly handles?: RingHandles | undefined
+}
+
+/** The `Ring` objects that a member has for one key. */
+export interface RingHandles {
+  /** Whether the id of this object's instance was left to its default. */
+  readonly hasDefaultId: boolean
+  /** Whether one of them has joined, with this instance id if it is given. */
+  hasJoined(instanceId?: string): boolean
 }
 
 const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
@@ -153,6 +167,7 @@ const ringChecks: Checks<RingOptions> = {
   hasRandomId: internal(flag),
   isNamedAfterHost: internal(flag),
   sharesRing: internal(checkedLater),
+  handles: internal(checkedLater),
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
 
@@ -160,7 +175,9 @@ const ringChecks: Checks<RingOptions> = {
 function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions): void {
   const entries = Object.entries(options)
   const isKnown = ([name]: [string, unknown]): boolean => Object.hasOwn(ringChecks, name)
-  problems.names(Object.fromEntries(entries.filter((entry) => !isKnown(entry))), nodeRingOptionNames)
+  for (const [name, value] of entries.filter((entry) => !isKnown(entry)))
+    if (Object.hasOwn(joinChecks, name)) problems.require(false, name, 'no such option; pass it to ring.join()')
+    else problems.names({ [name]: value }, nodeRingOptionNames)
   nonEmptyString(problems, options.instance.id, 'instanceId')
   checkOptions(problems, Object.fromEntries(entries.filter(isKnown)), { ...ringChecks, instance: checkedLater })
 }
@@ -204,6 +221,15 @@ export function checkRingOptions(options: RingOptions): void {
     problems,
     invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
   )
+}
+
+const string = must('a string', (value) => typeof value === 'string')
+
+/** Warns of values that {@link checkRingOptions} accepts, but that are converted or ignored. */
+export function warnOfRingOptions(logger: Pick<ProblemLogger, 'warn'>, options: RingOptions): void {
+  const call = options.isPartOfNode ? 'node.ring()' : 'new Ring()'
+  warnOfInvalid(logger, call, options, { zoneAwareness: flag, excludedZones: must('a list of zones', Array.isArray) })
+  warnOfInvalid(logger, call, options.instance, { address: string, zone: string })
 }
 
 /** Options of `Ring.join`. Times are in milliseconds. */
@@ -268,6 +294,30 @@ const joinChecks: Checks<JoinOptions> = {
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export const checkJoinOptions = (options: JoinOptions, instanceId: string): void =>
   assertOptions(options, joinChecks, invalidOptions(` (instance ${instanceId})`))
+
+/** Warns of values that {@link checkJoinOptions} accepts, but that are converted or ignored. */
+export function warnOfJoinOptions(logger: Pick<ProblemLogger, 'warn'>, options: JoinOptions): void {
+  warnOfInvalid(logger, 'ring.join()', options, {
+    lifecycler: oneOf('basic', 'classic'),
+    keepOnLeave: flag,
+    ...each(['onDrain', 'onLeaving', 'onFlush'], callable),
+  })
+  const { lifecycler, state = 'ACTIVE', joinAfterMs } = options
+  if (lifecycler === 'classic' && state !== 'ACTIVE')
+    warnOfIgnored(
+      logger,
+      'ring.join()',
+      "ignores state with lifecycler: 'classic', which ends ACTIVE: remove one of them",
+    )
+  if (lifecycler !== 'classic' && joinAfterMs)
+    warnOfIgnored(logger, 'ring.join()', "ignores joinAfterMs: add lifecycler: 'classic'")
+}
+
+/** Warns of options of `Ring.leave` that are converted or ignored. */
+export function warnOfLeaveOptions(logger: Pick<ProblemLogger, 'warn'>, options: LeaveOptions): void {
+  warnOfIgnoredOptions(logger, 'ring.leave()', options, ['signal', 'keepEntry', 'forgetTokens'])
+  warnOfInvalid(logger, 'ring.leave()', options, { keepEntry: flag, forgetTokens: flag })
+}
 
 /** Options of `Ring.leave`. */
 export interface LeaveOptions {

@@ -1,5 +1,6 @@
 import { ByteWriter, compressSnappy, DecodeError, FieldReader, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
+import { shown } from '@hearsay/runtime'
 import { brandValue } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { assertEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
@@ -8,6 +9,7 @@ import { type Int64, tokenList } from '../instances/instance-desc.ts'
 import { boolean, fail, int32, int64ToJson, mapOf, object, show, text, timestamp, tokens } from '../instances/json.ts'
 import { nextSecond } from '../instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from '../instances/protobuf-record.ts'
+import { printAs } from '../printing.ts'
 import { partitionTokens } from '../tokens/tokens.ts'
 
 /** A partition ring as stored, and the edits that operators and lifecyclers apply to it. */
@@ -110,6 +112,10 @@ const isVoidOwner = (each: OwnerDesc): boolean =>
 /** An immutable partition ring as stored, including tombstones. It never contains an owner that stores reject. */
 export class PartitionRingDesc {
   static {
+    printAs(PartitionRingDesc, 'PartitionRingDesc', (ring) => partitionRingToJson(ring))
+  }
+
+  static {
     brandValue(PartitionRingDesc, 'PartitionRingDesc')
   }
 
@@ -189,7 +195,7 @@ export function changePartitionState(
   if (!allowedChanges[before.state]?.includes(state))
     throw new RingError(
       'PARTITION_STATE_REFUSED',
-      `partition ${id}: cannot change state from ${from} to ${partitionStateName(state)}`,
+      `partition ${id}: cannot change state from ${from} to ${state === undefined ? 'a state that is not Pending, Active or Inactive' : partitionStateName(state)}`,
     )
   if (before.stateChangeLocked)
     throw new RingError('PARTITION_LOCKED', `partition ${id}: its state is locked as ${from}`)
@@ -242,7 +248,10 @@ export function removeOwner(ring: PartitionRingDesc, name: string, wallNow: Unix
 function existing(ring: PartitionRingDesc, id: number): PartitionDesc {
   const found = ring.partitions.get(id)
   if (found === undefined || isDeletedPartition(found))
-    throw new RingError('PARTITION_UNKNOWN', `partition ${id} does not exist`)
+    throw new RingError(
+      'PARTITION_UNKNOWN',
+      `partition ${shown(id)} does not exist${typeof id === 'number' ? '' : ': an id is a number'}`,
+    )
   return found
 }
 

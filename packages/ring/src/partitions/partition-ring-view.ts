@@ -7,8 +7,9 @@ import { assertCompatible, RingError } from '../errors.ts'
 import { firstWhere, indexTokens, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
 import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation, ReplicationSet } from '../lookup/replicas.ts'
-import { type InstanceView, type RingView, tokenOf } from '../lookup/ring-view.ts'
+import { type InstanceView, type RingView, tokenOf, warnOfShardArguments } from '../lookup/ring-view.ts'
 import { GoRandom, RecentMap, shardSeed } from '../lookup/shuffle-shards.ts'
+import { serializeAs } from '../printing.ts'
 import type { BatchRing } from '../requests/batch.ts'
 import type { Replicas } from '../requests/quorum.ts'
 import {
@@ -143,6 +144,7 @@ export class PartitionRingView {
     const changed = since === undefined ? 0 : this.#changedSince(changedSinceMs)
     this.#shards ??= new RecentMap(MAX_PARTITION_SHARDS)
     return this.#shards.get(`${wanted} ${changed} ${identifier}`, () => {
+      warnOfShardArguments(identifier, size, since)
       const taken = drawShard(this.partitions, this.#allTokens, { identifier, size: wanted, changedSinceMs })
       return new PartitionRingView(
         taken.map((position) => this.partitions[position]!),
@@ -222,6 +224,10 @@ const haveSameTokens = (some: readonly PartitionView[], others: readonly Partiti
 
 /** A snapshot of one partition. */
 export class PartitionView {
+  static {
+    serializeAs(PartitionView, (partition) => ({ ...partition, tokens: Array.from(partition.tokens) }))
+  }
+
   readonly id: number
   /** `Pending`, `Active` or `Inactive`, or the decimal number of a state unknown to this version. */
   readonly state: string

@@ -1,7 +1,7 @@
 /** Sends each key of a batch to its replicas, with one call per instance. */
 import { whenAborted } from '@hearsay/runtime'
-import { cancellable, guarded, warnOfCallback } from '@hearsay/runtime/internal'
-import { RingError } from '../errors.ts'
+import { cancellable, guarded, warnOfCallback, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+import { emptyRing, RingError } from '../errors.ts'
 import { type Operation, operations } from '../lookup/replicas.ts'
 import type { Replicas } from './quorum.ts'
 
@@ -39,6 +39,8 @@ export interface BatchOptions<Instance> {
   readonly cleanup?: (() => void) | undefined
 }
 
+const BATCH_OPTIONS = ['ring', 'keys', 'send', 'operation', 'signal', 'isClientError', 'cleanup']
+
 /**
  * Sends each key to its replicas, and resolves as soon as every key has reached a quorum. Rejects with the deciding
  * error as soon as any key cannot reach one. Also rejects with the signal's reason, with a lookup error, or with
@@ -46,6 +48,7 @@ export interface BatchOptions<Instance> {
  */
 export function doBatch<Instance extends { readonly address: string }>(options: BatchOptions<Instance>): Promise<void> {
   return cancellable(options?.signal, async () => {
+    warnOfIgnoredOptions(undefined, 'doBatch()', options, BATCH_OPTIONS)
     const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
     const cleanUp = (): void =>
       void guarded(
@@ -55,7 +58,12 @@ export function doBatch<Instance extends { readonly address: string }>(options: 
     const tracker = new BatchTracker(keys.length)
     let calls: readonly Call<Instance>[]
     try {
-      if (options.ring.instances.length === 0) throw new RingError('EMPTY_RING', 'the ring has no instances')
+      const { instances, key } = options.ring as BatchRing<Instance> & { readonly key?: string }
+      if (typeof instances === 'function')
+        throw new RingError('EMPTY_RING', 'ring: must be a view, so pass ring.view()')
+      if (instances.length === 0) throw emptyRing(key, 'no instances')
+      // Otherwise the batch would succeed without sending anything.
+      if (keys.length === undefined) throw new RingError('OPTION_INVALID', 'keys: must be a list, such as [...keys]')
       signal?.throwIfAborted()
       calls = callsOf(options, tracker)
     } catch (error) {

@@ -2,7 +2,7 @@
 
 import { droppableIf, whenAborted } from '@hearsay/runtime'
 import { assertOptions, type Checks, checkedLater, codeOf, must } from '@hearsay/runtime/internal'
-import { invalidOptions, RingError } from '../errors.ts'
+import { emptyRing, invalidOptions } from '../errors.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
 import type { RingSystem } from '../system.ts'
@@ -49,10 +49,11 @@ export function requestFromOwner(
   ask: Ask,
   options: OwnerRequestOptions,
   system: Pick<RingSystem, 'now' | 'arm'>,
+  ringKey?: string,
 ): Promise<unknown> {
   return droppableIf(
     (error) => !mistakes.includes(codeOf(error)!),
-    () => requestWithRetries(owner, ask, options, system),
+    () => requestWithRetries(owner, ask, options, system, ringKey),
   )
 }
 
@@ -61,6 +62,7 @@ async function requestWithRetries(
   ask: Ask,
   options: OwnerRequestOptions,
   system: Pick<RingSystem, 'now' | 'arm'>,
+  ringKey: string | undefined,
 ): Promise<unknown> {
   assertOptions(options, checks, invalidOptions())
   const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, repeatable = false, headers } = options
@@ -87,9 +89,9 @@ async function requestWithRetries(
         failure = error
       }
     } else
-      failure = new RingError(
-        'EMPTY_RING',
-        'no instance is available for requests: none has joined the ring, or all have left or failed',
+      failure = emptyRing(
+        ringKey,
+        'no instance that is available for requests: none has joined it, or all have left or failed',
       )
     // An attempt with too little time for its response would turn a definite rejection into a TIMEOUT with an unknown
     // outcome.

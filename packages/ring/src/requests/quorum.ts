@@ -1,8 +1,14 @@
 /** Calls the replicas of a key, or of all keys, until a quorum has responded. */
 import { whenAborted } from '@hearsay/runtime'
-import { cancellable, guarded, inCurrentContext, warnOfCallback } from '@hearsay/runtime/internal'
+import { cancellable, guarded, inCurrentContext, warnOfCallback, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
+
+const REPLICA_CALL_OPTIONS = ['replicas', 'call', 'spareForMs', 'signal', 'system']
+const QUORUM_OPTIONS = [
+  ...['replicas', 'replicaSets', 'call', 'cleanup', 'signal', 'minimizeRequests', 'hedgeAfterMs'],
+  ...['sortZones', 'isTerminal', 'keepSignals', 'system'],
+]
 
 /** The instances to call and how many may fail: a ring's `ReplicationSet`, or any other list. */
 export interface Replicas<Instance> {
@@ -80,6 +86,7 @@ export function doUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicas: Replicas<Instance> },
 ): Promise<Result[]> {
   return cancellable(options?.signal, async () => {
+    warnOfIgnoredOptions(undefined, 'doUntilQuorum()', options, QUORUM_OPTIONS)
     return new QuorumRun(options.replicas, options).start()
   })
 }
@@ -93,6 +100,7 @@ export function doMultiUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicaSets: readonly Replicas<Instance>[] },
 ): Promise<Result[]> {
   return cancellable(options?.signal, async () => {
+    warnOfIgnoredOptions(undefined, 'doMultiUntilQuorum()', options, QUORUM_OPTIONS)
     const { replicaSets } = options
     if (replicaSets.length === 0) throw new RingError('OPTION_INVALID', 'replicaSets: must have at least one set')
     const runs = replicaSets.map((replicas) => new QuorumRun(replicas, options))
@@ -407,6 +415,7 @@ export function doForReplicas<Instance extends InZone, Result>(
   options: ReplicaCallOptions<Instance, Result>,
 ): Promise<Result[]> {
   return cancellable(options?.signal, async () => {
+    warnOfIgnoredOptions(undefined, 'doForReplicas()', options, REPLICA_CALL_OPTIONS)
     const { replicas, call, spareForMs = 0, signal, system = nodeSystem } = options
     signal?.throwIfAborted()
     const isByZone = replicas.maxUnavailableZones !== undefined

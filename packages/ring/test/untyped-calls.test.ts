@@ -1,0 +1,205 @@
+// Goal: the calls that a new user writes first either work, or say what to write instead. Method: real members on
+// virtual time.
+import { inspect } from 'node:util'
+import { TimeLimit } from '@hearsay/runtime/internal'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import * as api from '../src/index.ts'
+import { listed, Members } from './members.ts'
+
+const untyped = (value: unknown) => value as never
+const jobs = Array.from({ length: 100 }, (_, id) => `job-${id}`)
+
+/** Starts a member that has joined the ring `jobs`. `warnings` has the logged messages and the process warnings. */
+async function joined() {
+  const members = new Members()
+  const warnings: string[] = []
+  vi.spyOn(members.logger, 'warn').mockImplementation((message) => void warnings.push(message))
+  vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)))
+  const member = await members.start('a')
+  const early = member.rings.get('jobs')
+  const ring = member.rings.get('jobs', { replicationFactor: 1 })
+  await members.finish(ring.join())
+  return { ...member, members, warnings, early, ring, view: ring.view(), partitions: member.rings.partitionRing('p') }
+}
+type World = Awaited<ReturnType<typeof joined>>
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe('changes({ initial: true })', () => {
+  it('first yields the present ranges as gained, and then what changes', async () => {
+    const { members, ring, warnings } = await joined()
+    const changes = ring.changes({ initial: true })
+    const first: api.RingChange = (await members.finish(changes.next())).value
+    expect(first).toMatchObject({ joined: ['a'], left: [], lost: [] })
+    expect(jobs.filter((job) => first.hasGained(job))).toEqual(jobs)
+
+    const other = (await members.start('b')).rings.get('jobs')
+    await members.finish(other.join())
+    const second: api.RingChange = (await members.finish(changes.next())).value
+    expect(second).toMatchObject({ joined: ['b'], gained: [] })
+    const theirs: api.RingChange = (await members.finish(other.changes({ initial: true }).next())).value
+    expect(jobs.filter((job) => theirs.hasGained(job))).toEqual(jobs.filter((job) => second.hasLost(job)))
+    expect(jobs.filter((job) => theirs.hasGained(job))).toEqual(jobs.filter((job) => other.owns(job)))
+    expect(warnings).toEqual([])
+  })
+
+  it('has a first value in an empty ring, and reports a later join', async () => {
+    const { members, rings } = await joined()
+    const ring = rings.get('empty')
+    const changes = ring.changes({ initial: true })
+    expect((await members.finish(changes.next())).value).toMatchObject({ joined: [], gained: [] })
+    await members.finish(ring.join())
+    expect((await members.finish(changes.next())).value.hasGained('job')).toBe(true)
+  })
+})
+
+describe('another object than the one that joined', () => {
+  it('warns once that leave() does nothing', async () => {
+    const { members, early, ring, warnings } = await joined()
+    await members.finish(early.leave())
+    await members.finish(early.leave())
+    expect(listed(ring)).toEqual(['a'])
+    expect(warnings).toEqual([expect.stringContaining('ring.leave() does nothing')])
+  })
+
+  it('says in its errors which object to use', async () => {
+    const { early } = await joined()
+    for (const call of [() => early.setState('ACTIVE'), () => early.setReadOnly(true), () => early.claimTokens('a')])
+      await expect(call()).rejects.toMatchObject({
+        code: 'NOT_JOINED',
+        message: expect.stringContaining('Keep the object that joined'),
+      })
+  })
+
+  it('causes no warning in lookups, with a second instance, in a repeated leave or in a shutdown', async () => {
+    const { members, rings, system, early, warnings } = await joined()
+    const second = rings.get('jobs', { instanceId: 'second' })
+    expect([early.owns('job'), second.owns('job')]).toEqual([true, false])
+    await members.finish(second.join())
+    await members.finish(second.leave())
+    await members.finish(second.leave())
+    await members.finish(rings.leaveWithin(new TimeLimit(system, 5000)))
+    await members.finish(early.leave())
+    expect(listed(early)).toEqual([])
+    expect(warnings).toEqual([])
+  })
+})
+
+it.each<[string, (world: World) => unknown]>([
+  ['use for await (const change of ring.changes())', ({ ring }) => ring.changes(untyped(() => {}))],
+  ['use `{ signal }`', ({ ring }) => ring.changes(untyped(new AbortController().signal))],
+  ['did you mean initial?', ({ ring }) => ring.changes(untyped({ inital: true }))],
+  ['of partitionRing.changes())', ({ partitions }) => partitions.changes(untyped(() => {}))],
+  ['registers the same instance a second time', ({ early }) => early.join()],
+  [
+    'ring.owns() checks an instance id that has not joined',
+    async ({ rings }) => {
+      const early = rings.get('named')
+      await rings.get('named', { instanceId: 'other' }).join()
+      early.owns('job')
+    },
+  ],
+  ['node.ring() ignores a number', ({ rings }) => rings.get('new', untyped(3))],
+  ['zoneAwareness must be true or false', ({ rings }) => rings.get('new', untyped({ zoneAwareness: 'false' }))],
+  ['excludedZones must be a list', ({ rings }) => rings.get('new', untyped({ excludedZones: 'a' }))],
+  ['address must be a string', ({ rings }) => rings.get('new', untyped({ address: 8080 }))],
+  ['lifecycler must be one of', ({ rings }) => rings.get('new').join(untyped({ lifecycler: 'clasic' }))],
+  ['onDrain must be a function', ({ rings }) => rings.get('new').join(untyped({ onDrain: Promise.resolve() }))],
+  ['ignores state', ({ rings }) => rings.get('new').join({ lifecycler: 'classic', state: 'JOINING' })],
+  ['ignores joinAfterMs', ({ rings }) => rings.get('new').join({ joinAfterMs: 5 })],
+  ['ring.leave() ignores "keepOnLeave"', ({ ring }) => ring.leave(untyped({ keepOnLeave: true }))],
+  ['readOnly must be true or false', ({ ring }) => ring.setReadOnly(untyped('false'))],
+  ['ring.forget() ignores "force"', ({ ring }) => ring.forget('a', untyped({ force: true })).catch(() => {})],
+  ['ring.owner() ignores a number', ({ ring }) => ring.owner('job', untyped(3))],
+  ['ring.replicas() ignores "operation"', ({ ring }) => ring.replicas('job', untyped({ operation: 'read' }))],
+  ['ignores the op "Read"', ({ ring }) => ring.replicas('job', untyped({ op: 'Read' }))],
+  ['ring.shard() ignores a number', ({ ring }) => ring.shard('tenant', 1, untyped(5))],
+  ['ring.view() ignores "zone"', ({ ring }) => ring.view(untyped({ zone: 'a' }))],
+  ['size must be a number', ({ view }) => view.shard('tenant', untyped(undefined))],
+  ['does not know the operation "Read"', ({ view }) => view.allHealthy(untyped('Read'))],
+  ['same hash for every value', () => api.fnv1a32(untyped(42))],
+  ['does not hash a key', ({ view }) => api.rangesInclude(view.tokenRanges('a'), untyped('job'))],
+  ['whenInState() ignores "timeout"', ({ ring }) => api.whenInState(ring, 'a', 'ACTIVE', untyped({ timeout: 5 }))],
+  ['did you mean minReadyMs?', () => new api.Readiness(untyped({ minReady: 0 }))],
+  ['doBatch() ignores "op"', ({ view }) => api.doBatch(untyped({ ring: view, keys: [], send() {}, op: 'read' }))],
+  [
+    'doUntilQuorum() ignores "timeoutMs"',
+    ({ view }) => api.doUntilQuorum(untyped({ replicas: view.get('job'), call() {}, timeoutMs: 5 })),
+  ],
+  [
+    'did you mean minOwners?',
+    ({ partitions }) => partitions.own(untyped({ partition: 1, instanceId: 'a', minOwner: 2 })).joined,
+  ],
+  [
+    'isLocked must be true or false',
+    ({ partitions }) => partitions.editor.setStateChangeLock(1, untyped(undefined)).catch(() => {}),
+  ],
+])('warns: %s', async (message, call) => {
+  const world = await joined()
+  await world.members.finish(Promise.resolve(call(world)))
+  expect(world.warnings).toEqual([expect.stringContaining(message)])
+})
+
+it.each<[string, string, (world: World) => unknown]>([
+  ['EMPTY_RING', 'the ring typo has', ({ rings }) => rings.get('typo').replicas('job')],
+  ['EMPTY_RING', 'the ring typo has', ({ rings }) => rings.get('typo').request('job', 'run', 1, { timeoutMs: 100 })],
+  ['EMPTY_RING', 'the ring typo has', ({ rings }) => rings.get('typo').view().allHealthy()],
+  ['EMPTY_RING', 'the ring typo has', ({ rings }) => rings.get('typo').view().replicationSet(api.operations.read)],
+  ['EMPTY_RING', 'the ring typo has', ({ rings }) => rings.get('typo').shard('tenant', 1).view.get('job')],
+  [
+    'EMPTY_RING',
+    'the ring typo has',
+    ({ rings }) => api.doBatch({ ring: rings.get('typo').view(), keys: [], send() {} }),
+  ],
+  ['EMPTY_RING', 'pass ring.view()', ({ ring }) => api.doBatch({ ring: untyped(ring), keys: jobs, send() {} })],
+  [
+    'OPTION_INVALID',
+    'keys: must be a list',
+    ({ view }) => api.doBatch({ ring: view, keys: untyped(new Set(jobs)), send() {} }),
+  ],
+  ['OPTION_INVALID', 'pass it to ring.join()', ({ rings }) => rings.get('new', untyped({ tokens: 64 }))],
+  ['OPTION_INVALID', 'must be true or false', ({ ring }) => ring.setReadOnly(untyped(undefined))],
+  ['OPTION_INVALID', 'must be ACTIVE', ({ ring }) => ring.setState(untyped('active'))],
+  ['OPTION_INVALID', 'must be ACTIVE', ({ ring }) => api.whenInState(ring, 'a', untyped('active'))],
+  ['OPTION_INVALID', 'minStableMs', ({ ring }) => api.whenStable(ring, untyped({}))],
+  ['PARTITION_UNKNOWN', 'an id is a number', ({ partitions }) => partitions.editor.changeState(untyped('1'), 'Active')],
+])('fails with %s: %s (%#)', async (code, message, call) => {
+  const world = await joined()
+  const failure = (async () => call(world))().catch((error: unknown) => error)
+  expect(await world.members.finish(failure)).toMatchObject({ code, message: expect.stringContaining(message) })
+})
+
+it("takes an operation's name in a view, as `replicas` does", async () => {
+  const { view } = await joined()
+  expect(view.get('job', untyped('read')).instances).toMatchObject([{ id: 'a' }])
+  expect(view.allHealthy(untyped('write')).instances).toMatchObject([{ id: 'a' }])
+})
+
+it('waits for `minReadyMs` if a readiness check is given no time', async () => {
+  const { view } = await joined()
+  expect(new api.Readiness().whyNot(view, 'a')).toContain('waiting for 15000 ms')
+})
+
+it('prints and serializes the contents of snapshots', async () => {
+  const { members, rings, store, partitions } = await joined()
+  const versions = new Map([[1n, 2n ** 63n]])
+  const ring = rings.get('small', { instance: { id: 'one', address: 'host:1', versions } })
+  await members.finish(ring.join({ tokens: 1 }))
+  await members.finish(partitions.own({ partition: 7, instanceId: 'one' }).joined)
+  const change = (await members.finish(ring.changes({ initial: true }).next())).value
+  const tokens = [...ring.instances()[0]!.tokens]
+  const instance = { id: 'one', tokens, versions: { 1: '9223372036854775808' } }
+  const cases: [unknown, object, string][] = [
+    [ring.view(), { instances: [instance] }, "id: 'one'"],
+    [ring.owner('job'), { instance, isLocal: true }, "id: 'one'"],
+    [ring.shard('tenant', 1), { view: { instances: [instance] } }, 'InstanceView'],
+    [change, { joined: ['one'], gained: [{ start: 0, end: 2 ** 32 - 1, to: 'one' }], lost: [] }, "to: 'one'"],
+    [store.get('small', api.ringDesc), { ingesters: { one: { tokens } } }, "addr: 'host:1'"],
+    [store.get('p', api.partitionRingDesc), { partitions: { 7: { id: 7 } } }, 'one'],
+    [partitions.view(), { partitions: [{ id: 7, tokens: expect.any(Array) }] }, 'id: 7'],
+  ]
+  for (const [value, json, text] of cases) {
+    expect(JSON.parse(JSON.stringify(value))).toMatchObject(json)
+    expect(inspect(value, { depth: 3 })).toContain(text)
+  }
+})
