@@ -120,6 +120,7 @@ export {
   type ReplicationSet,
   Ring,
   RingChange,
+  type RingChangesOptions,
   RingDesc,
   RingError,
   type RingErrorCode,

@@ -339,7 +339,13 @@ export class Ring {
    * the store's error or with {@link RingError} INSTANCE_UNKNOWN. Unless `evenIfHealthy` is set, also rejects with
    * INSTANCE_HEALTHY if the instance has a recent heartbeat and is not known to be dead.
    */
-  forget(id: string, options: { readonly evenIfHealthy?: boolean | undefined } = {}): Promise<void> {
+  forget(
+    id: string,
+    options: {
+      /** Also remove an instance that has a recent heartbeat. Default false. */
+      readonly evenIfHealthy?: boolean | undefined
+    } = {},
+  ): Promise<void> {
     const { evenIfHealthy = false } = options
     return cancellable(undefined, async () => {
       warnOfIgnoredOptions(this.#logger, 'ring.forget()', options, ['evenIfHealthy'])
