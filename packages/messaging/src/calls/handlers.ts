@@ -345,6 +345,11 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   }
 
   #checked(call: Call, answer: Body): Outcome {
+    // The result of a notification is never sent.
+    if (call.context.isNotification) {
+      this.#measure(call, false)
+      return answer
+    }
     if (!(answer?.bytes instanceof Uint8Array))
       return this.#refuse(
         call,

@@ -38,8 +38,11 @@ export interface MessagingMethods {
   broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
   /**
    * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies
-   * and answers are bytes or plain data. Returns a function that removes the handler. Throws a `MessagingError` with
-   * HANDLER_EXISTS if the name already has a handler.
+   * and answers are bytes or plain data. An answer may also contain the result of a store write, which is sent without
+   * its `change`. After `notify`, the handler's result is ignored.
+   *
+   * Returns a function that removes the handler. Throws a `MessagingError` with HANDLER_EXISTS if the name already has
+   * a handler.
    */
   handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
   /**

@@ -1,0 +1,50 @@
+/** Encodes what the handlers of a node return. */
+import { MAX_VALUE_DEPTH } from '@hearsay/encoding/plain-data'
+import { isInstance } from '@hearsay/runtime/internal'
+import { MessagingError } from '../errors.ts'
+import { type Body, encodePooledBody } from '../wire/bodies.ts'
+
+/** Nobody receives the result of a notification's handler, so it may be any value. */
+export const discardAnswer = (): Body => encodePooledBody(undefined)
+
+/**
+ * Encodes plain data, and the results of store writes without their `change`, which is a replicated state. Otherwise
+ * the caller would see a failure after the write, and might repeat it.
+ */
+export function encodeAnswer(answer: unknown): Body {
+  try {
+    return encodePooledBody(answer, 'answer')
+  } catch (error) {
+    if (!isInstance(error, MessagingError)) throw error
+  }
+  try {
+    return encodePooledBody(withoutChanges(answer, new Map(), 0), 'answer')
+  } catch (error) {
+    if (!isInstance(error, MessagingError)) throw error
+    const message = `${error.message}. The handler has run: return plain data or nothing from it.`
+    throw new MessagingError(error.code, message, { cause: error.cause })
+  }
+}
+
+/** Copies arrays and plain objects. `copies` keeps the cost linear if they contain cycles. */
+function withoutChanges(value: unknown, copies: Map<unknown, unknown>, depth: number): unknown {
+  if (typeof value !== 'object' || value === null || depth > MAX_VALUE_DEPTH) return value
+  if (copies.has(value)) return copies.get(value)
+  // The prototype may be the `Object.prototype` of another realm.
+  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null
+  if (!isPlain && !Array.isArray(value)) return value
+  copies.set(value, value)
+  const copyOf = (item: unknown): unknown => withoutChanges(item, copies, depth + 1)
+  const copy = Array.isArray(value)
+    ? value.map(copyOf)
+    : Object.fromEntries(
+        Object.entries(value)
+          .filter(([name]) => name !== 'change' || !isUpdateResult(value))
+          .map(([name, item]) => [name, copyOf(item)]),
+      )
+  copies.set(value, copy)
+  return copy
+}
+
+/** Whether a value is an `UpdateResult` of `@hearsay/kv`, which this package does not import. */
+const isUpdateResult = (value: object): boolean => 'changed' in value && 'version' in value && 'attempts' in value
