@@ -171,5 +171,9 @@ export interface HearsayNode extends MessagingMethods {
    * graceful shutdown.
    */
   close(): Promise<void>
+  /**
+   * Leaves for at most 5 s, and then closes, so that `await using` keeps the node's writes. An incomplete leave is
+   * logged, not thrown. A node with the `system` option only closes.
+   */
   [Symbol.asyncDispose](): Promise<void>
 }

@@ -34,7 +34,7 @@ function cluster(hasMessaging = true) {
     await replication.ready()
     return { memberlist, messaging, store, replication, rings, seeds: [memberlist.address] }
   }
-  return { start, warnings, node: (join: string[]) => createNode({ transport, logger, join }) }
+  return { start, warnings, node: (join: string[]) => createNode({ transport, logger, tuning, join }) }
 }
 
 const write = (store: KvStore, count: number) =>

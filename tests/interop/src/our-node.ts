@@ -6,8 +6,14 @@ import { withPatience } from './patience.ts'
 /** A node on 127.0.0.1 and a free port. Without a name it has the one that its profile gives it. */
 export function ourNode(name: string | undefined, options: NodeOptions = {}): Promise<HearsayNode> {
   const named = name === undefined ? {} : { name }
-  return createNode({ ...named, bindAddress: '127.0.0.1', bindPort: 0, ...withPatience(options) })
+  return createNode({ ...named, bindAddress: '127.0.0.1', bindPort: 0, ...withPatience(options) }).then(
+    closingOnDispose,
+  )
 }
+
+/** Makes `await using` close the node at once. A leave would wait for peers that the test has killed or muted. */
+export const closingOnDispose = (node: HearsayNode): HearsayNode =>
+  Object.assign(node, { [Symbol.asyncDispose]: () => node.close() })
 
 /** The status of a member as one of ours sees it. */
 export const statusOf = (node: HearsayNode, name: string): string | undefined =>

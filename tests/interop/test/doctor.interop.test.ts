@@ -17,6 +17,7 @@ import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { hearsay } from '../src/hearsay-command.ts'
+import { closingOnDispose } from '../src/our-node.ts'
 
 const RING = 'collectors/ring'
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-doctor-'))
@@ -112,7 +113,7 @@ async function passiveNode(seed: DskitPeer, options: NodeOptions = {}): Promise<
     tuning,
     logger: false,
     ...options,
-  })
+  }).then(closingOnDispose)
   await waitFor('it has the ring', () => node.rings().includes(RING))
   return node
 }

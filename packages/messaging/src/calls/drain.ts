@@ -86,7 +86,7 @@ export class Drain {
     const { receiver, handlers, requests, topics } = this.#host
     const blocked = this.#blocked
     const hasListeners = (): boolean => hasListenersBeyond(topics(), blocked.listener)
-    this.hasAwaitedCallbacks ||= !receiver.isEmpty || this.#hasHandlers || hasListeners()
+    this.hasAwaitedCallbacks ||= !receiver.isEmpty || this.hasHandlers || hasListeners()
     await this.#while(receiver.markWaiting(), signal)
     // Returns after a timeout, because another `markRunning()` call would reset the counter that the next stage uses.
     if (signal.aborted) return
@@ -117,7 +117,7 @@ export class Drain {
     const { receiver, connections, pauseSender } = this.#host
     this.endLocalCalls()
     return this.#while(() => {
-      if (!this.#hasHandlers && receiver.isEmpty) return false
+      if (!this.hasHandlers && receiver.isEmpty) return false
       // Pauses the senders, because they can keep sending to a member that has left for as long as the connection is
       // open.
       for (const member of connections.connected()) pauseSender(member)
@@ -136,7 +136,8 @@ export class Drain {
     return this.#while(isPending, signal, 1)
   }
 
-  get #hasHandlers(): boolean {
+  /** @internal Whether a handler is running that does not await `leave()`. */
+  get hasHandlers(): boolean {
     return this.#host.handlers.runningCount > this.#blocked.handler
   }
 

@@ -196,7 +196,9 @@ export class Reports {
 
   /** Logs a warning if `leave()` ends with unfinished work. */
   cutShort(messaging: Messaging): void {
-    const { handlers, members, requests, hasUnread } = messaging.unfinished()
+    const { handlers: running, members, requests, hasUnread } = messaging.unfinished()
+    // A handler that awaits the leave is not interrupted by it.
+    const handlers = messaging.drain.hasHandlers ? running : []
     if (handlers.length + members.length + requests === 0 && !hasUnread) return
     this.#logger?.warn(
       'this member is leaving with unfinished work; increase flushTimeoutMs, or finish it before leave()',
