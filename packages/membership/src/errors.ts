@@ -23,7 +23,7 @@ export type MemberlistErrorCode =
   | 'META_TOO_LONG'
   /** The incarnation has reached its maximum, so peers would ignore the change. Fix: give the member another name. */
   | 'INCARNATION_EXHAUSTED'
-  /** No live member has this name. Fix: use a name from `members()`. */
+  /** No live member has this name. Fix: choose a member whose `status` is `alive`. */
   | 'UNKNOWN_MEMBER'
   /**
    * The payload exceeds the size limit given in the error message. Fix: send a smaller payload, or use

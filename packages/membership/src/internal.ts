@@ -55,6 +55,7 @@ export { checkMemberName, memberlistChecks } from './io/options.ts'
 export * from './machine/machine.ts'
 export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
 export { checkEncryptionKeys, encryptionOf } from './node/encryption-options.ts'
+export { warnOfMemberFilter } from './node/ignored-arguments.ts'
 export {
   checkTags,
   hasTags,

@@ -2,7 +2,10 @@ import { brandError } from '@hearsay/runtime/internal'
 
 /** Stable codes of {@link MessagingError}. */
 export type MessagingErrorCode =
-  /** No live member has this name, or it is leaving. The call was not handled. Fix: use a name from `members()`. */
+  /**
+   * No live member has this name, or it is leaving. The call was not handled. Fix: choose a member whose `status` is
+   * `alive`.
+   */
   | 'UNKNOWN_MEMBER'
   /**
    * No connection to the member could be opened. Nothing was sent. Fix: if it persists, allow TCP traffic to the

@@ -153,6 +153,13 @@ export class MemberlistConfigError extends Error {
 export const checkMemberName = (problems: OptionProblems, value: unknown, path: string): boolean =>
   problems.text(value, path, 1, MAX_NAME_BYTES) && problems.require(!value.includes('/'), path, 'must not contain a /')
 
+const checkEncryption = group<Omit<Encryption, 'version'>>({
+  keyring: required(mustWithoutValue('a Keyring', (value) => value instanceof Keyring)),
+  verifyIncoming: flag,
+  verifyOutgoing: flag,
+  nonce: callable,
+})
+
 /** The validator for each option. The simulator reuses them for the options that it shares. */
 export const memberlistChecks: Checks<MemberlistOptions> = {
   name: required(checkMemberName),
@@ -177,12 +184,11 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   tuning: (problems, value) => checkTuning(value, problems),
   label: text(0, MAX_LABEL_BYTES),
   labelMode: oneOf('strict', 'stripped-by-proxy', 'ignore'),
-  encryption: group<Omit<Encryption, 'version'>>({
-    keyring: required(mustWithoutValue('a Keyring', (value) => value instanceof Keyring)),
-    verifyIncoming: flag,
-    verifyOutgoing: flag,
-    nonce: callable,
-  }),
+  // A string may be a key, so the error must not repeat it.
+  encryption: (problems, value, path) =>
+    typeof value === 'string'
+      ? problems.require(false, path, 'must be an object, such as { keyring }, not a string')
+      : checkEncryption(problems, value, path),
   protocolVersion: oneOf(1, 2, 3, 4, 5),
   allowedCidrs(problems, value, path) {
     if (!problems.require(Array.isArray(value), path, 'must be an array of networks')) return

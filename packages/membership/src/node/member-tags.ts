@@ -77,7 +77,7 @@ export class TaggedMembers {
   }
 
   get(name: string): TaggedMember | undefined {
-    const member = typeof name === 'string' ? this.#memberlist.member(name) : undefined
+    const member = this.#memberlist.member(name)
     return member && this.#tagged(member)
   }
 

@@ -2,7 +2,7 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 import { droppable, ThrottledLogger } from '@hearsay/runtime'
-import { pause, startedAtMs } from '@hearsay/runtime/internal'
+import { pause, startedAtMs, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
@@ -32,6 +32,7 @@ import { PortRangeJoiner } from '../seeds/port-range.ts'
 import { SeedMemory } from '../seeds/seed-memory.ts'
 import { resolveSeed, SharedLookups } from '../seeds/seeds.ts'
 import { isOfHost, ownEndpoints } from '../status/local-member.ts'
+import { type Receiver, warnOfMemberFilter, warnOfMissingHooks } from './ignored-arguments.ts'
 import { AdvertisedAddress, NameConflictTracker } from './self-diagnostics.ts'
 import { declinedProblem, Isolation, warnOfFailedJoin } from './split-diagnostics.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
@@ -49,6 +50,11 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined
 }
 type SignalOption = Pick<WaitOptions, 'signal'>
+
+const SIGNAL_OPTION = ['signal']
+const WAIT_OPTIONS = ['timeoutMs', 'signal']
+const SEND_OPTIONS = ['reliable', 'signal']
+const INTERNAL_JOIN_OPTIONS = ['isAutomatic', 'isRetry', 'isStartup', 'isReported', 'areEnough']
 
 /**
  * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
@@ -132,6 +138,7 @@ export class Memberlist {
   use(delegate: Delegate): this {
     if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
     this.#listeners.delegates.add(assertDelegate(delegate))
+    warnOfMissingHooks(this.#settings.logger, delegate)
     return this
   }
 
@@ -256,13 +263,33 @@ export class Memberlist {
   }
 
   /** Returns a snapshot of every known member, including dead and left members until they are reaped. */
-  members(): readonly Member[] {
+  members(): readonly Member[]
+  members(filter?: unknown): readonly Member[] {
+    if (filter !== undefined) warnOfMemberFilter(this.#settings.logger, 'memberlist', filter)
     return this.#machine?.members() ?? []
   }
 
   /** Returns a snapshot of the named member, or `undefined` if it is unknown. */
   member(name: string): Member | undefined {
-    return typeof name === 'string' ? this.#machine?.member(name) : undefined
+    if (typeof name === 'string') return this.#machine?.member(name)
+    if (Object(name) === name)
+      warnOfIgnored(
+        this.#settings.logger,
+        `${this.#receiver}.member()`,
+        'and other lookups take a name: pass member.name',
+      )
+    return undefined
+  }
+
+  /** @internal What `console.log` shows. */
+  summary(): object {
+    const members = this.members().map(({ name, status }) => `${name} (${status})`)
+    return { name: this.name, address: this.#listening?.advertised, phase: this.phase, members }
+  }
+
+  /** @internal */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.summary()
   }
 
   /** Returns the known problems that keep peers from seeing this member and need an operator's attention. */
@@ -312,6 +339,8 @@ export class Memberlist {
     } = {},
   ): Promise<JoinResult> {
     return this.#call(async () => {
+      if (!INTERNAL_JOIN_OPTIONS.some((name) => name in Object(options)))
+        this.#warnOfOptions('join()', options, SIGNAL_OPTION)
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
       const result = await this.#join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
@@ -339,7 +368,8 @@ export class Memberlist {
    * Performs a push/pull with a live member immediately, and resolves with whether it replied. Rejects with `ABORTED`,
    * `LEFT` or `CLOSED`.
    */
-  exchangeWith(name: string, { signal }: SignalOption = {}): Promise<boolean> {
+  exchangeWith(name: string, options: SignalOption = {}): Promise<boolean> {
+    const { signal } = this.#warnOfOptions('exchangeWith()', options, SIGNAL_OPTION)
     return this.#call(async () => {
       const member = this.member(name)
       const isLive = member?.status === 'alive' || member?.status === 'suspect'
@@ -364,14 +394,22 @@ export class Memberlist {
   }
 
   /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
-  events({ signal }: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
+  events(options: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
+    const usage = `\`for await (const event of ${this.#receiver}.events())\` or \`${this.#receiver}.on('member', listener)\``
+    const { signal } = this.#warnOfOptions('events()', options, SIGNAL_OPTION, usage)
     return this.#listeners.stream(signal)
   }
 
   /** Adds a listener for user messages or membership events. Errors thrown by a listener are logged and counted. */
   on(type: 'message', listener: (message: Message) => void): this
   on(type: 'member', listener: (event: MemberEvent) => void): this
-  on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): this {
+  on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void, extra?: unknown): this {
+    if (extra !== undefined)
+      warnOfIgnored(
+        this.#settings.logger,
+        'memberlist.on()',
+        'ignores a third argument: use off() to remove a listener',
+      )
     this.#listeners.add(type, listener)
     return this
   }
@@ -392,8 +430,12 @@ export class Memberlist {
   send(
     to: string | Pick<Member, 'name'>,
     payload: Uint8Array,
-    { reliable = true, signal }: SignalOption & { readonly reliable?: boolean | undefined } = {},
+    options: SignalOption & { readonly reliable?: boolean | undefined } = {},
   ): Promise<void> {
+    // A node has validated the options already.
+    if (!this.#settings.isPartOfNode)
+      warnOfIgnoredOptions(this.#settings.logger, 'memberlist.send()', options, SEND_OPTIONS, '`{ reliable, signal }`')
+    const { reliable = true, signal } = options
     return this.#call(async () => {
       const name = memberName(to)
       const own = bytes(payload, 'payload').slice()
@@ -447,8 +489,17 @@ export class Memberlist {
    * newer broadcast replaces a queued one with the same key. When the queue is full, the most transmitted broadcast is
    * dropped and counted as `broadcast-queue-full`. Throws `TOO_LARGE`, `NOT_STARTED` or `CLOSED`.
    */
-  broadcast(key: string, payload: Uint8Array): void {
+  broadcast(key: string, payload: Uint8Array): void
+  broadcast(key: string, payload: Uint8Array, extra?: unknown): void {
     this.#running()
+    if (typeof key !== 'string' && payload === undefined)
+      throw new MemberlistError('INVALID_ARGUMENT', 'the payload is missing: call broadcast(key, payload)')
+    if (extra !== undefined)
+      warnOfIgnored(
+        this.#settings.logger,
+        'memberlist.broadcast()',
+        'ignores a third argument: to reach every member, call send() for each',
+      )
     const own = payloadWithin(payload, MAX_STREAM_USER_BYTES).slice()
     this.#assertUnclaimed(own)
     const onFinished = (end: BroadcastEnd): void => {
@@ -462,10 +513,8 @@ export class Memberlist {
    * again. The change applies locally at once; the promise reports how far gossip got within `timeoutMs` (default 10
    * s). Rejects with `META_TOO_LONG`, `INCARNATION_EXHAUSTED`, `LEFT` or `ABORTED`.
    */
-  updateMeta(
-    meta?: Uint8Array,
-    { timeoutMs = DEFAULT_META_TIMEOUT_MS, signal }: WaitOptions = {},
-  ): Promise<SpreadResult> {
+  updateMeta(meta?: Uint8Array, options: WaitOptions = {}): Promise<SpreadResult> {
+    const { timeoutMs = DEFAULT_META_TIMEOUT_MS, signal } = this.#warnOfOptions('updateMeta()', options, WAIT_OPTIONS)
     return this.#call(async (machine) => {
       const next = meta === undefined ? (this.#listeners.delegates.meta() ?? machine.self.meta) : bytes(meta, 'meta')
       return (await this.#calls.ask({ kind: 'update-meta', meta: next, timeoutMs }, signal)).result
@@ -476,7 +525,8 @@ export class Memberlist {
    * Pings a member directly and resolves with the round-trip time in milliseconds. Rejects with `UNKNOWN_MEMBER` or
    * `NO_ANSWER`.
    */
-  ping(name: string, { signal }: SignalOption = {}): Promise<number> {
+  ping(name: string, options: SignalOption = {}): Promise<number> {
+    const { signal } = this.#warnOfOptions('ping()', options, SIGNAL_OPTION)
     return this.#call(async () => {
       const address = this.member(name)?.address
       if (!address) throw new MemberlistError('UNKNOWN_MEMBER', `no member is named ${name}`)
@@ -491,7 +541,8 @@ export class Memberlist {
    * member declines or supports only memberlist's protocol. Rejects with `UNKNOWN_MEMBER`, `CONNECT_FAILED` or
    * `ABORTED`.
    */
-  connect(name: string, hello: Uint8Array, { signal }: SignalOption = {}): Promise<MemberConnection | undefined> {
+  connect(name: string, hello: Uint8Array, options: SignalOption = {}): Promise<MemberConnection | undefined> {
+    const { signal } = this.#warnOfOptions('connect()', options, SIGNAL_OPTION)
     return this.#call(() => this.#calls.during(this.#connections.open(name, hello, signal)))
   }
 
@@ -555,7 +606,8 @@ export class Memberlist {
    * has left in every case. A second call waits for the same announcement. The member keeps listening and replying
    * until `close`, and can return with `rejoin`.
    */
-  leave({ timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal }: WaitOptions = {}): Promise<SpreadResult> {
+  leave(options: WaitOptions = {}): Promise<SpreadResult> {
+    const { timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal } = this.#warnOfOptions('leave()', options, WAIT_OPTIONS)
     return this.#call(async () => (await this.#calls.ask({ kind: 'leave', timeoutMs }, signal)).result)
   }
 
@@ -563,7 +615,8 @@ export class Memberlist {
    * Rejoins after `leave` with a higher incarnation, so that peers accept the member immediately. Rejects with
    * `NOT_LEFT` or `INCARNATION_EXHAUSTED`.
    */
-  rejoin({ signal }: SignalOption = {}): Promise<void> {
+  rejoin(options: SignalOption = {}): Promise<void> {
+    const { signal } = this.#warnOfOptions('rejoin()', options, SIGNAL_OPTION)
     return this.#call(async () => {
       const { result } = await this.#calls.ask({ kind: 'rejoin' }, signal)
       if (result === 'not-left') throw new MemberlistError('NOT_LEFT', 'this member has not left')
@@ -576,6 +629,7 @@ export class Memberlist {
     return this.#closing
   }
 
+  /** The same as {@link close}. Await `leave()` first, or peers will declare this member dead. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
@@ -687,6 +741,16 @@ export class Memberlist {
    */
   #call<T>(ask: (machine: Machine) => Promise<T>): Promise<T> {
     return droppable((async () => ask(this.#running()))())
+  }
+
+  get #receiver(): Receiver {
+    return this.#settings.isPartOfNode ? 'node' : 'memberlist'
+  }
+
+  /** Warns of options that have no effect, and returns the options. */
+  #warnOfOptions<Options>(method: string, options: Options, known: readonly string[], usage?: string): Options {
+    warnOfIgnoredOptions(this.#settings.logger, `${this.#receiver}.${method}`, options, known, usage)
+    return options
   }
 
   #join(

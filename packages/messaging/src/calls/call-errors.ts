@@ -1,5 +1,6 @@
 /** The errors with which messages and requests fail. */
 import { shown } from '@hearsay/runtime'
+import { isRequestDefinition } from '@hearsay/runtime/internal'
 import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
 import type { SendProblem } from '../sessions/inputs-effects.ts'
 import { type FailureFrame, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from '../wire/frames.ts'
@@ -99,6 +100,13 @@ export function sendError(member: string, problem: SendProblem, detail: string, 
   }
 }
 
+/** The error for a call to a member that `members()` still lists, although it has left or is dead. */
+export const departedError = (member: string, status: 'left' | 'dead'): MessagingError =>
+  new MessagingError(
+    'UNKNOWN_MEMBER',
+    `no live member is named ${member}: it ${status === 'left' ? 'has left' : 'was declared dead'}. Choose a member whose status is 'alive'.`,
+  )
+
 export const abortedBy = (signal: AbortSignal): MessagingError =>
   new MessagingError('ABORTED', 'the operation was aborted', { cause: signal.reason })
 
@@ -114,10 +122,11 @@ export function assertValidRequestName(name: unknown): void {
     typeof name === 'string' &&
     name !== '' &&
     (3 * name.length <= MAX_REQUEST_NAME_BYTES || Buffer.byteLength(name) <= MAX_REQUEST_NAME_BYTES)
-  if (!isValid)
-    throw invalidArgument(
-      `the name of a request must be a string of 1 to ${MAX_REQUEST_NAME_BYTES} bytes, not ${shown(name)}`,
-    )
+  if (isValid) return
+  const hint = isRequestDefinition(name) ? '. For a definition, call the methods of node.rpc(definition).' : ''
+  throw invalidArgument(
+    `the name of a request must be a string of 1 to ${MAX_REQUEST_NAME_BYTES} bytes, not ${shown(name)}${hint}`,
+  )
 }
 
 /**

@@ -28,7 +28,7 @@ import {
 } from '../wire/frames.ts'
 import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
-import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
+import { abortedBy, assertValidRequestName, departedError, sendError, tooLarge } from './call-errors.ts'
 import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
@@ -759,6 +759,8 @@ export class Messaging {
   }
 
   #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
+    const status = problem === 'unknown-member' ? this.#host.member?.(member)?.status : undefined
+    if (status === 'left' || status === 'dead') return this.#closed ?? departedError(member, status)
     const make = (): MessagingError => sendError(member, problem, detail, this.#options.isPartOfNode ?? false)
     const isOverload = problem === 'too-slow' || problem === 'stalled'
     return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())

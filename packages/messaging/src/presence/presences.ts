@@ -5,7 +5,13 @@
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
-import { abortSignal, assertOptions, type PresenceActivity } from '@hearsay/runtime/internal'
+import {
+  abortSignal,
+  assertOptions,
+  type PresenceActivity,
+  warnOfIgnored,
+  warnOfIgnoredOptions,
+} from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import { invalidArgument, MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
@@ -78,7 +84,16 @@ export class Presences {
       get size(): number {
         return view.room(name)?.size ?? 0
       },
-      track: (key, meta) => this.#track(name, key, meta),
+      track: (key, meta, extra?: unknown) => {
+        // `keys.map(presence.track)` passes the array.
+        if (extra !== undefined && !Array.isArray(extra))
+          warnOfIgnored(
+            this.#host.logger,
+            'presence.track()',
+            'ignores a third argument: an entry lasts until untrack(), or until its member is gone',
+          )
+        return this.#track(name, key, meta)
+      },
       list: () => view.room(name)?.list() ?? new Map(),
       get: (key) => {
         const wanted = lookupKey(key)
@@ -90,6 +105,7 @@ export class Presences {
       },
       watch: (options = {}) => {
         assertOptions(options, { signal: abortSignal }, invalidArgument)
+        warnOfIgnoredOptions(this.#host.logger, 'presence.watch()', options, ['signal'])
         return view.watch(name, options.signal)
       },
     }

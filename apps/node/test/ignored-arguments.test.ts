@@ -1,0 +1,162 @@
+// Goal: an argument without effect causes one warning that shows the right call, and correct calls stay silent.
+// Method: nodes and memberlists on a memory network, called without type checks.
+import { on, once } from 'node:events'
+import { inspect } from 'node:util'
+import { Memberlist } from '@hearsay/membership'
+import { defineRequest } from '@hearsay/messaging'
+import { memoryNetwork } from '@hearsay/transport'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { HearsayNode } from '../src/node.ts'
+import { cluster, soon, start, statuses } from './nodes.ts'
+
+// biome-ignore lint/suspicious/noExplicitAny: these are the calls of plain JavaScript
+type Untyped = any
+type Case = [call: (subject: Untyped) => unknown, warning: string]
+
+const callback = () => {}
+const { signal } = new AbortController()
+const bytes = Uint8Array.of(1)
+
+function recorder() {
+  const warnings: string[] = []
+  const warn = (message: string, fields?: { code?: unknown }) => void warnings.push(`${fields?.code} ${message}`)
+  return { warnings, logger: { debug() {}, info() {}, warn, error: warn } }
+}
+
+function expectOne(warnings: readonly string[], text: string): void {
+  expect(warnings).toEqual([expect.stringContaining(text)])
+  expect(warnings[0]).toMatch(/^HEARSAY_ARGUMENT_IGNORED /)
+}
+
+describe('a node', () => {
+  const cases: Case[] = [
+    [(node) => node.events(callback), 'for await (const event of node.events())'],
+    [(node) => node.events(signal), 'node.events() ignores an AbortSignal'],
+    [(node) => node.events({ sigal: signal }), 'did you mean signal?'],
+    [(node) => node.messages(callback), 'for await (const message of node.messages())'],
+    [(node) => node.watchPublished('key', callback), 'for await (const values of node.watchPublished(key))'],
+    [(node) => node.watchPublished(callback), 'node.watchPublished() finds nothing'],
+    [(node) => node.published(), 'node.published() finds nothing'],
+    [(node) => node.publish('key', 1, { ttlMs: 5 }), 'the value lasts until unpublish()'],
+    [(node) => node.on('error', callback), 'a node emits no errors'],
+    [(node) => node.on('member', callback, { signal }), 'use once() or off()'],
+    [(node) => node.members({ status: 'alive' }), 'use members().filter'],
+    [(node) => node.member(node.members()[0]), 'pass member.name'],
+    [(node) => node.broadcast(bytes, 'all'), "use `{ to: 'all' }`"],
+    [(node) => node.broadcast(bytes, { too: 'all' }), 'node.broadcast() ignores "too"'],
+    [(node) => node.handle('job', callback, { signal })(), 'node.handle() ignores a third argument'],
+    [(node) => node.rpc(defineRequest('job'), callback), 'call handle() or request()'],
+    [(node) => node.topic('news', callback), 'call subscribe() or publish()'],
+    [(node) => node.topic('news').subscribe(callback, signal), 'topic.subscribe() ignores an AbortSignal'],
+    [(node) => node.topic('news').publish(1, signal), 'topic.publish() ignores an AbortSignal'],
+    [(node) => node.presence('room', callback), 'call track() or watch()'],
+    [(node) => node.presence('room').track('user', {}, { ttlMs: 5 }), 'an entry lasts until untrack()'],
+    [(node) => node.presence('room').watch(signal), 'presence.watch() ignores an AbortSignal'],
+    [(node) => node.send('a', 1, signal), 'send() ignores an AbortSignal'],
+    [(node) => node.request('a', 'echo', 1, signal), 'request() ignores an AbortSignal'],
+    [(node) => node.notify('a', 'echo', 1, signal), 'notify() ignores an AbortSignal'],
+    [(node) => node.announce(signal), 'announce() ignores an AbortSignal'],
+    [(node) => node.join([], { timeoutMs: 5 }), 'node.join() ignores "timeoutMs"'],
+    [(node) => node.updateMeta(bytes, 5), 'node.updateMeta() ignores a number'],
+  ]
+
+  it.each(cases)('warns once of %s', async (call, text) => {
+    const { warnings, logger } = recorder()
+    const node = await start({ name: 'a', transport: memoryNetwork(), logger })
+    node.handle('echo', callback)
+    await call(node)
+    await call(node)
+    expectOne(warnings, text)
+  })
+
+  it('is silent for correct calls, also through node:events and array methods', async () => {
+    const { warnings, logger } = recorder()
+    const transport = memoryNetwork()
+    const seed = await start({ transport, logger })
+    const node: Untyped = await start({ transport, logger, join: [seed.address] })
+    void once(node, 'message')
+    on(node, 'member')
+    ;['a'].map(node.topic, node)
+    ;['a'].map(node.presence('room').track)
+    node.events({ signal })
+    node.member(undefined)
+    node.broadcast(bytes, { key: 'key' })
+    await node.send(seed.name, bytes, { reliable: false })
+    await node.announce()
+    await node.leave()
+    expect(warnings).toEqual([])
+  })
+
+  it('says what to write instead of an unknown event, or of a definition as a name', async () => {
+    const [node] = (await cluster('a')) as Untyped[]
+    expect(() => node.on('join', callback)).toThrow("use on('member') and check event.type")
+    await expect(node.request('a', defineRequest('job'))).rejects.toThrow('node.rpc(definition)')
+  })
+
+  it.each([
+    ['leave', 'left', 'it has left'],
+    ['close', 'dead', 'it was declared dead'],
+  ] as const)('says why a listed member cannot be called after %s()', async (method, status, reason) => {
+    const [a, b] = (await cluster('a', 'b')) as [HearsayNode, HearsayNode]
+    await b[method]()
+    await soon(() => expect(statuses(a).b).toBe(status))
+    const message = `no live member is named b: ${reason}. Choose a member whose status is 'alive'.`
+    for (const call of [() => a.request('b', 'job'), () => a.notify('b', 'job'), () => a.send('b', 1)])
+      await expect(call()).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER', message })
+  })
+
+  it('prints its address and members, and no key', async () => {
+    const node = await start({ name: 'a', transport: memoryNetwork(), encryptionKeys: [Buffer.alloc(32, 'M')] })
+    const printed = inspect(node, { depth: null, showHidden: true, getters: true })
+    for (const text of [node.address, 'a (alive)']) expect(printed).toContain(text)
+    expect(printed + JSON.stringify(node)).not.toMatch(/77,\s+77|4d 4d|:77,|MMMM|TU1N/)
+  })
+})
+
+describe('a memberlist', () => {
+  function create() {
+    const { warnings, logger } = recorder()
+    const memberlist: Untyped = new Memberlist({ name: 'a', transport: memoryNetwork(), logger })
+    onTestFinished(() => memberlist.close())
+    return { memberlist, warnings }
+  }
+  const cases: Case[] = [
+    [(list) => list.events(callback), 'for await (const event of memberlist.events())'],
+    [(list) => list.on('member', callback, { once: true }), 'use off()'],
+    [(list) => list.members('alive'), 'use members().filter'],
+    [(list) => list.exchangeWith(list.self), 'pass member.name'],
+    [(list) => list.exchangeWith('b', signal), 'memberlist.exchangeWith() ignores an AbortSignal'],
+    [(list) => list.ping('b', { timeoutMs: 5 }).catch(callback), 'memberlist.ping() ignores "timeoutMs"'],
+    [(list) => list.connect('b', bytes, signal).catch(callback), 'memberlist.connect() ignores an AbortSignal'],
+    [(list) => list.send('b', bytes, { relaible: false }).catch(callback), 'did you mean reliable?'],
+    [(list) => list.broadcast('key', bytes, { to: 'all' }), 'call send() for each'],
+    [(list) => list.leave({ timeout: 5 }), 'did you mean timeoutMs?'],
+    [(list) => list.rejoin(signal).catch(callback), 'memberlist.rejoin() ignores an AbortSignal'],
+  ]
+
+  it.each(cases)('warns once of %s', async (call, text) => {
+    const { memberlist, warnings } = create()
+    await memberlist.start()
+    await call(memberlist)
+    await call(memberlist)
+    expectOne(warnings, text)
+  })
+
+  it('warns of a delegate without hooks, but not of helper methods', () => {
+    const { memberlist, warnings } = create()
+    memberlist.use({ onMessage: callback, helper: callback }).use({ notifyMsg: callback })
+    expect(warnings).toEqual([expect.stringContaining('ignores notifyMsg: the hooks are attach, onMessage')])
+  })
+
+  it('shows the call for a broadcast without a key, and prints its members', async () => {
+    const { memberlist } = create()
+    await memberlist.start()
+    expect(() => memberlist.broadcast(bytes)).toThrow('call broadcast(key, payload)')
+    expect(inspect(memberlist)).toContain('a (alive)')
+  })
+
+  it('does not repeat a key that is given in the place of the encryption settings', () => {
+    const options: Untyped = { name: 'a', transport: memoryNetwork(), encryption: 'passphrase' }
+    expect(() => new Memberlist(options)).toThrow(/encryption: must be an object, such as \{ keyring \}, not a string$/)
+  })
+})
