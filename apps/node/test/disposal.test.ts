@@ -53,6 +53,15 @@ describe('disposing of a node', () => {
     expect(codes).toEqual([])
   })
 
+  it('logs a failure to leave a ring, and still leaves the cluster', async () => {
+    const { server, job, codes } = await pair()
+    // A stand-in for an unreachable ring store.
+    vi.spyOn(job.ring('jobs'), 'leave').mockRejectedValue(new Error('the store is unreachable'))
+    await job[Symbol.asyncDispose]()
+    await soon(() => expect(statuses(server).job).toBe('left'))
+    expect(codes).toEqual(['HEARSAY_DISPOSE_FAILED'])
+  })
+
   it('does not wait for the handler that awaits it', async () => {
     const { server, job, codes } = await pair()
     job.handle('stop', async () => {

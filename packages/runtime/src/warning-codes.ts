@@ -116,6 +116,11 @@ export type WarningCode =
    * running members still have the deletion log. Fix: check the disk, and copy or restore `dataDir` only as a whole.
    */
   | 'HEARSAY_DELETION_LOG_DAMAGED'
+  /**
+   * A step of the leave at the end of `await using` failed, such as leaving a ring. The node was still closed. Fix:
+   * await `leave()` inside the block, to handle the error or to allow more than 5 s.
+   */
+  | 'HEARSAY_DISPOSE_FAILED'
   /** A ring's `onDrain` hook threw. The instance still leaves the ring. Fix: correct the hook; see `error`. */
   | 'HEARSAY_DRAIN_HOOK_FAILED'
   /**

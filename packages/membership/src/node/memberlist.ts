@@ -430,7 +430,10 @@ export class Memberlist {
   send(
     to: string | Pick<Member, 'name'>,
     payload: Uint8Array,
-    options: SignalOption & { readonly reliable?: boolean | undefined } = {},
+    options: SignalOption & {
+      /** With `false`, the bytes are sent in one packet, which may be lost. Default true. */
+      readonly reliable?: boolean | undefined
+    } = {},
   ): Promise<void> {
     // A node has validated the options already.
     if (!this.#settings.isPartOfNode)
