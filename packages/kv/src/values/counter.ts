@@ -27,7 +27,7 @@ import { contextAt, stampAfter } from './merge-context.ts'
 import { decodeValue, encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 import { printAs } from './printing.ts'
 import type { BuiltIn } from './traits.ts'
-import { partsEditResult, unchangedResult } from './update-calls.ts'
+import { partsEditResult, unchangedResult, warnOfArgument } from './update-calls.ts'
 
 /** An edit that the store has not stamped yet. */
 interface PendingCount {
@@ -377,7 +377,7 @@ function fromJson(json: unknown): Counter {
   })
   const state = entries.length === 0 ? empty : new Counter(new Map(entries))
   if (value !== undefined && add === undefined && !isTotalOf(value, state))
-    throw malformedJson('$.value', `is the total of counts, ${state.value}, and cannot be edited: use add`)
+    warnOfArgument(state, 'counter.fromJson()', 'ignores an edited value, which is the total of counts: use `{ add }`')
   if (add === undefined) return state
   // Not `state.add`, which would count as an edit of an outdated copy if the JSON omits a count.
   return new Counter(tableOf(state), empty.add(add as number, { ttlMs, windowMs } as CounterAddOptions).pending)
