@@ -72,6 +72,7 @@ describe('key.update', () => {
 
   it.each([
     ['removes the TTL with a new value', (n: unknown) => Number(n) + 1, {}, 2],
+    ['removes the TTL with an equal constant', () => 1, {}, 1],
     ['renews the TTL of its argument with ttlMs', same, { ttlMs: TTL_MS }, 1],
     ['keeps the TTL of its argument without ttlMs', same, {}, undefined],
   ])('%s', async (_, fn, options, afterFirstDeadline) => {

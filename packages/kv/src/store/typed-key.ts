@@ -178,7 +178,10 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
             const current = read(state)
             const next = fn(current)
             const set = (value: unknown): Register<unknown> => {
-              const isKept = Object.is(value, current) && (value === undefined || ttlMs === undefined)
+              // An equal primitive cannot be told from the argument, unless the function has no parameter.
+              const isArgument =
+                Object.is(value, current) && (fn.length > 0 || value === undefined || Object(value) === value)
+              const isKept = isArgument && (value === undefined || ttlMs === undefined)
               if (isKept && isIntact(state, value)) return state
               if (value !== undefined) return state.set(value, { ttlMs })
               const remedy =
