@@ -29,6 +29,12 @@ Settings, as in hearsayd. In the tour, they apply to the first chapter.
   --memberlist.pullpush-interval=DURATION   default 10s, in the tour 0; 0: never
 `
 
+// The members exit when this process does. A closed pipe, as in `npm run demo | head`, is not a failure.
+process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
+  if (code !== 'EPIPE') process.stderr.write(`demo: the output could not be written (${code})\n`)
+  process.exit(code === 'EPIPE' ? process.exitCode : 1)
+})
+
 const options = parse()
 const { stdin, stdout } = process
 const hasColours = stdout.isTTY === true && !process.env.NO_COLOR

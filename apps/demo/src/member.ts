@@ -21,6 +21,8 @@ const sendError = (error: unknown): void =>
 // Exit with the parent. SIGINT is ignored, because Ctrl-C reaches the whole process group and the parent controls
 // shutdown.
 process.on('disconnect', () => process.exit())
+// The parent may have exited while this module was loading.
+if (!process.connected) process.exit()
 process.on('SIGTERM', () => process.exit())
 process.on('SIGINT', () => {})
 
