@@ -55,9 +55,9 @@ export interface Daemon {
 /**
  * Starts the HTTP server and the node, and prints the ready line once the node is listening and has tried each seed
  * once. `/live` responds immediately; the other routes respond once the node has started. On failure, closes everything
- * and rejects with a `StartError`.
+ * and rejects with a `StartError`. So it does if `signal` aborts while it waits for the seeds.
  */
-export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon> {
+export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortSignal): Promise<Daemon> {
   let config = requested
   const { values } = config
   const log = loggerOf(config, io)
@@ -81,8 +81,13 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
   })
   const stores = ringStoresOf(config, log)
   try {
-    config = await withOwnIdentity(config, log)
-    node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
+    config = await withOwnIdentity(config, log, signal)
+    node = await (io.createNode ?? createNode)({
+      ...nodeOptions(config, log),
+      ...stores.nodeOptions,
+      onJoinFailed,
+      signal,
+    })
     // The API calls `node.ring(key)` without options, which reuses the options that are set here.
     for (const { key, ...options } of config.rings) node.ring(key, options)
     instance = joinRing(node, stores, config, isNamedAfterHost(requested, config), log)

@@ -2,4 +2,4 @@
 import { command } from './command.ts'
 import { exitWith, processIo } from './process.ts'
 
-void exitWith('hearsay', command(process.argv.slice(2), processIo({ exitsOnStdoutError: true })))
+void exitWith('hearsay', command(process.argv.slice(2), processIo('hearsay')))

@@ -2,6 +2,7 @@
 
 import { type Config, parseConfig, problemLines } from '@hearsay/config'
 import { configNotes, configYaml } from '@hearsay/config/internal'
+import { codeOf } from '@hearsay/runtime/internal'
 import { type Daemon, runDaemon } from './daemon.ts'
 import { StartError } from './errors.ts'
 import type { MainIo } from './io.ts'
@@ -25,8 +26,8 @@ export async function main(argv: readonly string[], io: MainIo): Promise<number>
       return check(request.config, io)
     case 'run': {
       let daemon: Daemon | undefined
-      const start = async () => {
-        daemon = await runDaemon(request.config, io)
+      const start = async (signal: AbortSignal) => {
+        daemon = await runDaemon(request.config, io, signal)
         return daemon
       }
       // SIGHUP is ignored during startup, because the daemon has just read its files.
@@ -43,21 +44,21 @@ export function check(config: Config, io: MainIo): number {
 }
 
 /**
- * Starts a member, waits for a signal or a failure, and stops the member. A second signal at least one second later
- * exits with status 130. `reload` handles SIGHUP; without it, SIGHUP terminates the process.
+ * Starts a member, waits for a signal or a failure, and stops the member. A signal also cancels the start. A second
+ * signal at least one second later exits with status 130. `reload` handles SIGHUP; without it, SIGHUP terminates the
+ * process.
  */
 export async function untilSignalled(
   io: MainIo,
-  start: () => Promise<Pick<Daemon, 'stop' | 'failed'>>,
+  start: (signal: AbortSignal) => Promise<Pick<Daemon, 'stop' | 'failed'>>,
   reload?: () => void,
 ): Promise<number> {
-  let leave = () => {}
-  const signalled = new Promise<void>((resolve) => {
-    leave = resolve
-  })
+  const stopping = new AbortController()
+  const leave = () => stopping.abort()
+  const signalled = new Promise((resolve) => stopping.signal.addEventListener('abort', resolve))
   const ignore = onSignals(io.signals, { leave, insist: () => io.exit(130), reload, nowMs: io.nowMs })
   try {
-    const daemon = await start()
+    const daemon = await start(stopping.signal)
     try {
       await Promise.race([signalled, daemon.failed])
     } finally {
@@ -66,6 +67,7 @@ export async function untilSignalled(
     return 0
   } catch (error) {
     if (!(error instanceof StartError)) throw error
+    if (codeOf(error.cause) === 'ABORTED') return 0
     io.stderr(`${error.message}\n`)
     return error.exitCode
   } finally {

@@ -1,4 +1,5 @@
 /** Access to the current process: standard streams, exit status, time and version. */
+import { fstatSync, writeFileSync } from 'node:fs'
 import { nodeClock } from '@hearsay/runtime'
 import manifest from '../package.json' with { type: 'json' }
 import type { CommandIo } from './io.ts'
@@ -14,21 +15,33 @@ export const versionLine = (program: string): string =>
 /** Returns the current time in ISO 8601, with milliseconds. */
 export const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString()
 
-/** Options of {@link processIo}. */
-export interface ProcessIoOptions {
-  /**
-   * Whether the program exits when its stdout pipe is closed, as in `hearsay kv watch KEY | head -1`. Default false.
-   */
-  readonly exitsOnStdoutError?: boolean | undefined
-}
-
 /** Standard streams, signals and exit of this process. */
-export function processIo({ exitsOnStdoutError = false }: ProcessIoOptions = {}): CommandIo {
+export function processIo(program: 'hearsay' | 'hearsayd'): CommandIo {
+  let hasFailed = false
+  // A closed pipe, as in `hearsay doctor | head -1`, is not a failure: the command ends with its own status.
+  const onStdoutError = ({ code }: NodeJS.ErrnoException): void => {
+    if (hasFailed) return
+    hasFailed = true
+    if (code !== 'EPIPE') {
+      process.exitCode = 1
+      process.stderr.write(`${program}: the output could not be written (${code})\n`)
+    }
+    // Stop a command that runs until a signal. The daemon continues, because it serves others.
+    if (program === 'hearsay') process.nextTick(() => process.emit('SIGTERM', 'SIGTERM'))
+  }
+  process.stdout.on('error', onStdoutError)
   // Without a listener, a stream error would crash the process with a stack trace.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  if (exitsOnStdoutError) process.stdout.on('error', end)
+  process.stderr.on('error', () => {})
+  // `process.stdout` ignores a partial write to a file, which happens when the disk fills up.
+  const writeFile = (text: string): void => {
+    try {
+      writeFileSync(1, text)
+    } catch (error) {
+      onStdoutError(error as NodeJS.ErrnoException)
+    }
+  }
   return {
-    stdout: (text) => void process.stdout.write(text),
+    stdout: isStdoutFile() ? writeFile : (text) => void process.stdout.write(text),
     stderr: (text) => void process.stderr.write(text),
     colour: hasColours(process.stderr),
     stdoutColour: hasColours(process.stdout),
@@ -39,17 +52,12 @@ export function processIo({ exitsOnStdoutError = false }: ProcessIoOptions = {})
   }
 }
 
-/**
- * Shuts down as on SIGTERM after a stdout error. EPIPE is not a failure; any other error, such as a full disk, sets
- * exit status 1.
- */
-function end({ code }: NodeJS.ErrnoException): void {
-  if (code !== 'EPIPE') {
-    process.exitCode = 1
-    process.stderr.write(`hearsay: the output could not be written (${code})\n`)
+function isStdoutFile(): boolean {
+  try {
+    return fstatSync(1).isFile()
+  } catch {
+    return false
   }
-  if (process.listenerCount('SIGTERM') === 0) process.exit()
-  process.emit('SIGTERM', 'SIGTERM')
 }
 
 /** Whether a stream is a colour terminal and NO_COLOR is unset (no-color.org). */

@@ -2,7 +2,7 @@
 
 import { exitCodes, printable } from '@hearsay/cli'
 import { nodeOptions, parseConfig, problemLines } from '@hearsay/config'
-import { watchKeys, withOwnIdentity } from '@hearsay/config/internal'
+import { warnIgnored, watchKeys, withOwnIdentity } from '@hearsay/config/internal'
 import { createNode, type HearsayNode, type MemberEvent, type UserEvent } from '@hearsay/node'
 import { joinFailure, loggerOf, startError } from './daemon.ts'
 import type { MainIo } from './io.ts'
@@ -29,6 +29,8 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
   const { config } = request
   if (request.kind === 'check') return check(config, io)
   const log = loggerOf(config, io)
+  // Only hearsayd joins a ring.
+  if (config.values['ring.key'] !== '') warnIgnored({ ...config, ignored: ['-ring.key'] }, log)
   const show = (event: object, line: string) =>
     io.stdout(asJson ? `${JSON.stringify({ at: timestamp(), ...event })}\n` : `${line}\n`)
   const showMember = ({ type, member, evidence }: MemberEvent) => {
@@ -43,13 +45,14 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
     const event = { event: 'user', name, payload: Buffer.from(payload).toString('base64') }
     show(event, `${timestamp()}  ${'user'.padEnd(8)}  ${text}`)
   }
-  const start = async () => {
+  const start = async (signal: AbortSignal) => {
     const { failed, onJoinFailed } = joinFailure(config.values['memberlist.abort-if-join-fails'])
     let node: HearsayNode
     try {
       node = await (io.createNode ?? createNode)({
-        ...nodeOptions(await withOwnIdentity(config, log), log),
+        ...nodeOptions(await withOwnIdentity(config, log, signal), log),
         onJoinFailed,
+        signal,
       })
     } catch (error) {
       throw startError(error)

@@ -298,7 +298,7 @@ describe('hearsay kv', () => {
       headers: { 'content-type': 'text/event-stream' },
       body: 'retry: 2000\n\n: alive\n\nevent: value\nid: b-1\ndata: {"a":1}\n\nevent: change\ndata: {"a":2}\n\n',
     }
-    expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ status: 0, out: '{"a":1}\n{"a":2}\n' })
+    expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ out: '{"a":1}\n{"a":2}\n' })
   })
 })
 
@@ -359,7 +359,75 @@ describe('hearsay keygen', () => {
   })
 })
 
+describe('a stream', () => {
+  it.each([
+    ['kv', 'watch', 'k'],
+    ['events', '--follow'],
+  ])('of %s %s exits with status 1 if the daemon ends it', async (...argv) => {
+    answers['GET /api/v1/overview'] = { body: '{"events":[]}' }
+    answers['GET /api/v1/events'] = answers['GET /api/v1/kv/k/watch'] = { body: ': alive\n\n' }
+    expect(await run([...argv, '--http', url])).toMatchObject({ status: 1, err: expect.stringContaining('closed') })
+  })
+
+  it('exits with status 0 on a signal before the daemon has responded', async () => {
+    const io = new FakeIo()
+    server.once('request', () => io.signals.emit('SIGINT'))
+    expect([await command(['kv', 'watch', 'k', '--http', url], io), io.err]).toEqual([0, ''])
+  })
+
+  it('warns of events that it has missed', async () => {
+    answers['GET /api/v1/overview'] = { body: '{"events":[]}' }
+    answers['GET /api/v1/events'] = { body: 'event: lost\ndata: {}\n\n' }
+    expect((await run(['events', '--follow', '--http', url])).err).toContain('warning: some events are missing')
+  })
+})
+
+it.each([
+  [['kv', 'delete', 'k', 'other'], 'the last argument is ignored; usage: hearsay kv delete [options] <key>'],
+  [
+    ['kv', 'put', 'k', '1', '2', '3'],
+    'the last 2 arguments are ignored; usage: hearsay kv put [options] <key> [value]',
+  ],
+  [['events', 'typo'], 'the daemon has no past events of typo; hearsay members lists the names'],
+])('hearsay %j succeeds with a warning', async (argv, warning) => {
+  answers['GET /api/v1/overview'] = answers['DELETE /api/v1/kv/k'] = { body: '{"events":[]}' }
+  answers['PUT /api/v1/kv/k'] = { body: '{"version":1,"changed":true}' }
+  expect(await run([...argv, '--http', url])).toMatchObject({ status: 0, err: `hearsay: warning: ${warning}\n` })
+})
+
+it('hearsay run warns that it does not use --http', async () => {
+  expect((await run(['run', '-config.check', '--http', url])).err).toContain('warning: --http is ignored')
+})
+
 describe('a CLI error', () => {
+  it('does not repeat a password or the value of an unknown option', async () => {
+    for (const option of [`--http=${url.replace('//', '//user:s3cret@')}`, '--encryption-key=s3cret=']) {
+      const { status, err } = await run(['members', '--http', url, option])
+      expect([status, err]).toEqual([2, expect.not.stringContaining('s3cret')])
+    }
+  })
+
+  it('says that a write may have been made if the connection closes after the request', async () => {
+    server.once('request', ({ socket }) => socket.destroy())
+    expect(await run(['kv', 'delete', 'k', '--http', url])).toMatchObject({
+      status: 1,
+      err: expect.stringContaining('the change may have been made'),
+    })
+  })
+
+  it('reports an incomplete response', async () => {
+    answers['PUT /api/v1/kv/k'] = { headers: { 'content-length': '99', connection: 'close' }, body: '{' }
+    expect(await run(['kv', 'put', 'k', '1', '--http', url])).toMatchObject({
+      status: 1,
+      err: expect.stringContaining('its response is incomplete'),
+    })
+  })
+
+  it('does not confirm a deletion that another kind of server answered', async () => {
+    answers['DELETE /api/v1/kv/k'] = { body: '<html>' }
+    expect(await run(['kv', 'delete', 'k', '--http', url])).toMatchObject({ status: 1, out: '' })
+  })
+
   it('names the address when no daemon listens there', async () => {
     const closed = createServer()
     await new Promise<void>((resolve) => closed.listen(0, '127.0.0.1', resolve))

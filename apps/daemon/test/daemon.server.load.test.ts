@@ -273,6 +273,19 @@ describe('signals', () => {
   })
 })
 
+it('a signal cancels a start that waits for a silent seed', async () => {
+  const io = new FakeIo()
+  const seed = createServer((socket) => {
+    socket.on('error', () => {}).resume()
+    io.signals.emit('SIGTERM')
+  })
+  await new Promise<void>((resolve) => seed.listen(0, '127.0.0.1', resolve))
+  const { port } = seed.address() as { readonly port: number }
+  const status = await main([...loopback, `-memberlist.join=127.0.0.1:${port}`], io)
+  seed.close()
+  expect([status, io.out, io.err]).toEqual([0, '', ''])
+})
+
 describe('a slow leave', () => {
   it('is aborted with status 130 by a second signal one second later', async () => {
     let now = 0

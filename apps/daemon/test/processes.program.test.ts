@@ -157,6 +157,38 @@ describe('hearsayd and hearsay', () => {
     expect([status, String(stderr)]).toEqual([1, 'hearsay: the output could not be written (ENOSPC)\n'])
   })
 
+  it.runIf(existsSync('/dev/full'))('fail when the checked configuration cannot be written', () => {
+    const full = openSync('/dev/full', 'w')
+    const stdio: StdioOptions = ['ignore', full, 'ignore']
+    expect(spawnSync(process.execPath, [program('hearsayd.js'), '-config.check'], { stdio }).status).toBe(1)
+    closeSync(full)
+  })
+
+  it.runIf(process.platform === 'linux')('fail when only a part of their output fits into a file', () => {
+    const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
+    const argv = ['-c', 'ulimit -f 1; exec "$@" > out', 'sh', process.execPath, program('hearsay.js'), '--help']
+    const { status, stderr } = spawnSync('sh', argv, { cwd: directory })
+    rmSync(directory, { recursive: true })
+    expect([status, String(stderr)]).toEqual([1, 'hearsay: the output could not be written (EFBIG)\n'])
+  })
+
+  it('keep the status of a failure when their output is closed', async () => {
+    const child = spawn(process.execPath, [program('hearsay.js'), 'decode', 'ff'])
+    child.stdout.destroy()
+    expect(await new Promise((resolve) => child.on('exit', resolve))).toBe(1)
+  })
+
+  it('read a value with a byte order mark, and refuse one that is not Unicode', async () => {
+    const { http } = (await start('a')).ready
+    const put = (key: string, input: Buffer) =>
+      spawnSync(process.execPath, [program('hearsay.js'), 'kv', 'put', key, '--http', http], { input }).status
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      expect(put(encoding, Buffer.from('\ufeff"Zoë"\r\n', encoding))).toBe(0)
+      expect(await json(`${http}/api/v1/kv/${encoding}`)).toMatchObject({ value: 'Zoë' })
+    }
+    expect(put('latin1', Buffer.from('"Zoë"', 'latin1'))).toBe(2)
+  })
+
   it('read settings from the environment', async () => {
     process.env.HEARSAY_MEMBERLIST_CLUSTER_LABEL = 'from-outside'
     const daemon = await start('a').finally(() => delete process.env.HEARSAY_MEMBERLIST_CLUSTER_LABEL)

@@ -81,6 +81,9 @@ interface EventQuery {
 export async function pastEvents(client: Client, query: EventQuery): Promise<string | undefined> {
   const { events } = await client.json<{ events: readonly TimelineJson[] }>('/api/v1/overview')
   for (const event of events) writeEvent(event, query)
+  const { member, view } = query
+  if (member !== undefined && !events.some((event) => event.member.name === member))
+    view.warn(`the daemon has no past events of ${member}; hearsay members lists the names`)
   return events.at(-1)?.id
 }
 
@@ -92,7 +95,8 @@ export async function followEvents(
   lastId: string | undefined,
 ): Promise<void> {
   for await (const { event, data } of client.events('/api/v1/events', signal, lastId))
-    if (event !== 'lost') writeEvent(JSON.parse(data) as TimelineJson, query)
+    if (event === 'lost') query.view.warn('some events are missing, because the daemon no longer has them')
+    else writeEvent(JSON.parse(data) as TimelineJson, query)
 }
 
 const eventColours: Readonly<Record<string, Colour>> = {
@@ -140,7 +144,7 @@ export async function kvGet(client: Client, key: string, view: View): Promise<st
 }
 
 export async function kvDelete(client: Client, key: string, view: View): Promise<string> {
-  await client.request(keyPath(key), { method: 'DELETE' })
+  await client.json(keyPath(key), { method: 'DELETE' })
   return view.json ? jsonLine({ key, deleted: true }) : `${printable(key)}: deleted\n`
 }
 

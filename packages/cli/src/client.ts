@@ -4,7 +4,7 @@ import { printable } from './output.ts'
 
 /** Maximum size of one event in a stream from the daemon. */
 const MAX_EVENT_BYTES = 8 * 1024 * 1024
-/** Timeout for a request to the daemon. Event streams have no timeout. */
+/** Timeout for a request to the daemon. For an event stream, it ends when the headers arrive. */
 const RESPONSE_TIMEOUT_MS = 10_000
 
 interface RequestOptions {
@@ -30,7 +30,12 @@ export class RefusedError extends CommandError {
   }
 }
 
-export const keyPath = (key: string): string => `/api/v1/kv/${encodeURIComponent(key)}`
+export function keyPath(key: string): string {
+  // These are not path segments. An empty key is usually an unset shell variable.
+  if (/^\.{0,2}$/.test(key))
+    throw new CommandError(`the key "${key}" cannot be used in a URL; hearsay kv lists the keys`, exitCodes.notFound)
+  return `/api/v1/kv/${encodeURIComponent(key)}`
+}
 
 /** HTTP client for a daemon. Every failure is thrown as a {@link CommandError} with a one-sentence message. */
 export class Client {
@@ -55,7 +60,7 @@ export class Client {
       redirect: 'error',
       signal: options.signal ?? AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
     }).catch((error: unknown) => {
-      throw this.#unreachable(error)
+      throw this.#unreachable(error, options.method ?? 'GET')
     })
     if (!response.ok) throw await this.#refused(response)
     return response
@@ -68,27 +73,29 @@ export class Client {
 
   /** Reads and parses the JSON body of a response. */
   async body<T>(response: Response): Promise<T> {
+    const text = await response.text().catch((cause: Error) => {
+      const reason = cause.name === 'TimeoutError' ? 'timed out' : 'the connection was closed'
+      const message = `${this.#base} accepted the request, but its response is incomplete (${reason})`
+      throw new CommandError(message, exitCodes.failed, { cause })
+    })
     try {
-      return (await response.json()) as T
+      return JSON.parse(text) as T
     } catch (error) {
       const message = `the response from ${this.#base} is not JSON; check that this is the address of hearsayd`
       throw new CommandError(message, exitCodes.failed, { cause: error })
     }
   }
 
-  /** Yields server-sent events, from now on or after `lastId`, until the stream ends or `signal` aborts. */
+  /** Yields server-sent events, from now on or after `lastId`, until `signal` aborts. Throws if the stream ends. */
   async *events(
     path: string,
     signal: AbortSignal,
     lastId?: string,
   ): AsyncGenerator<{ readonly event: string; readonly data: string }> {
-    const response = await this.request(path, {
-      headers: { accept: 'text/event-stream', ...(lastId === undefined ? {} : { 'last-event-id': lastId }) },
-      signal,
-    })
     const decoder = new TextDecoder()
     let pending = ''
     try {
+      const response = await this.#openStream(path, signal, lastId)
       for await (const chunk of response.body ?? []) {
         pending += decoder.decode(chunk as Uint8Array, { stream: true })
         const blocks = pending.split('\n\n')
@@ -101,9 +108,23 @@ export class Client {
         }
       }
     } catch (error) {
-      if (signal.aborted) return
-      throw error instanceof CommandError ? error : new CommandError(`${this.#base} closed the stream`)
+      if (error instanceof CommandError && !signal.aborted) throw error
     }
+    if (!signal.aborted)
+      throw new CommandError(`${this.#base} closed the stream; check that hearsayd is running, and repeat the command`)
+  }
+
+  async #openStream(path: string, signal: AbortSignal, lastId: string | undefined): Promise<Response> {
+    const opening = new AbortController()
+    const timeout = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
+    const onTimeout = () => opening.abort(timeout.reason)
+    timeout.addEventListener('abort', onTimeout)
+    signal.addEventListener('abort', () => opening.abort(), { once: true })
+    signal.throwIfAborted()
+    return this.request(path, {
+      headers: { accept: 'text/event-stream', ...(lastId === undefined ? {} : { 'last-event-id': lastId }) },
+      signal: opening.signal,
+    }).finally(() => timeout.removeEventListener('abort', onTimeout))
   }
 
   async #refused(response: Response): Promise<CommandError> {
@@ -120,7 +141,7 @@ export class Client {
     return new RefusedError(printable(text), status, kind, problem)
   }
 
-  #unreachable(error: unknown): CommandError {
+  #unreachable(error: unknown, method: string): CommandError {
     const { name, cause = error } = error as Error
     // Node.js puts the system's code into `cause`, Bun into the error itself. Deno has only a message.
     const { code, message } = cause as { code?: unknown; message?: string }
@@ -132,15 +153,18 @@ export class Client {
       )
     const isRefused = code === 'ECONNREFUSED' || /connection refused/i.test(`${message}`)
     const reason = name === 'TimeoutError' ? 'timed out' : isRefused ? 'connection refused' : (code ?? message)
-    return new CommandError(
-      `cannot reach a daemon at ${this.#base} (${reason}); start hearsayd, or pass its address with --http URL`,
-      exitCodes.failed,
-      { cause: error },
-    )
+    const mayHaveArrived = name === 'TimeoutError' || code === 'UND_ERR_SOCKET' || code === 'ECONNRESET'
+    const text =
+      method !== 'GET' && mayHaveArrived
+        ? `no response from ${this.#base} (${reason}); the change may have been made, so check before you retry`
+        : `cannot reach a daemon at ${this.#base} (${reason}); start hearsayd, or pass its address with --http URL`
+    return new CommandError(printable(text), exitCodes.failed, { cause: error })
   }
 }
 
 function baseUrl(text: string): string {
+  if (/^(\w+:\/\/)?[^/]*@/.test(text))
+    throw new CommandError('--http: must not contain a user or a password; use --token-file', exitCodes.usage)
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
     throw new CommandError(

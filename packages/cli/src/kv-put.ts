@@ -61,9 +61,10 @@ function parse(put: Put): unknown {
   try {
     return JSON.parse(put.text)
   } catch (error) {
-    const remedy = /^\s*['"]?[[{"]/.test(put.text)
-      ? 'names and text need double quotes, which the shell must not remove'
-      : `to store it as text, run: ${commandFor(put, JSON.stringify(put.text.trim()))}`
+    const text = put.text.trim()
+    let remedy = 'correct it at that place'
+    if (/^'?[[{][^"]*$/.test(text)) remedy = 'names and text need double quotes, which the shell must not remove'
+    else if (!/^'?[[{]|\n/.test(text)) remedy = `to store it as text, run: ${commandFor(put, JSON.stringify(text))}`
     throw usage(`the value is not JSON: ${(error as Error).message}; ${remedy}`)
   }
 }

@@ -82,7 +82,8 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .version(io.version, '--version', 'print the version')
     .helpOption('-h, --help', 'print this help')
     .exitOverride()
-    .configureOutput({ writeOut: io.stdout, writeErr: (text) => io.stderr(text.replace(/^error: /, 'hearsay: ')) })
+    .configureOutput({ writeOut: io.stdout, writeErr: (text) => io.stderr(usageText(text)) })
+    .hook('preAction', (root, command) => warnOfUnused(root, command, io))
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()
     .showHelpAfterError('run with --help for usage')
@@ -277,6 +278,7 @@ function addClusterCommands(
       const isDirect =
         seeds.length > 0 ||
         Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
+      if (isDirect) warnOfDaemonOptions(program, 'forget with a seed or a connection option', io)
       if (isDirect) await forget(await connectionOf(seeds, options, io.environment), request)
       else await forgetThroughDaemon(clientOf(options, io), request)
       io.stdout(forgottenText(request, viewOf(options)))
@@ -347,6 +349,26 @@ const warn = (io: CliIo, message: string): void => io.stderr(`hearsay: warning: 
 function daemonOptions(program: Command): Readonly<Record<string, string | undefined>> {
   const { http, tokenFile } = program.opts<GlobalOptions>()
   return { http: program.getOptionValueSource('http') === 'cli' ? http : undefined, 'token-file': tokenFile }
+}
+
+/** Rewords an error of commander. The value of an unknown option is omitted, because it may be a key. */
+const usageText = (text: string): string =>
+  text.replace(/^error: /, 'hearsay: ').replace(/^(hearsay: unknown option '[^=\n]*)=.*'/, "$1'")
+
+/** Warns of options and arguments that a command accepts but does not use. */
+function warnOfUnused(program: Command, command: Command, io: CliIo): void {
+  const name = command.name()
+  if (name === 'run') warnOfDaemonOptions(program, name, io)
+  const excess = command.args.length - command.registeredArguments.length
+  if (command.parent?.name() === 'kv' && excess > 0) {
+    const ignored = excess === 1 ? 'the last argument is' : `the last ${excess} arguments are`
+    warn(io, `${ignored} ignored; usage: hearsay kv ${name} ${command.usage()}`)
+  }
+}
+
+function warnOfDaemonOptions(program: Command, command: string, io: CliIo): void {
+  for (const [name, value] of Object.entries(daemonOptions(program)))
+    if (value !== undefined) warn(io, `--${name} is ignored, because ${command} does not use a daemon`)
 }
 
 const collect = (value: string, before: readonly string[] = []): string[] => [...before, value]

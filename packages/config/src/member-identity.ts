@@ -10,10 +10,15 @@ import { hostName } from './system.ts'
 /** Timeout for each seed. The daemon's start waits for it. */
 const SEED_TIMEOUT_MS = 3000
 
-async function membersAt(seeds: readonly string[], config: Config, log: Logger): Promise<readonly Member[]> {
+async function membersAt(
+  seeds: readonly string[],
+  config: Config,
+  log: Logger,
+  signal?: AbortSignal,
+): Promise<readonly Member[]> {
   const { label, encryptionKeys, tls } = nodeOptions(config, log)
   const transport = config.values['memberlist.transport']
-  const options = { label, encryptionKeys, tls, transport, timeoutMs: SEED_TIMEOUT_MS }
+  const options = { label, encryptionKeys, tls, transport, timeoutMs: SEED_TIMEOUT_MS, signal }
   const answers = await Promise.allSettled(seeds.map((seed) => observe([seed], options)))
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value.members() : []))
 }
@@ -22,7 +27,7 @@ async function membersAt(seeds: readonly string[], config: Config, log: Logger):
  * Returns the configuration without a name or an advertised address that a Go member uses. The seeds are queried
  * without joining, because the servers notice a conflict as soon as it is announced.
  */
-export async function withOwnIdentity(config: Config, log: Logger): Promise<Config> {
+export async function withOwnIdentity(config: Config, log: Logger, signal?: AbortSignal): Promise<Config> {
   const { values, given, profile, isServerFile, ignored } = config
   if (values['memberlist.join'].length === 0 || (profile !== 'mimir' && !isServerFile)) return config
   const hasServerFlags = ignored.some((setting) => setting.startsWith('-') && isFlagOfMimir(setting.slice(1)))
@@ -35,7 +40,8 @@ export async function withOwnIdentity(config: Config, log: Logger): Promise<Conf
 
   const port = dialsDskitPort(config) ? undefined : values['memberlist.bind-port']
   const seeds = values['memberlist.join'].map((seed) => withPort(seed, port))
-  const members = await membersAt(seeds, config, log)
+  const members = await membersAt(seeds, config, log, signal)
+  if (signal?.aborted) return config
   const named = checksName ? withFreeName(config, members, log) : config
   return checksAddress ? withFreeAddress(named, members, log) : named
 }
