@@ -91,6 +91,12 @@ describe('hearsay kv put', () => {
     expect(read(`r${text}`)).toEqual(value)
   })
 
+  it('prints a command that works for an object with "value" and other fields in an existing key', async () => {
+    await hearsay('kv', 'put', 'mixed', '1')
+    await runSuggested((await hearsay('kv', 'put', 'mixed', '{"value":5,"unit":"s"}')).err)
+    expect(read('mixed')).toEqual({ value: 5, unit: 's' })
+  })
+
   it('warns that {} does not replace a value, and prints a command that does', async () => {
     expect(await hearsay('kv', 'put', 'empty', '{}')).toMatchObject({ status: 0, err: '' })
     expect(read('empty')).toEqual({})
