@@ -166,10 +166,10 @@ describe('hearsayd and hearsay', () => {
 
   it.runIf(process.platform === 'linux')('fail when only a part of their output fits into a file', () => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
-    const argv = ['-c', 'ulimit -f 1; exec "$@" > out', 'sh', process.execPath, program('hearsay.js'), '--help']
+    const argv = ['-c', 'ulimit -f 1; exec "$@" > out', 'sh', process.execPath, program('hearsayd.js'), '-help']
     const { status, stderr } = spawnSync('sh', argv, { cwd: directory })
     rmSync(directory, { recursive: true })
-    expect([status, String(stderr)]).toEqual([1, 'hearsay: the output could not be written (EFBIG)\n'])
+    expect([status, String(stderr)]).toEqual([1, 'hearsayd: the output could not be written (EFBIG)\n'])
   })
 
   it('keep the status of a failure when their output is closed', async () => {
