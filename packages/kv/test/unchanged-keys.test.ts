@@ -94,6 +94,26 @@ describe('key.update', () => {
     expect(changed).toBe(true)
   })
 
+  it.each<(value: { a?: number; b?: number }) => unknown>([
+    (value) => value.a!++,
+    (value) => Object.assign(value, { b: 1 }),
+    (value) => delete value.a,
+    async (value) => value.a!++,
+  ])('says to return a copy if %s changes its frozen argument', async (fn) => {
+    const { store } = await setUp('permanent')
+    const updating = plain(store).update(fn as never)
+    await expect(updating).rejects.toThrow(TypeError)
+    await expect(updating).rejects.toThrow('Return a changed copy')
+  })
+
+  it('passes the object that get() returns, so that its parts can be compared by identity', async () => {
+    const key = (await setUp('absent')).store.key(defineKey<{ id: number }[]>('list'))
+    await key.set([{ id: 1 }, { id: 2 }])
+    const [first] = key.get()!
+    await key.update((list = []) => list.filter((item) => item !== first))
+    expect(key.get()).toEqual([{ id: 2 }])
+  })
+
   it('points to delete() if its function returns undefined for a value', async () => {
     const { store } = await setUp('permanent')
     await expect(plain(store).update(() => undefined)).rejects.toMatchObject({

@@ -4,7 +4,7 @@ import { type Checks, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runti
 import { checkCallOptions } from '../contract/options.ts'
 
 /** A store, whose `logger` is `undefined` if its warnings are disabled. */
-interface Logging {
+export interface Logging {
   readonly logger: Pick<ProblemLogger, 'warn'> | undefined
 }
 

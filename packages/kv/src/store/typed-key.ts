@@ -9,7 +9,7 @@ import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
 import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
 import { type Register, register } from '../values/register.ts'
-import { checkOptionsOf, DELETES_WHOLE_KEY, NO_OPTIONS, warnOfArgument } from './arguments.ts'
+import { checkOptionsOf, DELETES_WHOLE_KEY, type Logging, NO_OPTIONS, warnOfArgument } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
 import type { KvStore } from './kv-store.ts'
@@ -20,7 +20,13 @@ type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
 /** A key that holds one value, as `kv.key` returns it. */
 export interface TypedKey<Value, Input = Value> {
   readonly name: string
-  /** The local value, or `undefined` if there is none. Throws VALUE_INVALID if the stored value fails the schema. */
+  /**
+   * The local value, or `undefined` if there is none. Throws VALUE_INVALID if the stored value fails the schema.
+   *
+   * Without a schema, all readers share one frozen value. Its dates and bytes cannot be frozen: changing them stores
+   * nothing, and alters the reads of this member only. A `bigint` up to 2^53 is read as a number, and a `Buffer` as a
+   * `Uint8Array`.
+   */
   get(): Value | undefined
   /**
    * Replaces the value and its TTL, even a value that fails the schema. Rejects with VALUE_INVALID, and writes nothing,
@@ -31,6 +37,10 @@ export interface TypedKey<Value, Input = Value> {
    * Replaces the value with what `fn` returns, and its TTL with `ttlMs`, or with none. If `fn` returns its argument,
    * nothing is written, except that `ttlMs` applies to an existing value. This is atomic on this member only: among
    * members, the last write wins.
+   *
+   * Without a schema, the argument is frozen, so return a changed copy: `{ ...current, count }`. An assignment to it
+   * throws a `TypeError` in strict mode, and is silently ignored otherwise. To return an argument that may be
+   * `undefined` in TypeScript, write `current!`.
    */
   update(
     fn: (current: Value | undefined) => Input | Promise<Input>,
@@ -59,7 +69,8 @@ export interface CrdtKey<State> {
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
 }
 
-type Store = Pick<KvStore, 'get' | 'entry' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing' | 'logger'>
+// `logger` cannot be picked, because the published declaration of `KvStore` omits it.
+type Store = Pick<KvStore, 'get' | 'entry' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'> & Logging
 /** Reports an invalid value that a watcher skipped. */
 type OnSkipped = (key: string, error: unknown) => void
 
@@ -176,7 +187,12 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
           const { ttlMs, ...rest } = options
           return write((state) => {
             const current = read(state)
-            const next = fn(current)
+            let next: unknown
+            try {
+              next = fn(current)
+            } catch (error) {
+              rethrow(error, name, current)
+            }
             const set = (value: unknown): Register<unknown> => {
               // An equal primitive cannot be told from the argument, unless the function has no parameter.
               const isArgument =
@@ -189,7 +205,8 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
               throw new KvError('VALUE_INVALID', `${shown(name)}: the update function returned undefined. ${remedy}`)
             }
             // A synchronous function stays synchronous, so that concurrent updates need no retries.
-            return typeof Object(next).then === 'function' ? Promise.resolve(next).then(set) : set(next)
+            if (typeof Object(next).then !== 'function') return set(next)
+            return Promise.resolve(next).then(set, (error: unknown) => rethrow(error, name, current))
           }, rest)
         },
       ),
@@ -200,6 +217,18 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
     watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, onSkipped),
   }
   return key
+}
+
+/**
+ * Throws the error of an update function, with a remedy if it comes from changing a frozen object. The function does
+ * not get a mutable copy, because programs compare its argument, and the parts of it, with those from `get()`.
+ */
+function rethrow(error: unknown, name: string, argument: unknown): never {
+  const isFrozen = Object(argument) === argument && Object.isFrozen(argument)
+  if (!(isFrozen && error instanceof TypeError && /read ?only|not extensible|delete property/.test(error.message)))
+    throw error
+  const remedy = 'Return a changed copy, such as { ...value, count } or [...list, item].'
+  throw new TypeError(`${error.message}. The value of ${shown(name)} is frozen. ${remedy}`, { cause: error })
 }
 
 function parse(schema: StandardSchema, value: unknown, subject: string): unknown {
