@@ -46,7 +46,7 @@ describe('hearsay kv put', () => {
     '[1,2]',
     '[]',
     '{"entries":3}',
-    '{"deleted":false}',
+    '{"name":"ann","deleted":false}',
   ])('stores %s in a new key, and over another value', async (json) => {
     for (const value of [json, '{"beta":false}', json]) {
       expect(await hearsay('kv', 'put', `k${json}`, value)).toMatchObject({ status: 0, err: '' })
@@ -84,6 +84,8 @@ describe('hearsay kv put', () => {
     ['hello', 2, 'hello'],
     ['{"value":5,"unit":"s"}', 1, { value: 5, unit: 's' }],
     ['{"ingesters":{}}', 1, { ingesters: {} }],
+    ['{"deleted":true}', 1, { deleted: true }],
+    ['{"ttlMs":5000}', 1, { ttlMs: 5000 }],
   ])('refuses %s, and prints a command that works', async (text, expectedStatus, value) => {
     const { status, err } = await hearsay('kv', 'put', `r${text}`, text)
     expect([status, daemon.node.kv.entry(`r${text}`)]).toEqual([expectedStatus, undefined])
@@ -107,6 +109,38 @@ describe('hearsay kv put', () => {
     expect(read('empty')).toEqual({})
   })
 
+  it.each([
+    ['{"deleted":true}', 0, undefined, 'removal of the value'],
+    ['{"value":21}', 0, 21, 'only its "value"'],
+    ['{"value":21,"ttlMs":60000}', 0, 21, 'only its "value"'],
+    ['{"value":21,"timestampMs":1700000000000}', 0, 'old', 'only its "value"'],
+    ['{"ttlMs":5000}', 1, 'old', 'has no "value"'],
+    ['{"deleted":false}', 1, 'old', 'has no "value"'],
+  ])('says how it reads %s, and prints a command that stores it whole', async (text, expectedStatus, value, note) => {
+    await hearsay('kv', 'put', `a${text}`, '"old"')
+    const { status, err } = await hearsay('kv', 'put', `a${text}`, text)
+    expect([status, read(`a${text}`), err]).toEqual([expectedStatus, value, expect.stringContaining(note)])
+    expect(await runSuggested(err)).toMatchObject({ status: 0, err: '' })
+    expect(read(`a${text}`)).toEqual(JSON.parse(text))
+  })
+
+  it('says that it stores only the "value" in a new key', async () => {
+    const { err } = await hearsay('kv', 'put', 'reading', '{"value":21,"timestampMs":1700000000000}')
+    expect([read('reading'), err]).toEqual([21, expect.stringContaining('only its "value"')])
+  })
+
+  it('says that "deleted" among other fields removes nothing', async () => {
+    await hearsay('kv', 'put', 'user', '1')
+    const { err } = await hearsay('kv', 'put', 'user', '{"name":"ann","deleted":true}')
+    expect(read('user')).toEqual({ name: 'ann', deleted: true })
+    await runSuggested(err)
+    expect(read('user')).toBeUndefined()
+  })
+
+  it.each(['', '.', '..'])('exits with status 2 for the key "%s"', async (key) => {
+    expect((await hearsay('kv', 'put', key, '1')).status).toBe(2)
+  })
+
   it('does not round a large integer', async () => {
     expect((await hearsay('kv', 'put', 'id', '9007199254740993')).status).toBe(1)
   })
@@ -120,6 +154,12 @@ describe('hearsay kv put', () => {
     await hearsay('kv', 'put', 'tagged', '1')
     expect([(await hearsay('kv', 'put', 'tagged', '2', '--if-match', 'x-1')).status, read('tagged')]).toEqual([4, 1])
   })
+})
+
+it('the help gives the exit status for an argument that the daemon rejects', async () => {
+  await daemon.node.ring('rejecting').join()
+  const { status } = await hearsay('lookup', 'rejecting', 'job', '--rf', '0')
+  expect((await hearsay('--help')).out).toContain(`${status} failure, or the daemon rejected an argument`)
 })
 
 it('hearsay members shows tags as escaped text', async () => {

@@ -31,11 +31,13 @@ export class RefusedError extends CommandError {
 }
 
 export function keyPath(key: string): string {
-  // These are not path segments. An empty key is usually an unset shell variable.
-  if (/^\.{0,2}$/.test(key))
+  if (!isUsableKey(key))
     throw new CommandError(`the key "${key}" cannot be used in a URL; hearsay kv lists the keys`, exitCodes.notFound)
   return `/api/v1/kv/${encodeURIComponent(key)}`
 }
+
+/** Whether a key can be a path segment. An empty key is usually an unset shell variable. */
+export const isUsableKey = (key: string): boolean => !/^\.{0,2}$/.test(key)
 
 /** HTTP client for a daemon. Every failure is thrown as a {@link CommandError} with a one-sentence message. */
 export class Client {

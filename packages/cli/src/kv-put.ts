@@ -1,7 +1,7 @@
 /** `hearsay kv put`: writes a plain value, or a value in the JSON form of its codec. */
 import type { KeyJson, WriteJson } from '@hearsay/admin'
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
-import { type Client, keyPath, RefusedError } from './client.ts'
+import { type Client, isUsableKey, keyPath, RefusedError } from './client.ts'
 import { commandLine } from './doctor/shell.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { jsonLine, printable, type View } from './output.ts'
@@ -39,6 +39,8 @@ const codecsByFields: ReadonlyMap<string, string> = new Map([
  * if it has no other meaning.
  */
 export async function kvPut(client: Client, put: Put, view: View): Promise<string> {
+  if (!isUsableKey(put.key))
+    throw new CommandError(`the key "${put.key}" cannot be used in a URL; choose another name`, exitCodes.usage)
   const json = parse(put)
   const { answer, etag, text } = await send(client, put).catch(async (error: unknown) => {
     if (!(error instanceof RefusedError && error.status === 400)) throw error
@@ -47,12 +49,27 @@ export async function kvPut(client: Client, put: Put, view: View): Promise<strin
   const isEmpty = typeof json === 'object' && json !== null && Object.keys(json).length === 0
   if (isEmpty && text === put.text && answer.codec === register.codecId)
     view.warn(`${put.text.trim()} is read as a key without a value; to store it, run: ${plainCommand(put)}`)
-  else for (const warning of answer.warnings ?? []) view.warn(warning)
+  else {
+    const reading = answer.codec === register.codecId ? readingOf(put, Object(json), text !== put.text) : undefined
+    for (const warning of [...(answer.warnings ?? []), ...(reading ? [printable(reading)] : [])]) view.warn(warning)
+  }
   if (view.json) return jsonLine(answer)
   const key = printable(put.key)
   if (!answer.changed) return `${key}: no change, still version ${answer.version}\n`
   const note = answer.staysHere ? '; it is not replicated, because the other members do not know its codec' : ''
   return `${key}: version ${answer.version}${etag === null ? '' : `, tag ${printable(etag)}`}${note}\n`
+}
+
+/** Says how the JSON for a register was read, if it could be both a plain value and the register's JSON form. */
+function readingOf(put: Put, object: Readonly<Record<string, unknown>>, isPlain: boolean): string | undefined {
+  if (object.deleted === true)
+    return isPlain
+      ? `the whole object is stored, with its "deleted" field; to remove the value, run: ${commandFor(put, '{"deleted":true}')}`
+      : `the object is read as the removal of the value${orPlain(put)}`
+  const isPrintedByGet = 'timestampMs' in object && 'writer' in object
+  const isExplicit = put.codec !== undefined && Object.keys(object).length === 1
+  if (isPlain || isPrintedByGet || isExplicit) return undefined
+  return `the object is read in the format of hearsay kv get, so only its "value" is the value${orPlain(put)}`
 }
 
 function parse(put: Put): unknown {
@@ -107,9 +124,12 @@ async function asRegister(client: Client, put: Put, json: unknown, refusal: Refu
     const typed = commandFor({ ...put, given: [...put.given, ['codec', other]] }, put.text)
     throw failure(`${put.key} is new, and the value looks like a ${other}. To store one, run: ${typed} ${orPlain(put)}`)
   }
-  const isStoredForm = 'value' in object || (object.deleted === true && fields.every((name) => storedFields.has(name)))
-  if (!isStoredForm) return { ...put, codec: register.codecId, text: wrapped(put.text) }
-  if (codec === undefined && fields.every((name) => storedFields.has(name))) return { ...put, codec: register.codecId }
+  const isStoredForm = fields.length > 0 && fields.every((name) => storedFields.has(name))
+  if (!('value' in object)) {
+    if (!isStoredForm) return { ...put, codec: register.codecId, text: wrapped(put.text) }
+    throw failure(`the object has only fields of the format of hearsay kv get, but has no "value"${orPlain(put)}`)
+  }
+  if (codec === undefined && isStoredForm) return { ...put, codec: register.codecId }
   const problem = codec === undefined ? 'it has other fields too' : refusal.message
   throw failure(`an object with "value" is read in the format of hearsay kv get, but ${problem}${orPlain(put)}`)
 }
@@ -122,7 +142,11 @@ const isObjectIn = (object: Readonly<Record<string, unknown>>) => (name: string)
 
 const wrapped = (text: string): string => `{"value":${text.trim()}}`
 
-const plainCommand = (put: Put): string => commandFor(put, wrapped(put.text), wrapped('JSON'))
+/** Returns the command that stores the JSON as it is. It names the codec, so that it has only one reading. */
+function plainCommand(put: Put): string {
+  const given = put.codec === undefined ? [...put.given, ['codec', register.codecId] as const] : put.given
+  return commandFor({ ...put, given }, wrapped(put.text), wrapped('JSON'))
+}
 
 const orPlain = (put: Put): string => `; to store the whole object as a plain value, run: ${plainCommand(put)}`
 

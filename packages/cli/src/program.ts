@@ -96,7 +96,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .option('--json', "print the API's JSON instead of a table")
     .addHelpText(
       'after',
-      '\nExit status: 0 success, 1 failure, 2 invalid arguments, 3 not found, 4 conflict,\n5 doctor reported a finding.',
+      '\nExit status: 0 success, 1 failure, or the daemon rejected an argument,\n2 other invalid arguments, 3 not found, 4 conflict, 5 doctor reported a finding.',
     )
   const viewOf = ({ json = false }: GlobalOptions): View => ({
     json,
