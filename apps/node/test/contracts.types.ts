@@ -85,6 +85,9 @@ export async function requests(): Promise<void> {
   const flush = defineRequest('flush')
   node.rpc(flush).handle(() => {})
   node.rpc(flush).handle(() => new Set().delete('a'))
+  const hit = () => node.kv.key(defineKey('hits', { type: counter })).update((count) => count.add(1))
+  node.rpc(flush).handle(hit)
+  node.rpc(flush).handle(() => Promise.all([hit(), node.kv.delete('a')]))
   await node.rpc(flush).notify('a')
   await node.rpc(flush).request('a', undefined, { timeoutMs: 1 })
   // @ts-expect-error: the request has no body

@@ -56,6 +56,16 @@ describe('the answer to a request', () => {
   })
 })
 
+it.each([
+  ['counter.value', (node: HearsayNode) => hit(node).then(({ value }) => value)],
+  ['owner.instance.id', (node: HearsayNode) => node.ring('ring').owner('key')],
+])('the error for an answer that is not plain data suggests %s', async (remedy, call) => {
+  const [a] = (await cluster('a')) as [HearsayNode]
+  await a.ring('ring').join()
+  a.handle('call', () => call(a))
+  await expect(a.request('a', 'call')).rejects.toThrow(remedy)
+})
+
 it("ignores the result of a notification's handler", async () => {
   const warnings: string[] = []
   const warn = (message: string) => void warnings.push(message)

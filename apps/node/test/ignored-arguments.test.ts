@@ -40,6 +40,10 @@ describe('a node', () => {
     [(node) => node.publish('key', 1, { ttlMs: 5 }), 'the value lasts until unpublish()'],
     [(node) => node.on('error', callback), 'a node emits no errors'],
     [(node) => node.on('member', callback, { signal }), 'use once() or off()'],
+    [(node) => node.off('member'), 'pass the function that on() got'],
+    [(node) => node.close({ graceful: true }), 'use leave()'],
+    [(node) => node.ring('ring').instances({ state: 'LEAVING' }), 'use instances().filter'],
+    [(node) => node.ring('ring').owns('key', 'other'), 'owner(key)?.instance.id'],
     [(node) => node.members({ status: 'alive' }), 'use members().filter'],
     [(node) => node.member(node.members()[0]), 'pass member.name'],
     [(node) => node.broadcast(bytes, 'all'), "use `{ to: 'all' }`"],
@@ -83,7 +87,14 @@ describe('a node', () => {
     node.broadcast(bytes, { key: 'key' })
     await node.send(seed.name, bytes, { reliable: false })
     await node.announce()
+    const ring = node.ring('ring')
+    await ring.join()
+    ;['a', 'b'].filter(ring.owns, ring)
+    new Set(['a']).forEach(ring.owns, ring)
+    ;['a'].map(ring.instances, ring)
     await node.leave()
+    for (const given of ['SIGTERM', new Event('abort'), new Error('failed'), { server: {} }, null])
+      await node.close(given)
     expect(warnings).toEqual([])
   })
 
@@ -91,6 +102,14 @@ describe('a node', () => {
     const [node] = (await cluster('a')) as Untyped[]
     expect(() => node.on('join', callback)).toThrow("use on('member') and check event.type")
     await expect(node.request('a', defineRequest('job'))).rejects.toThrow('node.rpc(definition)')
+  })
+
+  it.each([
+    [{ id: 'a', address: 'a:1' }, /not an object without a name\. .*instance\.id.*ring\.request/],
+    [['a'], /not a list\. .*broadcast/],
+  ])('says what to write instead of the recipient %j', async (to, message) => {
+    const [node] = (await cluster('a')) as Untyped[]
+    for (const method of ['send', 'request', 'notify']) await expect(node[method](to, 'job')).rejects.toThrow(message)
   })
 
   it.each([

@@ -108,7 +108,7 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
     'an AbortSignal, not',
   ],
   ['a misspelt option of a ring', (a) => a.ring('r').request('k', 'n', 1, { retry: true } as never), 'no such option'],
-  ['a ring without members', (a) => a.ring('r').request('k', 'n', 1, { timeoutMs: 1 }), 'none has joined the ring'],
+  ['a ring without members', (a) => a.ring('r').request('k', 'n', 1, { timeoutMs: 1 }), 'none has joined it'],
 ])('a call rejects with an explanation for %s', async (_, call, sentence) => {
   const [a, b] = await cluster('a', 'b')
   b!.handle('echo', (body) => body)

@@ -25,12 +25,19 @@ export interface RequestSchemas<Body = unknown, Answer = unknown, BodyInput = Bo
   readonly answer?: StandardSchema<AnswerInput, Answer> | undefined
 }
 
+/** The result of a store write, which can be encoded as an answer. */
+interface WriteResult {
+  readonly changed: boolean
+  readonly version: number
+  readonly attempts: number
+}
+
 /**
  * The return type of a handler. If no answer is expected, a concise arrow function may still return any encodable
  * value.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: a request without an answer is declared with void
-type Returned<Answer> = [Answer] extends [void] ? Answer | PlainValue : Answer
+type Returned<Answer> = [Answer] extends [void] ? Answer | PlainValue | WriteResult | readonly WriteResult[] : Answer
 
 /** The handler of a defined request. */
 export type HandlerOf<Definition extends RequestDefinition> = (

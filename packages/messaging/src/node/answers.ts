@@ -21,7 +21,8 @@ export function encodeAnswer(answer: unknown): Body {
     return encodePooledBody(withoutChanges(answer, new Map(), 0), 'answer')
   } catch (error) {
     if (!isInstance(error, MessagingError)) throw error
-    const message = `${error.message}. The handler has run: return plain data or nothing from it.`
+    const examples = 'counter.value, [...set], Object.fromEntries(map) or owner.instance.id'
+    const message = `${error.message}. The handler has run: return nothing from it, or plain data such as ${examples}.`
     throw new MessagingError(error.code, message, { cause: error.cause })
   }
 }

@@ -80,7 +80,7 @@ export interface MessagingMethods {
   /**
    * Returns a handle to publish to a topic and subscribe to it, by name or by a definition from `defineTopic`. A
    * message travels only to members that subscribe. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has
-   * 1 to 255 bytes.
+   * 1 to 255 bytes. Names match exactly: there are no wildcards.
    */
   topic<Body = unknown, Input = Body>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input>
 }

@@ -68,7 +68,10 @@ const definitionChecks: Checks<{ readonly body: StandardSchema }> = {
   body: must('a Standard Schema, such as one of Zod, Valibot or ArkType', isStandardSchema),
 }
 
-/** Defines a topic once, for publishers and subscribers. With a schema, bodies are also checked at run time. */
+/**
+ * Defines a topic once, for publishers and subscribers. With a schema, bodies are also checked at run time. Names match
+ * exactly: there are no wildcards.
+ */
 export function defineTopic<Body extends PlainData<Body> = unknown>(name: string): TopicDefinition<Body>
 export function defineTopic<Input, Body>(
   name: string,

@@ -383,7 +383,10 @@ export class Ring {
   }
 
   /** Every instance of the ring, in byte order of the ids. */
-  instances(): readonly InstanceView[] {
+  instances(): readonly InstanceView[]
+  instances(filter?: unknown, index?: unknown): readonly InstanceView[] {
+    if (filter !== undefined && index === undefined)
+      warnOfIgnored(this.#logger, 'ring.instances()', 'ignores its argument: use instances().filter(…)')
     return this.view().instances
   }
 
@@ -397,7 +400,7 @@ export class Ring {
 
   /**
    * Returns a key's owner, or `undefined` if there is none. Instances that are not ACTIVE or have no recent heartbeat
-   * are skipped. A number is not hashed: it is a position in the ring, so pass ids as strings.
+   * are skipped. A number is not hashed: it is a position in the ring, so pass a numeric id as `String(id)`.
    */
   owner(key: string | number, options?: { readonly replicationFactor?: number | undefined }): KeyOwner | undefined {
     // To keep lookups fast, their options are checked only if none is recognized.
@@ -410,7 +413,15 @@ export class Ring {
    * Whether this instance is the {@link owner} of a key. Ownership is eventually consistent: during a network
    * partition, two instances may both own a key. A numeric key is not hashed; see {@link owner}.
    */
-  owns(key: string | number): boolean {
+  owns(key: string | number): boolean
+  owns(key: string | number, surplus?: unknown, collection?: unknown): boolean {
+    // As a callback, this also receives an index or a collection.
+    if (surplus !== undefined && typeof surplus !== 'number' && collection === undefined)
+      warnOfIgnored(
+        this.#logger,
+        'ring.owns()',
+        'ignores its second argument, and checks this instance: for another, compare owner(key)?.instance.id',
+      )
     if (this.#last === undefined) this.#otherHandles.checkingOwnership()
     return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
   }
