@@ -59,6 +59,7 @@ const reference = [
   page('Membership semantics', 'reference/membership'),
   page('Ring semantics', 'reference/rings'),
   page('Protocol', 'reference/protocol'),
+  page('Previews', 'reference/previews'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]

@@ -250,7 +250,7 @@ export const PROGRAMS = {
 
 export type ProgramName = keyof typeof PROGRAMS
 
-/** No rule serves both releases for these, so they behave as in 8a3fc914. `docs/upgrading.md` has their remedies. */
+/** No rule serves both releases for these, so they behave as in 8a3fc914. `docs/reference/previews.md` has remedies. */
 export const EXCEPTIONS: readonly ProgramName[] = [
   'no transaction',
   // It is not repeatable: 9c2d927 loses its items if a write fails, and 8a3fc914 doubles them if that write commits.
