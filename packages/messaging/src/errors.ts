@@ -13,8 +13,8 @@ export type MessagingErrorCode =
    */
   | 'UNREACHABLE'
   /**
-   * The member is a Go program or an older release, and does not support this kind of call. Fix: upgrade it, or use
-   * `send` with bytes.
+   * The member does not support this kind of call, for example because it is a Go program. Fix: use `send` with bytes,
+   * or upgrade the member if it runs hearsay.
    */
   | 'NOT_SUPPORTED'
   /**
@@ -40,7 +40,7 @@ export type MessagingErrorCode =
   /**
    * Until `ring.request` timed out, the member that the caller sees as the key's owner did not own it in its own view.
    * The handler did not run. Fix: retry. If it persists, check the members' clocks and their access to the ring's
-   * store. Members of an older release also need the caller's ring options.
+   * store.
    */
   | 'NOT_OWNER'
   /** The handler threw. `cause` has the name, code and message of its error. Fix: see `cause` and the member's log. */

@@ -32,7 +32,7 @@ export async function coldStart(count: number, write = false): Promise<number> {
       'push/pulls per member': pushPulls,
     }
   })
-  report('A cold start beside an earlier release', comparison, write)
+  report('A cold start beside a baseline', comparison, write)
   return 0
 }
 

@@ -13,8 +13,8 @@ export interface MessagingMethods {
    * Sends bytes or plain data to one member. Resolves when the member acknowledges the message. Messages to a member
    * arrive in order, and awaiting `send` applies backpressure when the member is slow.
    *
-   * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs and older releases
-   * accept only bytes, and receive each message on a separate stream.
+   * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs accept only bytes, and
+   * receive each message on a separate stream.
    */
   send(
     to: string | Pick<Member, 'name'>,
@@ -49,8 +49,7 @@ export interface MessagingMethods {
    * Calls a member's handler and resolves with its answer.
    *
    * Rejects with a `MessagingError`. Common codes are HANDLER_FAILED (with the handler's error as `cause`), MEMBER_GONE
-   * (as soon as the member is declared dead), TIMEOUT, NO_HANDLER, and NOT_SUPPORTED (for Go programs and older
-   * releases).
+   * (as soon as the member is declared dead), TIMEOUT, NO_HANDLER, and NOT_SUPPORTED (for Go programs).
    */
   request<Answer = unknown>(
     to: string | Pick<Member, 'name'>,
