@@ -117,8 +117,8 @@ export const quotes = {
     '10,000 replica lookups in that ring': cost('10,000 lookups, 3,000 instances × 512 tokens', 'dskit'),
     'Memory of that ring': cost('memory of 3,000 instances × 512 tokens', 'dskit'),
 
-    'Time for gossip to reach half of the members': secondsByPolicy((policy) =>
-      source('experiments/gossip-spread')(`${policy} p50`, '1000', '0 %'),
+    'Time for gossip to reach the last member, mean': secondsByPolicy((policy) =>
+      source('experiments/gossip-spread')(`${policy} last`, '1000', '0 %'),
     ),
     'Convergence after all members join at once': secondsByPolicy((policy) =>
       source('experiments/mass-join')('complete', '1000', '0.5 s', policy),

@@ -14,21 +14,20 @@ const repository = process.env.HEARSAY_REPOSITORY?.replace(/\/$/, '')
 const isLayoutOnly = process.argv.includes('--mpa')
 
 const page = (text, link) => ({ text, link: `/${link}` })
+/** The ten pages for a new user, in reading order. */
 const start = [
   page('Getting started', 'getting-started'),
   page('Install', 'install'),
   page('Which call do I use?', 'which-call'),
-  page('Glossary', 'glossary'),
-]
-const core = [
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
-  page('Rings, leases and fencing', 'rings'),
+  page('Rings', 'rings'),
   page('How changes spread', 'how-changes-spread'),
   page('Composing a member', 'composing'),
-  page('Configuring the daemon', 'configuration'),
-  page('Mimir, Loki, Tempo, Serf', 'go-programs'),
+  page('Guarantees', 'guarantees'),
+  page('Deployment', 'deployment'),
 ]
+const daemon = [page('Configuring the daemon', 'configuration'), page('Mimir, Loki, Tempo, Serf', 'go-programs')]
 const builtOnCore = [
   page('Messages and requests', 'messages'),
   page('Topics', 'topics'),
@@ -38,37 +37,30 @@ const builtOnCore = [
   page('Write your own save', 'custom-storage'),
   page('Rings in etcd or Consul', 'ring-stores'),
 ]
-const application = [
-  page('Frameworks and test runners', 'frameworks'),
-  page('Recipes', 'recipes'),
-  page('Callbacks', 'callbacks'),
-  page('Guarantees', 'guarantees'),
-]
+const application = [page('Frameworks and test runners', 'frameworks'), page('Recipes', 'recipes')]
 const operation = [
-  page('Deployment', 'deployment'),
   page('Observability', 'observability'),
   page('Troubleshooting', 'troubleshooting'),
+  page('Upgrading', 'upgrading'),
   page('Compatibility', 'compatibility'),
+  page('Performance', 'performance'),
 ]
 const reference = [
+  page('Glossary', 'glossary'),
   page('Options', 'reference/options'),
   page('hearsayd settings', 'reference/configuration'),
   page('Errors and warnings', 'reference/errors'),
+  page('Callbacks', 'callbacks'),
   page('Message delivery', 'reference/delivery'),
   page('Store semantics', 'reference/store'),
   page('Membership semantics', 'reference/membership'),
   page('Ring semantics', 'reference/rings'),
   page('Protocol', 'reference/protocol'),
-  page('Previews', 'reference/previews'),
+  page('Measurements', 'measurements/'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
-const insides = [
-  page('Architecture', 'architecture'),
-  page('Testing', 'testing'),
-  page('Performance', 'performance'),
-  page('Measurements', 'measurements/'),
-]
+const contributors = [page('Architecture and folders', 'architecture'), page('Testing hearsay', 'testing')]
 const packages = [
   ['apps', 'node'],
   ['packages', 'socket.io-adapter'],
@@ -186,15 +178,14 @@ export default {
       { text: 'API', link: '/api/', target: '_blank' },
     ],
     sidebar: [
-      { text: 'Start', items: start },
-      { text: 'The core', items: core },
+      { text: 'Start here', items: start },
+      { text: 'The daemon and Go programs', items: daemon },
       { text: 'Built on the core', items: builtOnCore },
       { text: 'In your application', items: application },
       { text: 'Operations', items: operation },
       { text: 'Reference', items: reference },
-      { text: 'Internals', items: insides },
-      { text: 'Previews', items: [page('Upgrading', 'upgrading')] },
       { text: 'Packages', items: packages, collapsed: true },
+      { text: 'For contributors', items: contributors },
     ],
     ...(repository ? { socialLinks: [{ icon: 'github', link: repository }] } : {}),
   },
