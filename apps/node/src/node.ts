@@ -110,8 +110,11 @@ export interface HearsayNode extends MessagingMethods {
   /** Returns the Mimir or Tempo partition ring stored under `key`, for reading and editing. */
   partitionRing(key: string): PartitionRing
   /**
-   * Publishes this member's state under `key`. The value must be plain data (see `encodeValue`) and can be of any size.
-   * For publish/subscribe messaging, use `topic` instead.
+   * Shares a value that describes this member, such as its load, and replaces its previous value under `key`. The value
+   * must be plain data (see `encodeValue`) and can be of any size.
+   *
+   * This is not publish/subscribe: readers get the latest value, and may skip earlier ones. To deliver every message to
+   * subscribers, use `node.topic(definition).publish(body)`.
    *
    * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out
    * to be alive. Under the `mimir` profile, the call rejects with `CODEC_NOT_SENT` unless `allowForeignCodecs` is set.
