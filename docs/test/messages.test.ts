@@ -10,7 +10,8 @@ it('the table of failed calls lists every messaging error code', () => {
   const errors = readFileSync(join(root, 'packages', 'messaging', 'src', 'errors.ts'), 'utf8')
   const codes = Array.from(errors.matchAll(/^ {2}\| '([A-Z_]+)'/gm), ([, code]) => code!)
   const page = readFileSync(join(root, 'docs', 'messages.md'), 'utf8')
-  const table = page.slice(page.indexOf('## When a call fails')).match(/^\| `.*$/gm)!
+  const section = page.split(/^## /m).find((text) => text.startsWith('When a call fails'))!
+  const table = section.match(/^\| `.*$/gm)!
   const explained = table.flatMap((row) => Array.from(row.matchAll(/`([A-Z_]+)`/g), ([, code]) => code!))
   expect(codes.length).toBeGreaterThan(10)
   expect(explained.toSorted()).toEqual(codes.toSorted())

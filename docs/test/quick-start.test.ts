@@ -54,7 +54,7 @@ it('the README’s replicas share members, a counter and a ring when the second 
   await start(commands[0]!, '3000')
 
   // No polling: the replica that starts last has joined the other before it serves.
-  const members = ['a is alive', 'b is alive']
+  const members = ['a: alive', 'b: alive']
   const owner = expect.stringMatching(/^[ab]$/)
   const reply = await call('3000')
   expect(reply).toEqual({ members, views: 1, owner })

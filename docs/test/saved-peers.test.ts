@@ -1,5 +1,5 @@
-// Goal: the recipe of docs/members.md rejoins a cluster whose seeds are gone. Method: the printed program runs in real
-// processes on loopback, and its peers are nodes in this process.
+// Goal: the recipe of docs/reference/membership.md rejoins a cluster whose seeds are gone. Method: the printed program
+// runs in real processes on loopback, and its peers are nodes in this process.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { build } from 'esbuild'
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { bundling } from './bundling.ts'
 
-const page = readFileSync(join(import.meta.dirname, '..', 'members.md'), 'utf8')
+const page = readFileSync(join(import.meta.dirname, '..', 'reference', 'membership.md'), 'utf8')
 const recipe = /^```js\n\/\/ saved-peers\.mjs\n([\s\S]*?)^```$/m.exec(page)![1]!
 const recipeLabel = /label: '(.*)'/.exec(recipe)?.[1] ?? ''
 /** Answers each message of the test with the addresses of the live peers. */

@@ -16,7 +16,7 @@ const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
 const CALL_MS = 1000
 /**
  * The time allowed for `leave()`, of the 30 s that docs/deployment.md states. Gossiping the leave to the last of ten
- * members takes 1.4 s, and under `gossip` the store's handover follows it (docs/how-changes-spread.md).
+ * members takes 1.4 s, and under `gossip` the store's handover follows it (docs/reference/store.md).
  */
 const LEAVE_MS = { direct: 2500, gossip: 3500 }
 /** The interval at which a pending call's reason to wait is checked. */

@@ -191,7 +191,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
 
   async function afterReplication(): Promise<void> {
     await sleep(2 * REPLICATION_MS)
-    // docs/how-changes-spread.md: gossip can miss a member only above nine live members. A push/pull repairs that.
+    // docs/reference/store.md: gossip can miss a member only above nine live members. A push/pull repairs that.
     const mayMiss = service.replication === 'gossip' && service.peakSize > 9
     if (mayMiss && serving().some((replica) => lackingWrites(replica).length > 0)) {
       ledger.count('waits for a push/pull')
