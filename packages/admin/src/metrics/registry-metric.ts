@@ -14,12 +14,15 @@ export interface MetricValue {
  */
 export function registryMetric(definition: Definition, values: () => readonly MetricValue[]): object {
   const { name, help, type } = definition
-  const aggregator = 'sum'
   let openMetricsFamily: string | undefined
   return {
     help,
     type,
-    aggregator,
+    /**
+     * `@prometheus-io/client` keeps the last values of a stopped worker if this property is 'sum', which is wrong for a
+     * gauge. Both clients combine running workers by the aggregator in the result of `get`.
+     */
+    aggregator: type === 'gauge' ? 'omit' : 'sum',
     get name(): string {
       return name
     },
@@ -29,7 +32,7 @@ export function registryMetric(definition: Definition, values: () => readonly Me
     },
     /** The node owns the values, so a registry cannot reset them. */
     reset(): void {},
-    get: async (): Promise<object> => ({ name, help, type, aggregator, values: values() }),
+    get: async (): Promise<object> => ({ name, help, type, aggregator: 'sum', values: values() }),
     /** The registry prefers this method to `get` when it writes text. */
     async getForPromString(): Promise<object> {
       const family = openMetricsFamily
