@@ -20,6 +20,7 @@ import { checkFrameworks, FRAMEWORK_PACKAGES } from './frameworks.mjs'
 import { checkHotReload } from './hot-reload.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 import { checkNext, NEXT_PACKAGES } from './next.mjs'
+import { checkPrometheusClients, PROMETHEUS_CLIENTS } from './prometheus-clients.mjs'
 import { checkTracing } from './tracing.mjs'
 
 /** The branches to install besides those in the manual. All branches are written in the same way. */
@@ -139,10 +140,11 @@ try {
     const ours = readdirSync(packed)
       .filter((name) => /hearsay-(admin|kv|lease|node|sharding|socket\.io-adapter)-/.test(name))
       .map((name) => join(packed, name))
-    npmInstall(project('frameworks'), [...FRAMEWORK_PACKAGES, ...ours])
+    npmInstall(project('frameworks'), [...FRAMEWORK_PACKAGES, ...PROMETHEUS_CLIENTS, ...ours])
     npmInstall(project('next'), [...NEXT_PACKAGES, ...ours])
   })
   await checkFrameworks(join(work, 'frameworks'))
+  await checkPrometheusClients(join(work, 'frameworks'))
   await checkNext(join(work, 'next'))
   await checkHotReload(join(work, 'next'))
   await check('npm pack in the folder of a package', () => {
@@ -200,10 +202,8 @@ async function checkManual(sources, packedUser) {
   })
   for (const npm of npms)
     for (const [index, install] of installs.entries()) {
-      const folder = project(`npm-${npm.major}-${index}`)
+      const folder = project(`npm-${npm.version}-${index}`)
       const isNewest = npm === npms.at(-1)
-      // Installs from git are slow, so only the oldest and the newest npm run them.
-      if (install.source === 'git' && !isNewest && npm !== npms[0]) continue
       // The tarball commands differ only in their packages, so the versions of npm take turns.
       if (install.source === 'tarball' && npm !== npms[index % npms.length]) continue
       const isMeasured = isNewest && install === installs.find(isFromSources)
@@ -211,7 +211,7 @@ async function checkManual(sources, packedUser) {
         .replaceAll('git+https://github.com/OWNER/hearsay.git', sources)
         .replace(' ./hearsay-', ' /path/to/hearsay/packed/hearsay-')
         .replaceAll('/path/to/hearsay', checkout)
-      await check(`npm ${npm.major}: ${install.command}`, () => {
+      await check(`npm ${npm.version}: ${install.command}`, () => {
         const seconds = runInstall(script, npm, folder)
         assertInstalled(install.command, folder)
         if (/hearsay\.git(#packed)?"?$/.test(install.command)) {

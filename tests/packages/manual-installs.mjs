@@ -6,7 +6,11 @@ import { delimiter, join } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 
-const NPM_MAJORS = [10, 11, 12]
+/**
+ * A major version stands for its newest release. 11.19.1 differs from the newest 11: it cannot build a git dependency
+ * while an `.npmrc` sets `allow-scripts`.
+ */
+const NPM_VERSIONS = ['10', '11.19.1', '11', '12']
 
 const INSTALL = /^npm (install|i|add)\b/
 /** A line that configures npm for the commands after it in the same block. */
@@ -34,17 +38,14 @@ export function manualInstalls() {
   return [...installs.values()]
 }
 
-/**
- * Installs each supported major version of npm below `folder`. Returns `{ major, PATH }`, where that version comes
- * first.
- */
+/** Installs each tested version of npm below `folder`. Returns `{ version, PATH }`, where that version comes first. */
 export function fetchNpms(folder) {
-  return NPM_MAJORS.map((major) => {
-    const home = join(folder, `npm-${major}`)
+  return NPM_VERSIONS.map((version) => {
+    const home = join(folder, `npm-${version}`)
     mkdirSync(home, { recursive: true })
     writeFileSync(join(home, 'package.json'), '{"private":true}')
-    run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', `npm@${major}`], home)
-    return { major, PATH: `${join(home, 'node_modules', '.bin')}${delimiter}${process.env.PATH}` }
+    run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', `npm@${version}`], home)
+    return { version, PATH: `${join(home, 'node_modules', '.bin')}${delimiter}${process.env.PATH}` }
   })
 }
 

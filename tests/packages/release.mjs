@@ -229,7 +229,7 @@ async function checkManual(env) {
   const npms = fetchNpms(work)
   for (const [index, { command, script }] of installs.entries()) {
     const npm = npms[index % npms.length]
-    await check(`npm ${npm.major}: ${command}`, () => {
+    await check(`npm ${npm.version}: ${command}`, () => {
       const project = emptyProject(join(work, `manual-${index}`))
       runInstall(script, npm, project, { ...env, npm_config_prefer_offline: 'true' })
       assertInstalled(command, project)
