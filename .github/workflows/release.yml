@@ -1,6 +1,6 @@
 # Keeps a pull request open that turns the changesets into versions and changelogs. When that is merged, the packages
-# are published with provenance. This workflow is a trusted publisher of each package, so it needs no npm token. The
-# first release is by hand: see CONTRIBUTING.md.
+# are published. This workflow is a trusted publisher of each package, so it needs no npm token. The first release is
+# by hand: see CONTRIBUTING.md.
 name: Release
 on:
   push: { branches: [main] }
@@ -46,4 +46,5 @@ jobs:
           title: "Release"
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-          NPM_CONFIG_PROVENANCE: "true"
+          # npm rejects provenance from a repository that is not public.
+          NPM_CONFIG_PROVENANCE: ${{ github.event.repository.visibility == 'public' }}
