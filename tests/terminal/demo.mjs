@@ -1,6 +1,6 @@
 // Drives the demo in a terminal: sets a value, kills a member, partitions and heals the network, and checks that Ctrl-C
-// leaves no process behind. Then checks the tour's output. Needs util-linux's `script` for the pseudo-terminal. Ends
-// with "N passed, N failed".
+// leaves no process behind. Then checks the tour's output, and a pipe that closes early. Needs util-linux's `script`
+// for the pseudo-terminal. Ends with "N passed, N failed".
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -64,10 +64,23 @@ const members = () =>
   execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' })
     .split('\n')
     .filter((line) => line.includes(join(bundle, 'member.js')))
-// The member processes may take a moment to exit.
-for (let rounds = 0; rounds < 200 && members().length > 0; rounds++)
-  await new Promise((resolve) => setTimeout(resolve, 50))
-check('no member process is left', members().length === 0)
+/** The member processes may take a moment to exit. */
+async function haveMembersExited() {
+  for (let rounds = 0; rounds < 200 && members().length > 0; rounds++)
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  return members().length === 0
+}
+check('no member process is left', await haveMembersExited())
+
+// With pipefail, the status is the demo's. The members share its standard error, so a leaked one runs into the timeout.
+const piped = spawnSync('bash', ['-o', 'pipefail', '-c', 'npm run -s demo | head -n 1'], {
+  cwd: root,
+  encoding: 'utf8',
+  timeout: PATIENCE_MS,
+})
+drawn = `\x1b[H${piped.stdout}${piped.stderr}`
+check('piped into head, it exits with status 0 and prints no error', piped.status === 0 && piped.stderr === '')
+check('piped into head, it leaves no member process', !piped.error && (await haveMembersExited()))
 
 function runTour(...flags) {
   const result = spawnSync('npm', ['run', '-s', 'demo', '--', '--once', ...flags], { cwd: root, encoding: 'utf8' })
