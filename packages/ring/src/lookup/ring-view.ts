@@ -37,12 +37,12 @@ export interface GetOptions {
 }
 
 /** Options for reading a shuffle shard. */
-export interface ShardOptions {
+export interface ShardOptions<Time extends number = UnixMs> {
   /**
    * Also include instances that have been in the shard since this time, in order to read data written to them. Default:
    * only current instances.
    */
-  readonly since?: UnixMs | undefined
+  readonly since?: Time | undefined
 }
 
 /**
@@ -68,17 +68,18 @@ export class RingView {
   #hash: string | undefined
 
   /**
-   * Pass an earlier view of the same ring with the same options as `previous` to reuse its indexes. After heartbeats
-   * alone, the cost then depends on their number, not on the size of the ring.
+   * `wallNow` is in Unix milliseconds, as `Date.now()` returns it. Pass an earlier view of the same ring with the same
+   * options as `previous` to reuse its indexes. After heartbeats alone, the cost then depends on their number, not on
+   * the size of the ring.
    */
-  constructor(ring: RingDesc | Roster, wallNow: UnixMs, options: ViewOptions = {}, previous?: RingView) {
-    this.wallNow = wallNow
+  constructor(ring: RingDesc | Roster, wallNow: number, options: ViewOptions = {}, previous?: RingView) {
+    this.wallNow = wallNow as UnixMs
     this.#rules = viewRules(options)
     const isDesc = ring instanceof RingDesc
     if (!isDesc) assertCompatible(ring, RingDesc.empty)
     // A view from another copy of this package has inaccessible private fields, so it cannot be reused.
     const earlier = previous !== undefined && #whole in previous ? previous : undefined
-    this.#whole = isDesc ? Roster.of(ring, wallNow, this.#rules, earlier ? earlier.#whole : undefined) : ring
+    this.#whole = isDesc ? Roster.of(ring, this.wallNow, this.#rules, earlier ? earlier.#whole : undefined) : ring
     this.#roster = isDesc && this.#rules.excludedZones.length > 0 ? this.#withoutExcluded(earlier) : this.#whole
     this.#topology = this.#roster.topology
     this.#lookup = new ReplicaLookup(this.#roster, this.#rules)
@@ -184,7 +185,7 @@ export class RingView {
    * ring is zone-aware, and the shard changes little when an instance joins or leaves. A size of 0 selects all writable
    * instances. Recently used shards are cached until instances or tokens change.
    */
-  shard(identifier: string, size: number, { since }: ShardOptions = {}): RingView {
+  shard(identifier: string, size: number, { since }: ShardOptions<number> = {}): RingView {
     const sinceS = since === undefined ? undefined : Math.floor(since / 1000)
     const window = sinceS === undefined ? -1 : this.#topology.changesSince(sinceS)
     return this.#shards.get(identifier, size, window, () => {

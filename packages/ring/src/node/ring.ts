@@ -1,6 +1,5 @@
 /** The application-facing hash ring: joining, leaving, key lookups and change notifications. */
 
-import type { UnixMs } from '@hearsay/kv/contract'
 import { type ProblemLogger, shown, whenAborted } from '@hearsay/runtime'
 import {
   cancellable,
@@ -509,7 +508,7 @@ export class Ring {
     if (typeof tenant !== 'string') throw new RingError('OPTION_INVALID', `tenant: must be a string, not ${tenant}`)
     if (!Number.isInteger(size) || size < 0)
       throw new RingError('OPTION_INVALID', `size: must be a non-negative integer, not ${size}`)
-    const view = this.view().shard(tenant, size, { since: options.since as UnixMs | undefined })
+    const view = this.view().shard(tenant, size, { since: options.since })
     return new TenantShard({ view, alive: this.#deadInShards.leftOut(view) }, this.instance.id)
   }
 

@@ -1,5 +1,4 @@
 import { ByteWriter, compressSnappy, DecodeError, FieldReader, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
-import type { UnixMs } from '@hearsay/kv/contract'
 import { shown } from '@hearsay/runtime'
 import { brandValue } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
@@ -172,7 +171,7 @@ const allowedChanges: { readonly [from: number]: readonly number[] } = {
 }
 
 /** Adds a Pending partition with the tokens derived from its id. An existing partition is left unchanged. */
-export function addPartition(ring: PartitionRingDesc, id: number, wallNow: UnixMs): PartitionRingDesc {
+export function addPartition(ring: PartitionRingDesc, id: number, wallNow: number): PartitionRingDesc {
   const former = ring.partitions.get(id)
   if (former !== undefined && !isDeletedPartition(former)) return ring
   const stateTimestamp = nextSecond(former?.stateTimestamp ?? 0, wallNow)
@@ -187,7 +186,7 @@ export function changePartitionState(
   ring: PartitionRingDesc,
   id: number,
   state: number,
-  wallNow: UnixMs,
+  wallNow: number,
 ): PartitionRingDesc {
   const before = existing(ring, id)
   const from = partitionStateName(before.state)
@@ -207,7 +206,7 @@ export function lockPartition(
   ring: PartitionRingDesc,
   id: number,
   stateChangeLocked: boolean,
-  wallNow: UnixMs,
+  wallNow: number,
 ): PartitionRingDesc {
   const before = existing(ring, id)
   if (before.stateChangeLocked === stateChangeLocked) return ring
@@ -226,7 +225,7 @@ export function addOwner(
   ring: PartitionRingDesc,
   name: string,
   ownedPartition: number,
-  wallNow: UnixMs,
+  wallNow: number,
 ): PartitionRingDesc {
   const before = ring.owners.get(name)
   if (before?.state === OwnerState.Active && before.ownedPartition === ownedPartition) return ring
@@ -238,7 +237,7 @@ export function addOwner(
  * Removes an owner. A tombstone is written even if the owner is unknown, because its entry may still be in flight, and
  * owners have no heartbeat that could time out.
  */
-export function removeOwner(ring: PartitionRingDesc, name: string, wallNow: UnixMs): PartitionRingDesc {
+export function removeOwner(ring: PartitionRingDesc, name: string, wallNow: number): PartitionRingDesc {
   const before = ring.owners.get(name)
   if (before !== undefined && isDeletedOwner(before)) return ring
   const updatedTimestamp = nextSecond(before?.updatedTimestamp ?? 0, wallNow)

@@ -33,12 +33,12 @@ export interface PartitionKeys {
 }
 
 /** Options for reading a shuffle shard of partitions. */
-export interface PartitionShardOptions {
+export interface PartitionShardOptions<Time extends number = UnixMs> {
   /**
    * Also include partitions that have been in the shard since this time, in order to read data written to them. Some
    * may now be Inactive. Default: only current partitions.
    */
-  readonly since?: UnixMs | undefined
+  readonly since?: Time | undefined
 }
 
 /**
@@ -136,7 +136,7 @@ export class PartitionRingView {
    * when a partition is added or removed. A size of 0, or one that covers the ring, selects all Active partitions.
    * Shards are cached in this view.
    */
-  shard(identifier: string, size: number, { since }: PartitionShardOptions = {}): PartitionRingView {
+  shard(identifier: string, size: number, { since }: PartitionShardOptions<number> = {}): PartitionRingView {
     const wanted = size <= 0 ? this.partitions.length : Math.min(size, this.partitions.length)
     const changedSinceMs = since === undefined ? Number.POSITIVE_INFINITY : Math.floor(since / 1000) * 1000
     // The cache key uses the number of partitions changed since then, because the shard does not depend on the exact
