@@ -28,7 +28,7 @@ const mainCalls = {
   messaging: 'new Messaging',
   node: 'createNode',
   persistence: 'new DataDir',
-  ring: 'new Ring',
+  ring: 'ringDesc.decode',
   'ring-stores': 'etcdRingStore',
   runtime: 'new EventStream',
   serf: 'new Serf',

@@ -22,6 +22,7 @@ import { RELEASES, requireHistory } from '../../scripts/releases.mjs'
 import { check, finish } from '../kit/reports/check.mjs'
 import { checkAlone } from './alone.mjs'
 import { checkComposing } from './composing.mjs'
+import { checkCorePages } from './core-pages.mjs'
 import { checkFirstPrograms } from './first-programs.mjs'
 import { followGettingStarted } from './getting-started.mjs'
 import { assertPinned } from './pins.mjs'
@@ -79,6 +80,7 @@ try {
   installInto(join(work, 'traced'), '@hearsay/node')
   await checkTracing(join(work, 'traced'), '@hearsay/node alone')
   await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
+  await checkCorePages(join(work, 'core'))
   await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
   await checkComposing(join(work, 'composing'), installInto)
   await checkRooms(join(work, 'rooms'), installInto)

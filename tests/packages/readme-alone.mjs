@@ -21,7 +21,11 @@ export async function checkReadmesAlone(folder, user, packages, programs, instal
     await check(`${name}: the README's examples run with what it says to install`, () => {
       const home = join(folder, shortName)
       installAsReadmeSays(home, join(source, 'README.md'), installInto)
-      for (const program of own) {
+      const sections = readFileSync(join(source, 'README.md'), 'utf8').split(/^```ts$/m)
+      for (const [index, program] of own.entries()) {
+        // A README can name further packages of ours before the example that needs them.
+        for (const [, names] of sections[index].matchAll(/^npm install ((?:@hearsay\/[\w.-]+ ?)+)$/gm))
+          for (const each of names.split(' ')) installInto(home, each)
         copyFileSync(join(user, `${program}.mjs`), join(home, `${program}.mjs`))
         run(process.execPath, [`${program}.mjs`], home)
       }

@@ -70,6 +70,7 @@ export const flags = lastWriterMap<boolean>()
 export const [beta, hits, desc] = [node.kv.get('f', flags), node.kv.get('h', counter), node.kv.get('r', ringDesc)]
 export const [entries, foreign] = [node.kv.entries(), node.kv.foreign()]
 export const proof = await node.kv.whenPropagated('regions')
+export const ringType = ringDesc
 export const ring = node.ring('workers')
 export const [view, instances, shard] = [ring.view(), ring.instances(), ring.shard('tenant', 3)]
 export const [owner, replicas, changes] = [ring.owner('job-42'), ring.replicas('job-42'), ring.changes()]

@@ -1,0 +1,68 @@
+// Follows the READMEs of the core packages, and docs/composing.md, as a user with a checkout does: in an empty folder,
+// with the page's own commands and the standalone tarballs that `npm run pack` writes. Each `ts` sample compiles under
+// the unchanged configuration of `tsc --init`, and prints what its comments say.
+
+import assert from 'node:assert/strict'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { root } from '../../scripts/lock.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { unpackedPackages, writeStandalone } from '../../scripts/packages/standalone.mjs'
+import { check } from '../kit/reports/check.mjs'
+
+const CORE = ['wire', 'transport', 'membership', 'kv', 'ring']
+const PAGES = [...CORE.map((name) => `packages/${name}/README.md`), 'docs/composing.md']
+const COMPILER = join(root, 'node_modules/typescript7/bin/tsc')
+
+/** The packages must have been built. */
+export async function checkCorePages(folder) {
+  await check('pack the core packages as standalone tarballs', () => packStandalone(folder))
+  for (const [index, page] of PAGES.entries())
+    await check(`${page}: the samples compile under tsc --init, and run from the tarballs`, () =>
+      follow(page, join(folder, `project-${index}`), folder),
+    )
+}
+
+function packStandalone(checkout) {
+  const [work, packed] = [join(checkout, 'work'), join(checkout, 'packed')]
+  for (const each of [work, packed]) mkdirSync(each, { recursive: true })
+  const names = [...CORE, 'messaging'].map((name) => `@hearsay/${name}`)
+  const packages = unpackedPackages(names, work)
+  const folderOf = (name) => join(work, 'standalone', basename(name))
+  for (const name of names) writeStandalone(packages, name, folderOf(name))
+  run('npm', ['pack', '--silent', '--pack-destination', packed, ...names.map(folderOf)], work)
+}
+
+/** Takes the blocks in order, so that a sample has only the packages that were installed above it. */
+function follow(page, home, checkout) {
+  mkdirSync(home)
+  run(process.execPath, [COMPILER, '--init'], home)
+  const blocks = readFileSync(join(root, page), 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)
+  let samples = 0
+  for (const [, language, code] of blocks) {
+    if (code.startsWith('npm install /path/to/hearsay/')) {
+      const [, ...words] = code.trim().split(' ')
+      const args = words.map((word) => word.replace('/path/to/hearsay', checkout))
+      run('npm', [...args, '--prefix', home, '--no-audit', '--no-fund', '--loglevel=error'], home)
+    } else if (language === 'ts') {
+      writeFileSync(join(home, 'main.mts'), code)
+      run(process.execPath, [COMPILER], home)
+      // The first sample is also offered as JavaScript, so it runs as printed.
+      if (samples++ === 0) writeFileSync(join(home, 'main.mjs'), code)
+      assertPrinted(code, run(process.execPath, ['main.mjs'], home))
+      // The compiler would take the declarations of this sample for an input of the next.
+      rmSync(join(home, 'main.d.mts'))
+    }
+  }
+  assert(samples > 0, `${page} has no sample`)
+}
+
+/**
+ * Compares the output with the comments after the `console.log` calls. A comment separates several lines with
+ * ", and then ". It can explain `true` or `false` after a colon.
+ */
+function assertPrinted(code, output) {
+  const comments = Array.from(code.matchAll(/console\.log\(.*\/\/ (.*)$/gm), ([, comment]) => comment)
+  const expected = comments.flatMap((comment) => comment.replace(/^(true|false): .*/, '$1').split(', and then '))
+  assert.equal(output, expected.map((line) => `${line}\n`).join(''))
+}
