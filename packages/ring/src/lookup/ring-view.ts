@@ -37,12 +37,12 @@ export interface GetOptions {
 }
 
 /** Options for reading a shuffle shard. */
-export interface ShardOptions<Time extends number = UnixMs> {
+export interface ShardOptions<UnixMilliseconds extends number = UnixMs> {
   /**
    * Also include instances that have been in the shard since this time, in order to read data written to them. Default:
    * only current instances.
    */
-  readonly since?: Time | undefined
+  readonly since?: UnixMilliseconds | undefined
 }
 
 /**

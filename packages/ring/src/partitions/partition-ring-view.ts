@@ -33,12 +33,12 @@ export interface PartitionKeys {
 }
 
 /** Options for reading a shuffle shard of partitions. */
-export interface PartitionShardOptions<Time extends number = UnixMs> {
+export interface PartitionShardOptions<UnixMilliseconds extends number = UnixMs> {
   /**
    * Also include partitions that have been in the shard since this time, in order to read data written to them. Some
    * may now be Inactive. Default: only current partitions.
    */
-  readonly since?: Time | undefined
+  readonly since?: UnixMilliseconds | undefined
 }
 
 /**
