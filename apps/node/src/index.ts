@@ -132,6 +132,7 @@ export {
   spreadMinimizingTokens,
   TenantShard,
   type TokenGenerator,
+  type WithPlainTimes,
 } from '@hearsay/ring'
 export type { DelayMetrics, DelayTrackerOptions } from '@hearsay/ring/internal'
 export type { OptionProblem as ConfigProblem } from '@hearsay/runtime'

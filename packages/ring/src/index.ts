@@ -125,6 +125,7 @@ export {
   removePartition,
 } from './partitions/partition-ring-desc.ts'
 export * from './partitions/partition-ring-view.ts'
+export type { WithPlainTimes } from './plain-times.ts'
 /** Requests to replicas. */
 export * from './requests/batch.ts'
 export * from './requests/client-pool.ts'
