@@ -153,6 +153,7 @@ export class Ring {
   #last: Registration | undefined
   /** Number of calls to {@link leave}, used to cancel a join that is waiting. */
   #leaves = 0
+  #isShuttingDown = false
   #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
 
   /** Throws {@link RingError} OPTION_INVALID, listing every invalid option. */
@@ -232,16 +233,19 @@ export class Ring {
    */
   leave(options: LeaveOptions = {}): Promise<void> {
     warnOfLeaveOptions(this.#logger, options)
-    if (this.#registration === undefined) this.#otherHandles.leaving(this.#last !== undefined)
-    return this.leaveIfJoined(options)
-  }
-
-  /** @internal Like {@link leave}, without warnings, for a shutdown that leaves through all of a member's objects. */
-  leaveIfJoined(options: LeaveOptions): Promise<void> {
+    if (this.#registration === undefined && !this.#isShuttingDown) this.#otherHandles.leaving(this.#last !== undefined)
     return cancellable(options?.signal, async () => {
       this.#leaves++
       await this.#registration?.leave(options)
     })
+  }
+
+  /**
+   * @internal Calls {@link leave} without its warning, for a shutdown that leaves through all of a member's objects.
+   */
+  leaveIfJoined(options: LeaveOptions): Promise<void> {
+    this.#isShuttingDown = true
+    return this.leave(options)
   }
 
   /**
