@@ -31,6 +31,12 @@ it('once() from node:events works with a node, and an unknown event name is reje
   expect(() => a!.on('members' as 'member', () => {})).toThrow(expect.objectContaining({ code: 'EVENT_UNKNOWN' }))
 })
 
+it('once() from node:events rejects when its signal aborts', async () => {
+  const [a] = await cluster('a')
+  const waiting = once(a as unknown as EventEmitter, 'message', { signal: AbortSignal.timeout(1) })
+  await expect(waiting).rejects.toMatchObject({ name: 'AbortError' })
+})
+
 it('unknown events and non-function listeners are rejected', async () => {
   const [a] = await cluster('a')
   const agent = await start({ profile: 'serf', transport: memoryNetwork() })
