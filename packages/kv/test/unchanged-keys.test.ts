@@ -106,6 +106,14 @@ describe('key.update', () => {
     await expect(updating).rejects.toThrow('Return a changed copy')
   })
 
+  it.each([new TypeError('the account is read only'), new (class extends TypeError {})('not extensible')])(
+    "rejects with the application's own error: %s",
+    async (error) => {
+      const { store } = await setUp('permanent')
+      await expect(plain(store).update(() => Promise.reject(error))).rejects.toBe(error)
+    },
+  )
+
   it('passes the object that get() returns, so that its parts can be compared by identity', async () => {
     const key = (await setUp('absent')).store.key(defineKey<{ id: number }[]>('list'))
     await key.set([{ id: 1 }, { id: 2 }])

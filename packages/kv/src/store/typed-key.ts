@@ -219,13 +219,18 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
   return key
 }
 
+/** How V8 and JavaScriptCore report a change to a frozen object. */
+const FROZEN_MESSAGE = /read ?only property|not extensible|delete property/
+
 /**
  * Throws the error of an update function, with a remedy if it comes from changing a frozen object. The function does
  * not get a mutable copy, because programs compare its argument, and the parts of it, with those from `get()`.
  */
 function rethrow(error: unknown, name: string, argument: unknown): never {
   const isFrozen = Object(argument) === argument && Object.isFrozen(argument)
-  if (!(isFrozen && error instanceof TypeError && /read ?only|not extensible|delete property/.test(error.message)))
+  if (
+    !(isFrozen && error instanceof TypeError && error.constructor === TypeError && FROZEN_MESSAGE.test(error.message))
+  )
     throw error
   const remedy = 'Return a changed copy, such as { ...value, count } or [...list, item].'
   throw new TypeError(`${error.message}. The value of ${shown(name)} is frozen. ${remedy}`, { cause: error })
