@@ -111,8 +111,6 @@ describe('hearsay kv put', () => {
 
   it.each([
     ['{"deleted":true}', 0, undefined, 'removal of the value'],
-    ['{"value":21}', 0, 21, 'only its "value"'],
-    ['{"value":21,"ttlMs":60000}', 0, 21, 'only its "value"'],
     ['{"value":21,"timestampMs":1700000000000}', 0, 'old', 'only its "value"'],
     ['{"ttlMs":5000}', 1, 'old', 'has no "value"'],
     ['{"deleted":false}', 1, 'old', 'has no "value"'],
@@ -122,6 +120,16 @@ describe('hearsay kv put', () => {
     expect([status, read(`a${text}`), err]).toEqual([expectedStatus, value, expect.stringContaining(note)])
     expect(await runSuggested(err)).toMatchObject({ status: 0, err: '' })
     expect(read(`a${text}`)).toEqual(JSON.parse(text))
+  })
+
+  it.each([
+    ['{"value":21}', [], 21],
+    ['{"value":21,"ttlMs":60000}', [], 21],
+    ['{"deleted":true}', ['--codec=hearsay.register'], undefined],
+  ])('writes %s %j to an existing register without a warning', async (text, flags, value) => {
+    await hearsay('kv', 'put', `b${text}`, '"old"')
+    expect(await hearsay('kv', 'put', `b${text}`, text, ...flags)).toMatchObject({ status: 0, err: '' })
+    expect(read(`b${text}`)).toBe(value)
   })
 
   it('says that it stores only the "value" in a new key', async () => {

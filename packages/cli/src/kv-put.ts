@@ -42,15 +42,15 @@ export async function kvPut(client: Client, put: Put, view: View): Promise<strin
   if (!isUsableKey(put.key))
     throw new CommandError(`the key "${put.key}" cannot be used in a URL; choose another name`, exitCodes.usage)
   const json = parse(put)
-  const { answer, etag, text } = await send(client, put).catch(async (error: unknown) => {
+  const { answer, etag, sent } = await send(client, put).catch(async (error: unknown) => {
     if (!(error instanceof RefusedError && error.status === 400)) throw error
     return send(client, await asRegister(client, put, json, error))
   })
   const isEmpty = typeof json === 'object' && json !== null && Object.keys(json).length === 0
-  if (isEmpty && text === put.text && answer.codec === register.codecId)
+  if (isEmpty && sent.text === put.text && answer.codec === register.codecId)
     view.warn(`${put.text.trim()} is read as a key without a value; to store it, run: ${plainCommand(put)}`)
   else {
-    const reading = answer.codec === register.codecId ? readingOf(put, Object(json), text !== put.text) : undefined
+    const reading = answer.codec === register.codecId ? readingOf(put, sent, Object(json)) : undefined
     for (const warning of [...(answer.warnings ?? []), ...(reading ? [printable(reading)] : [])]) view.warn(warning)
   }
   if (view.json) return jsonLine(answer)
@@ -61,14 +61,17 @@ export async function kvPut(client: Client, put: Put, view: View): Promise<strin
 }
 
 /** Says how the JSON for a register was read, if it could be both a plain value and the register's JSON form. */
-function readingOf(put: Put, object: Readonly<Record<string, unknown>>, isPlain: boolean): string | undefined {
+function readingOf(put: Put, sent: Put, object: Readonly<Record<string, unknown>>): string | undefined {
+  const isPlain = sent.text !== put.text
+  if (!isPlain && put.codec !== undefined) return undefined
   if (object.deleted === true)
     return isPlain
       ? `the whole object is stored, with its "deleted" field; to remove the value, run: ${commandFor(put, '{"deleted":true}')}`
       : `the object is read as the removal of the value${orPlain(put)}`
   const isPrintedByGet = 'timestampMs' in object && 'writer' in object
-  const isExplicit = put.codec !== undefined && Object.keys(object).length === 1
-  if (isPlain || isPrintedByGet || isExplicit) return undefined
+  // Scripts write to an existing register in this way.
+  const isUsual = sent === put && Object.keys(object).every((name) => name === 'value' || name === 'ttlMs')
+  if (isPlain || isPrintedByGet || isUsual) return undefined
   return `the object is read in the format of hearsay kv get, so only its "value" is the value${orPlain(put)}`
 }
 
@@ -86,7 +89,8 @@ function parse(put: Put): unknown {
   }
 }
 
-async function send(client: Client, { key, text, codec, ifMatch }: Put) {
+async function send(client: Client, put: Put) {
+  const { key, text, codec, ifMatch } = put
   const response = await client.request(
     keyPath(key) + (codec === undefined ? '' : `?codec=${encodeURIComponent(codec)}`),
     {
@@ -98,7 +102,7 @@ async function send(client: Client, { key, text, codec, ifMatch }: Put) {
       },
     },
   )
-  return { answer: await client.body<WriteJson>(response), etag: response.headers.get('etag'), text }
+  return { answer: await client.body<WriteJson>(response), etag: response.headers.get('etag'), sent: put }
 }
 
 const quoted = (tag: string) => (tag === '*' || /^(W\/)?".*"$/.test(tag) ? tag : `"${tag}"`)
