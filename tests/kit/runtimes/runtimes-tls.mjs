@@ -17,7 +17,7 @@ export async function createCertificates(folder) {
   const source = join(root, 'packages/transport/test/certificates.ts')
   buildSync({ entryPoints: [source], outfile, bundle: true, platform: 'node', logLevel: 'error' })
   const { authority } = (await import(pathToFileURL(outfile))).default
-  const [ca, foreign, namesake] = await Promise.all(['Ours', 'Foreign', 'Ours'].map(authority))
+  const [ca, foreign, namesake] = await Promise.all(['Ours', 'Foreign', 'Ours'].map((name) => authority(name)))
   const past = { notBefore: new Date(Date.now() - 2 * DAY_MS), notAfter: new Date(Date.now() - DAY_MS) }
   return {
     ca: ca.cert,
