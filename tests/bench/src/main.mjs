@@ -6,6 +6,7 @@
 //   npm run bench -- --failover [--quick] [--json] [--write]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
+//   npm run bench -- --release
 //   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --ring-stores [--json]
@@ -34,6 +35,7 @@ import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
 import { gossipSettings } from './propagation/gossip-settings.mjs'
 import { propagation } from './propagation/main.mjs'
+import { sinceRelease } from './release/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
 import { scaling } from './scaling/main.mjs'
 import { sharding } from './sharding/main.mjs'
@@ -105,6 +107,7 @@ async function runSuite(options) {
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
+  if (options.release) return sinceRelease()
   if (options['change-path']) return changePath(options)
   if (options.scaling) return scaling(options)
   if (options.messaging) return messaging(options)
@@ -167,6 +170,7 @@ function optionsOf(args) {
       'ring-stores': { type: 'boolean', default: false },
       'deletion-log': { type: 'boolean', default: false },
       'change-path': { type: 'boolean', default: false },
+      release: { type: 'boolean', default: false },
       checkout: { type: 'string' },
       scaling: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },

@@ -22,8 +22,11 @@ const entryPoints = {
 export const bundlePath = (name) => join(outdir, `${name}.mjs`)
 
 /** Bundles the Node programs, with the packages of `commit` if it is given, else with those of the working tree. */
-export async function buildBundles(commit) {
-  if (commit === undefined) return bundle({ entryPoints, outdir, splitting: true })
+export const buildBundles = (commit) => bundleAt(commit, { entryPoints, outdir, splitting: true })
+
+/** Bundles with the packages of `commit`, or of the working tree if that is `undefined`. */
+export async function bundleAt(commit, options) {
+  if (commit === undefined) return bundle(options)
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
   try {
     const packages = join(scratch, 'node_modules', '@hearsay')
@@ -31,9 +34,7 @@ export async function buildBundles(commit) {
     for (const tree of [['--prefix=node/', `${commit}:apps/node`], [`${commit}:packages`]])
       execFileSync('tar', ['-x', '-C', packages], { input: git('archive', ...tree) })
     await bundle({
-      entryPoints,
-      outdir,
-      splitting: true,
+      ...options,
       // An alias is resolved from the working directory, even one that maps a name to itself.
       absWorkingDir: scratch,
       alias: { '@hearsay/node': '@hearsay/node' },
