@@ -408,7 +408,7 @@ describe('a CLI error', () => {
   })
 
   it('says that a write may have been made if the connection closes after the request', async () => {
-    server.once('request', ({ socket }) => socket.destroy())
+    server.once('request', (request) => request.once('end', () => request.socket.destroy()))
     expect(await run(['kv', 'delete', 'k', '--http', url])).toMatchObject({
       status: 1,
       err: expect.stringContaining('the change may have been made'),
