@@ -175,10 +175,16 @@ describe('the live page of a real cluster', () => {
     // The page now shows every kind of content: all states, changes with differences, and a timeline.
     expect(await accessibilityProblems(page)).toEqual([])
     all.network.heal()
+    for (const number of [3, 4, 5])
+      await page
+        .locator('#members')
+        .getByRole('row', { name: `api-${number} alive` })
+        .waitFor()
+    // Four refutations in a row are shown as one entry, which says that the members are alive.
     await page
       .locator('#timeline')
       .getByRole('listitem')
-      .filter({ hasText: /api-[345].*refuted the suspicion|api-[345].*joined/ })
+      .filter({ hasText: /api-[345].*(refuted the suspicion|joined|are alive)|are alive.*api-[345]/ })
       .first()
       .waitFor()
   })
