@@ -8,12 +8,10 @@ import { nativeSources, shared, usual } from './vitest.shared.ts'
 
 const withSuffix = (suffix: string): string => `**/test/**/*.${suffix}{,.nightly}.test.ts`
 
-/** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
-const programs = [withSuffix('program'), 'scripts/test/*.test.js']
-/** Long runs of clusters on virtual time. */
+/** Long computations without real timers, such as clusters on virtual time. */
 const simulations = [withSuffix('sim'), 'tests/experiments/test/**/*.test.ts']
-/** Floods, size limits, outages, restarts and other tests that take seconds of real time. */
-const load = [withSuffix('load')]
+/** Tests that wait for real timers or processes for seconds. Those of the scripts start Vitest. */
+const realtime = [withSuffix('realtime'), 'scripts/test/*.test.js']
 /**
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
  * timers, including those that other files start, or count steps.
@@ -85,11 +83,10 @@ export default defineConfig({
       project('unit', {
         execArgv: largeHeap,
         include: ['**/test/**/*.test.ts'],
-        exclude: [...otherSuites, ...programs, ...simulations, ...load, ...heap],
+        exclude: [...otherSuites, ...simulations, ...realtime, ...heap],
         testTimeout,
       }),
       project('heap', { include: heap, isolate: true, testTimeout }),
-      project('programs', { include: programs }),
       project('simulations', {
         include: simulations,
         execArgv: largeHeap,
@@ -97,7 +94,7 @@ export default defineConfig({
         isolate: isFull,
         testTimeout,
       }),
-      project('load', { include: load }),
+      project('realtime', { include: realtime }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],

@@ -34,9 +34,8 @@ const suites = {
   test: vitest('.', 'unit', 'heap'),
   // Without the `heap` tests, whose measurements the profiler would disturb.
   coverage: vitest('.', 'unit'),
-  'test:programs': vitest('.', 'programs'),
   'test:simulations': vitest('.', 'simulations'),
-  'test:load': vitest('.', 'load'),
+  'test:realtime': vitest('.', 'realtime'),
   'test:manual': vitest('.', 'docs', ...readdirSync(join(root, 'examples'))),
   'test:released': vitest('tests/released'),
   interop: { ...vitest('tests/interop'), needs: 'go', app: 'daemon' },

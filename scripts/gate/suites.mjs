@@ -38,8 +38,7 @@ const check = [
   ]),
   ...inLane('waiting', [
     { name: 'the manual and the examples', run: 'npm run test:manual' },
-    { name: 'bundled programs', run: 'npm run test:programs', hasFullRun: true },
-    { name: 'load tests', run: 'npm run test:load', hasFullRun: true },
+    { name: 'real-time tests', run: 'npm run test:realtime', hasFullRun: true },
   ]),
   ...inLane('computing', [
     { name: 'generated files', run: 'npm run -s generate -- --check' },
@@ -58,7 +57,7 @@ const interop = [
   ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'setup' },
   ...inLane('waiting', [
-    { name: 'interop', run: `npm run interop -- --exclude '**/*.etcd.*'`, shown: 40, hasFullRun: true },
+    { name: 'interop', run: 'npm run interop', shown: 40, hasFullRun: true },
     { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 },
     { name: 'real processes', run: 'npx vitest run --root tests/deployment', hasFullRun: true },
     { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
@@ -76,10 +75,7 @@ const interop = [
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
     { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs', shown: 25 },
   ]),
-  ...inLane('etcd', [
-    { name: 'leases on real servers', run: 'npm run leases', shown: 40, hasFullRun: true },
-    { name: 'interop with etcd', run: 'npm run interop -- .etcd.', hasFullRun: true },
-  ]),
+  ...inLane('etcd', [{ name: 'leases on real servers', run: 'npm run leases', shown: 40, hasFullRun: true }]),
 ]
 
 const inFull = (suite) => ({
@@ -118,7 +114,7 @@ const nightly = [
     inFull({ name: 'programs of released commits', run: 'npm run test:released -- --exclude callbacks.test.ts' }),
     ...otherNodes.map((node) => ({
       name: `servers under load on Node.js ${node}`,
-      run: 'npm run test:load -- .server.',
+      run: 'npm run test:realtime -- daemon.realtime mounting accept-backlog',
       node,
     })),
     {

@@ -10,7 +10,7 @@ export default defineConfig({
   test: {
     ...nativeSources,
     name: 'interop',
-    include: ['test/**/*.interop{,.nightly}.test.ts'],
+    include: ['test/**/*.test.ts'],
     exclude: usual.exclude,
     maxWorkers: 3,
     isolate: usual.isolate,

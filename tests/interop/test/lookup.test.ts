@@ -93,7 +93,7 @@ it("has Go's table of unprintable characters", async () => {
     const items = list.map((range) => [...new Set(range)].map(escaped).join('-'))
     return `export const ${name}: RegExp = /[${items.join('')}]/u\n`
   })
-  const header = "// Generated from Go's strconv.IsPrint by tests/interop/test/lookup.interop.test.ts. Do not edit.\n"
+  const header = "// Generated from Go's strconv.IsPrint by tests/interop/test/lookup.test.ts. Do not edit.\n"
   await expect(`${header}export const unicodeVersion: string = '${version}'\n${classes.join('')}`).toMatchFileSnapshot(
     '../../../packages/admin/src/api/generated/go-unicode.ts',
   )
