@@ -22,10 +22,11 @@ export interface CaseId {
   readonly scenario?: string | undefined
 }
 
+/** An injected bug. Its `seed` is the first one to try, and the following ones are tried if it misses the bug. */
 export interface Mutant<Invariant extends string = string> extends Switch, CaseId {
   /** A human-readable description of the injected bug. */
   readonly wrong: string
-  /** The invariants that the bug must violate in its case. No other mutant of the simulation names them. */
+  /** The invariants that the bug must violate, each with some seed. No other mutant of the simulation names them. */
   readonly invariants: readonly [Invariant, ...Invariant[]]
 }
 
