@@ -171,6 +171,8 @@ describe('a resumed swarm', () => {
     expect(status).toBe(1)
     expect(text).toContain('seed 7 broke accuracy at 5.000 ms, node-00001: dead, they said')
     expect(text).toContain('npm run simulate -- replay --seed 7 --profile improved --nodes 20')
+    expect(text).toContain('\nFAIL npm run simulate -- swarm --from 7 --seeds 1 --profile improved --nodes 20\n')
+    expect(text).toMatch(/\n49 passed, 1 failed$/)
   })
 
   it('does not report a case as shrunk when no smaller case fails', async () => {

@@ -9,6 +9,7 @@ import { readCaseText } from '../command-line/case-text.ts'
 import { withFewerSteps } from '../command-line/fewer-steps.ts'
 import { SeedBudget, seedOptions, seedUsage } from '../command-line/seed-budget.ts'
 import { wholeNumber } from '../command-line/values.ts'
+import { describeBreak } from '../swarm/failing.ts'
 import { isWorker, runPool, type SeedRequest, serve } from '../swarm/pool.ts'
 import { grouped } from '../swarm/report.ts'
 import { drawLeaseCase, type LeaseCase, leaseCaseForm } from './case.ts'
@@ -29,7 +30,7 @@ and one of them again, as small as it can be made:
 const BLOCK = 1000
 /** Number of seeds from which every invariant must have been evaluated. */
 const ENOUGH_SEEDS = 100
-/** Maximum number of violations to print. */
+/** Maximum number of failing seeds to print. */
 const MAX_PRINTED = 10
 
 interface Block {
@@ -38,6 +39,7 @@ interface Block {
 }
 
 interface BlockResult extends LeaseCounts {
+  /** The first violation of each seed that has failed. */
   readonly breaks: readonly { readonly seed: number; readonly violation: Violation }[]
 }
 
@@ -68,8 +70,10 @@ export async function run(args: readonly string[]): Promise<number> {
 function runBlock({ seed: from, options: { count, maxMembers } }: SeedRequest<Block>): BlockResult {
   const counts = noCounts()
   const breaks: { seed: number; violation: Violation }[] = []
-  for (let seed = from; seed < from + count; seed++)
-    for (const violation of leaseTrial(drawLeaseCase(seed, maxMembers), counts)) breaks.push({ seed, violation })
+  for (let seed = from; seed < from + count; seed++) {
+    const [violation] = leaseTrial(drawLeaseCase(seed, maxMembers), counts)
+    if (violation) breaks.push({ seed, violation })
+  }
   return { ...counts, breaks }
 }
 
@@ -85,8 +89,8 @@ async function many(seeds: SeedBudget, workers: number, maxMembers: number): Pro
       for (const [what, count] of Object.entries(result[name])) sums[name][what] = (sums[name][what] ?? 0) + count
     for (const { seed, violation } of result.breaks) {
       if (++breaks > MAX_PRINTED) continue
-      console.error(`seed ${seed} broke ${violation.checker} at ${violation.atMs.toFixed(3)} ms: ${violation.what}`)
-      console.error(`  again: npm run simulate -- leases --seed ${seed} --members ${maxMembers}`)
+      console.log(`FAIL npm run simulate -- leases --seed ${seed} --members ${maxMembers}`)
+      console.log(`  ${describeBreak(seed, violation)}`)
     }
   })
   for (const [title, counts] of [
@@ -97,9 +101,12 @@ async function many(seeds: SeedBudget, workers: number, maxMembers: number): Pro
     for (const [name, count] of Object.entries(counts).sort(([a], [b]) => a.localeCompare(b)))
       console.log(`  ${name.padEnd(34)} ${grouped(count).padStart(15)}`)
   }
-  console.log(`\n${grouped(seeds.usedCount)} histories, ${grouped(breaks)} broke a law`)
-  const isIdle = Object.values(sums.evaluations).includes(0)
-  return breaks > 0 || (!seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS && isIdle) ? 1 : 0
+  const isLong = !seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS
+  const unchecked = Object.entries(sums.evaluations).filter(([, count]) => isLong && count === 0)
+  for (const [name] of unchecked) console.log(`FAIL invariant "${name}" was never evaluated`)
+  const failedCount = breaks + unchecked.length
+  console.log(`\n${seeds.usedCount - breaks} passed, ${failedCount} failed`)
+  return failedCount > 0 ? 1 : 0
 }
 
 /** Replays one history, and prints its violation. */

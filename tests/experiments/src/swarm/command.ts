@@ -42,11 +42,14 @@ export async function run(args: readonly string[]): Promise<number> {
   const entries = before.concat(await runLines(lines, options, key))
   const all = total(entries, key)
   console.log(report(all, spansText(entries)))
-  tellBreaks(all.breaks, options)
+  printBreaks(all.breaks, options)
   const missing = vacant(all)
-  for (const each of missing) console.log(each)
   const isLong = !seeds.isTimed && all.nodeHours >= ENOUGH_HOURS && profile === 'improved'
-  return all.breaks.length > 0 || (isLong && missing.length > 0) ? 1 : 0
+  for (const each of missing) console.log(isLong ? `FAIL ${each}` : each)
+  const seedCount = entries.reduce((sum, { seeds: [first, last] }) => sum + last - first + 1, 0)
+  const failedCount = all.breaks.length + (isLong ? missing.length : 0)
+  console.log(`\n${seedCount - all.breaks.length} passed, ${failedCount} failed`)
+  return failedCount > 0 ? 1 : 0
 }
 
 /** Runs all seeds in the given ranges, and writes each line of results as soon as it is complete. */
@@ -76,8 +79,7 @@ async function runLines(lines: Iterable<Span>, options: SwarmOptions, key: Swarm
     const line = open.get(span)!
     line.entry = withTrial(line.entry, seed, result)
     hours += result.nodeHours
-    if (result.violations[0])
-      console.error(describeBreak(drawCase(seed, caseOptions), result.violations[0], options.maxNodes))
+    if (result.violations[0]) console.error(describeBreak(seed, result.violations[0]))
     if (--line.left > 0) return
     open.delete(span)
     close(line.entry)
@@ -89,10 +91,13 @@ async function runLines(lines: Iterable<Span>, options: SwarmOptions, key: Swarm
 }
 
 /** Prints all known violations, including those from earlier invocations. */
-function tellBreaks(breaks: readonly Break[], { profile, maxNodes, shrink }: SwarmOptions): void {
+function printBreaks(breaks: readonly Break[], { profile, maxNodes, shrink }: SwarmOptions): void {
   for (const [index, { seed, violation }] of breaks.entries()) {
     const each = drawCase(seed, { profile, maxNodes })
-    console.log(`\n${describeBreak(each, violation, maxNodes)}`)
+    const caseArguments = `--profile ${profile} --nodes ${maxNodes}`
+    console.log(`\nFAIL npm run simulate -- swarm --from ${seed} --seeds 1 ${caseArguments}`)
+    console.log(`  ${describeBreak(seed, violation)}`)
+    console.log(`  details: npm run simulate -- replay --seed ${seed} ${caseArguments}`)
     if (shrink === 0 || index >= SHRUNK) continue
     const smaller = shrinkCase(each, violation.checker, shrink)
     console.log(smaller ? '  shrunk, for --case:' : '  no smaller case did; for --case:')

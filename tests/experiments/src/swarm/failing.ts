@@ -1,4 +1,4 @@
-/** Shrinks a failing seed's fault plan, and describes how to reproduce the failure. */
+/** Shrinks a failing seed's fault plan, and describes the failure. */
 import { shrink, type Violation } from '@hearsay/simulator'
 import type { Case } from './case.ts'
 import { guarded, runCase } from './run.ts'
@@ -22,11 +22,5 @@ export function shrinkCase(each: Case, checker: string, trials: number): Case | 
 }
 
 /** Formats a violation for printing. */
-export function describeBreak(each: Case, violation: Violation, maxNodes: number): string {
-  const { checker, atMs, node, what } = violation
-  const { seed, profile } = each
-  return [
-    `seed ${seed} broke ${checker} at ${atMs.toFixed(3)} ms${node ? `, ${node}` : ''}: ${what}`,
-    `  again: npm run simulate -- replay --seed ${seed} --profile ${profile} --nodes ${maxNodes}`,
-  ].join('\n')
-}
+export const describeBreak = (seed: number, { checker, atMs, node, what }: Violation): string =>
+  `seed ${seed} broke ${checker} at ${atMs.toFixed(3)} ms${node ? `, ${node}` : ''}: ${what}`

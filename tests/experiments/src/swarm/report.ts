@@ -27,9 +27,6 @@ export function report(entry: SwarmResults, seeds: string): string {
   lines.push(
     '',
     `${grouped(nodeHours, 1)} node-hours, ${grouped(events)} events, seeds ${seeds}, profile ${profile}, sources ${sources}`,
-    breaks.length === 0
-      ? '0 breaks'
-      : `${breaks.length} seeds broke a law: ${breaks.map(({ seed }) => seed).join(', ')}`,
   )
   return lines.join('\n')
 }
