@@ -8,9 +8,10 @@ export class Tally {
     console.log(`ok   ${title}`)
   }
 
+  /** Indents every line of the details, so that they cannot be mistaken for results. */
   fail(title: string, ...details: readonly string[]): void {
     this.#failedCount++
-    console.log([`FAIL ${title}`, ...details].join('\n  '))
+    console.log([`FAIL ${title}`, ...details].join('\n').replaceAll('\n', '\n  '))
   }
 
   /** Prints the totals, and returns the exit status. */

@@ -116,5 +116,3 @@ export class History {
     this.trace(`${call.caller.label} ends ${record.text}: ${record.error ?? 'ok'}`, true)
   }
 }
-
-export const timeText = (ms: number): string => `${(ms / 1000).toFixed(3)} s`

@@ -1,30 +1,21 @@
-/**
- * `npm run simulate -- nodes`: whole nodes, as `createNode` makes them, under the operations of an ordinary deployment.
- */
-
+/** `npm run simulate -- nodes`: whole nodes under the operations of an ordinary deployment. */
 import { parseArgs } from 'node:util'
+import { commandOptions, type RunResult, runSeeds } from '../harness/run-seeds.ts'
 import { drawNodesCase } from './case.ts'
-import type { NodesViolation } from './laws.ts'
-import { commandOptions, runCommand } from './seeds.ts'
 import { nodesTrial } from './trial.ts'
 
-const replayUsage = `  --seed S      instead: one run, with its case and its violations`
+const usage = `  --seed S      instead: one run, with its case`
 
-/** Returns 0 if no invariant was violated. */
-export const run = (args: readonly string[]): Promise<number> =>
-  runCommand(
-    { command: 'nodes', replayUsage, trial: (seed) => nodesTrial(drawNodesCase(seed)), described, replay },
-    parseArgs({ args: [...args], options: commandOptions }).values,
+export async function run(args: readonly string[]): Promise<number> {
+  const { values } = parseArgs({ args: [...args], options: commandOptions })
+  return runSeeds(
+    { name: 'nodes', usage, values },
+    { command: 'nodes', trial, details: (_, seed) => [JSON.stringify(drawNodesCase(seed))] },
   )
+}
 
-const described = ({ checker, after, atMs, what }: NodesViolation): string =>
-  `${checker} after ${after}, at ${Math.round(atMs)} ms: ${what}`
-
-async function replay(seed: number): Promise<number> {
-  const each = drawNodesCase(seed)
-  const { violations, digest } = await nodesTrial(each)
-  console.log(`${JSON.stringify(each)}\ndigest ${digest}`)
-  for (const violation of violations) console.log(described(violation))
-  if (violations.length === 0) console.log('it keeps every law')
-  return violations.length > 0 ? 1 : 0
+async function trial(seed: number): Promise<RunResult> {
+  const result = await nodesTrial(drawNodesCase(seed))
+  const violations = result.violations.map((each) => ({ ...each, what: `after ${each.after}, ${each.what}` }))
+  return { ...result, violations }
 }
