@@ -5,6 +5,11 @@ import type { MemoryNetwork, MemoryNetworkOptions } from '@hearsay/transport'
 /** The address of the host with a number from 1 to 255. */
 export const hostAddress = (number: number): string => `10.0.0.${number}:7946`
 
+interface LinkFault {
+  readonly isRejected?: boolean | undefined
+  readonly isOneWay?: boolean | undefined
+}
+
 /**
  * A process's random numbers depend on its address, and on how many processes its host has run. A test that changes
  * either gets a different run from the same seed.
@@ -48,5 +53,12 @@ export class Hosts {
     const host = this.add()
     this.#byName.set(name, host)
     return host
+  }
+
+  /** Drops or rejects the traffic from one host to another and, unless `isOneWay`, in the other direction. */
+  breakLink(from: Host, to: Host, { isRejected, isOneWay }: LinkFault): void {
+    if (isRejected) from.reject(to.address)
+    else this.network.cut(from.address, to.address)
+    if (!isOneWay) this.breakLink(to, from, { isRejected, isOneWay: true })
   }
 }

@@ -27,6 +27,10 @@ export async function advance(world: World, durationMs: number): Promise<void> {
   await runUntil(world, () => false, durationMs)
 }
 
+/** Resolves after a virtual delay. The caller must advance time meanwhile. */
+export const sleep = (world: World, durationMs: number): Promise<void> =>
+  new Promise((resolve) => world.schedule(durationMs, resolve))
+
 /** Advances time until a promise settles. Rejects if that takes longer than `limitMs`. */
 export async function finish<T>(world: World, what: string, promise: Promise<T>, limitMs = 60_000): Promise<T> {
   let isSettled = false

@@ -2,8 +2,11 @@
  * The application that every process runs. It uses topics, broadcasts, requests, presence and the store, and records
  * its observations.
  */
+
 import { createNode, type HearsayNode, type PresenceHandle, register } from '@hearsay/node'
-import type { Host, HostProcess } from '@hearsay/simulator'
+import type { Host } from '@hearsay/simulator'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
+import { Workload } from '../harness/workload.ts'
 import { type Channel, type History, type Listener, type Member, topics } from './history.ts'
 
 export const REQUEST_TIMEOUT_MS = 8000
@@ -24,21 +27,19 @@ interface Role {
   readonly publishes: boolean
 }
 
-export class Application {
+export class Application extends Workload {
   readonly member: Member
-  readonly process: HostProcess
   readonly #history: History
   readonly #publishes: boolean
   #node: HearsayNode | undefined
   #subscriptions = new AbortController()
   #entry: PresenceHandle | undefined
-  #stopTicking: (() => void) | undefined
 
   constructor(history: History, host: Host, name: string, { isJob, publishes }: Role) {
+    super(host.spawn())
     const label = `${name}#${history.members.length}`
     const times = { readyMs: Infinity, stopMs: Infinity, versionsMs: [] }
     this.member = { label, name, address: host.address, isJob, hasCrashed: false, ...times }
-    this.process = host.spawn()
     this.#history = history
     this.#publishes = publishes
     history.members.push(this.member)
@@ -77,7 +78,7 @@ export class Application {
   async runJob(seeds: () => string[]): Promise<void> {
     await this.#create(seeds)
     await this.#joined()
-    if (this.#publishes) await Promise.all([this.#send('plain'), this.#random() < 0.5 && this.#send('broadcast')])
+    if (this.#publishes) await Promise.all([this.#send('plain'), this.random() < 0.5 && this.#send('broadcast')])
     else await this.#send('broadcast')
     await this.leave()
   }
@@ -97,18 +98,14 @@ export class Application {
     this.process.crash()
   }
 
-  /** Sends, writes and reads until {@link rest}. */
-  work(): void {
-    this.#stopTicking = this.process.options.system.arm(TICK_MS * (0.5 + this.#random()), () => {
-      this.work()
-      void this.#send(this.#publishes ? this.#oneOf(topics) : 'broadcast')
-      this.#oneOf([() => this.#send('broadcast'), () => this.#request(), () => this.#write()])()
-      this.#read()
-    })
+  protected nextTickMs(): number {
+    return TICK_MS * (0.5 + this.random())
   }
 
-  rest(): void {
-    this.#stopTicking?.()
+  protected tick(): void {
+    void this.#send(this.#publishes ? this.pick(topics) : 'broadcast')
+    this.pick([() => this.#send('broadcast'), () => this.#request(), () => this.#write()])()
+    this.#read()
   }
 
   /** Replaces all subscriptions. In between, a client subscribes without awaiting it and disconnects at once. */
@@ -120,7 +117,7 @@ export class Application {
     const client = new AbortController()
     void this.node.topic('client').subscribe(() => {}, { signal: client.signal })
     client.abort()
-    await this.sleep(this.#random() * 1000)
+    await this.sleep(this.random() * 1000)
     this.#subscriptions = new AbortController()
     await this.#subscribe()
   }
@@ -145,11 +142,9 @@ export class Application {
   }
 
   async #create(seeds: () => string[]): Promise<HearsayNode> {
-    const log = (message: string, fields?: object): void => {
-      const { code, member } = (fields ?? {}) as { readonly code?: string; readonly member?: string }
-      this.#trace(`logs ${code ?? message} ${member ?? ''}`, code === 'HEARSAY_LISTENER_FAILED')
-    }
-    const logger = { debug() {}, info() {}, warn: log, error: log }
+    const logger = warningLogger((message, { code, member } = {}) =>
+      this.#trace(`logs ${code ?? message} ${member ?? ''}`, code === 'HEARSAY_LISTENER_FAILED'),
+    )
     this.#trace(`starts at ${this.member.address}`)
     const node = await createNode({ ...this.process.options, name: this.member.name, join: [seeds], logger })
     node.on('member', ({ type, member }) => this.#trace(`sees ${type} of ${member.name}`))
@@ -165,7 +160,7 @@ export class Application {
   async #subscribe(): Promise<void> {
     const { signal } = this.#subscriptions
     // Some topics have no subscriber on some members.
-    const chosen = topics.filter((topic) => topic === 'plain' || this.#random() < 0.7)
+    const chosen = topics.filter((topic) => topic === 'plain' || this.random() < 0.7)
     const subscribing = chosen.map((topic) => {
       const listener = this.#listener(topic)
       return this.#history.call({ kind: 'subscribe', caller: this.member, text: `subscribe to ${topic}` }, async () => {
@@ -184,13 +179,13 @@ export class Application {
     const { channel } = listener
     this.#received(listener, body)
     if (channel === 'throwing') return this.#fail()
-    if (channel === 'slow') return this.sleep(this.#random() * MAX_LISTENER_MS)
+    if (channel === 'slow') return this.sleep(this.random() * MAX_LISTENER_MS)
     return channel === 're-entrant' && !body.isReply ? this.#send(channel, { isReply: true }) : undefined
   }
 
   #fail(): Promise<never> {
-    const thrown = this.#oneOf(THROWN)
-    if (this.#random() < 0.5) throw thrown
+    const thrown = this.pick(THROWN)
+    if (this.random() < 0.5) throw thrown
     return Promise.reject(thrown)
   }
 
@@ -207,7 +202,7 @@ export class Application {
 
   async #request(): Promise<void> {
     const { now, members } = this.#history
-    const target = this.#oneOf(members.filter(({ readyMs, stopMs }) => readyMs <= now && stopMs > now))
+    const target = this.pick(members.filter(({ readyMs, stopMs }) => readyMs <= now && stopMs > now))
     const text = `request to ${target.label}`
     await this.#history.call({ kind: 'request', caller: this.member, target, text }, async (call) => {
       const response = await this.node.request(target.name, 'echo', call, { timeoutMs: REQUEST_TIMEOUT_MS })
@@ -261,13 +256,5 @@ export class Application {
 
   #trace(text: string, isTraffic = false): void {
     this.#history.trace(`${this.member.label} ${text}`, isTraffic)
-  }
-
-  #random(): number {
-    return this.process.options.system.random()
-  }
-
-  #oneOf<Item>(items: readonly Item[]): Item {
-    return items[Math.floor(this.#random() * items.length)]!
   }
 }

@@ -2,7 +2,7 @@
  * The calls and observations of the applications in a run, recorded outside the nodes. The time of a pending event is
  * `Infinity`.
  */
-import type { World } from '@hearsay/simulator'
+import { Journal } from '../harness/journal.ts'
 import type { Episode } from './case.ts'
 
 /** Each topic is named for the behaviour of its listeners. */
@@ -77,7 +77,7 @@ export interface Period {
   endMs: number
 }
 
-export class History {
+export class History extends Journal {
   readonly members: Member[] = []
   readonly calls: Call[] = []
   readonly listeners: Listener[] = []
@@ -85,21 +85,6 @@ export class History {
   readonly periods: Period[] = []
   /** The index of a request's call, for each time that a handler ran. */
   readonly handled: number[] = []
-  readonly lines: { readonly atMs: number; readonly text: string; readonly isTraffic: boolean }[] = []
-  readonly #world: World
-
-  constructor(world: World) {
-    this.#world = world
-  }
-
-  get now(): number {
-    return this.#world.now
-  }
-
-  /** Adds a line to the trace. Traffic is printed only on request. */
-  trace(text: string, isTraffic = false): void {
-    this.lines.push({ atMs: this.now, text, isTraffic })
-  }
 
   /** Records a call and its outcome. `run` gets the call's index. The result never rejects. */
   async call(call: Omit<Call, 'startMs' | 'endMs'>, run: (index: number) => Promise<unknown>): Promise<void> {

@@ -3,10 +3,10 @@
  * internals.
  */
 import type { Violation } from '@hearsay/simulator'
+import { timeText } from '../harness/trace.ts'
 import { HANG_MS, REQUEST_TIMEOUT_MS } from './application.ts'
 import { episodeText } from './case.ts'
 import type { Call, History, Listener, Member, Period } from './history.ts'
-import { timeText } from '../harness/trace.ts'
 
 /** Time allowed for full recovery after membership has converged again. */
 export const SETTLE_MS = 12_000

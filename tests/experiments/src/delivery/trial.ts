@@ -1,12 +1,12 @@
 /** One run: whole nodes execute the episodes of a case, and the recorded history is checked against the invariants. */
-import { createHash } from 'node:crypto'
-import { inspect } from 'node:util'
+
 import { type Host, World } from '@hearsay/simulator'
 import { Hosts } from '../../../kit/simulation/hosts.ts'
+import type { JournalResult } from '../harness/journal.ts'
 import { Application } from './application.ts'
 import { type Change, type DeliveryCase, type Episode, episodeText, type Fault } from './case.ts'
 import { History, type Period } from './history.ts'
-import { type DeliveryViolation, judge, SETTLE_MS } from './invariants.ts'
+import { judge, SETTLE_MS } from './invariants.ts'
 
 /** Timeout for a change to finish, and for membership to converge. */
 const AGREEMENT_MS = 120_000
@@ -15,17 +15,8 @@ const SILENCE_MS = 120_000
 /** Duration of the traffic after a start, and at the end of an episode. */
 const CALM_MS = 3000
 
-export interface DeliveryResult {
-  /** The first violation of each invariant. */
-  readonly violations: readonly DeliveryViolation[]
-  readonly history: History
-  /** Digest of the whole trace, including times. */
-  readonly digest: string
-  readonly counts: Readonly<Record<string, number>>
-}
-
 /** Runs one case. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
-export const deliveryTrial = (each: DeliveryCase): Promise<DeliveryResult> => new Trial(each).run()
+export const deliveryTrial = (each: DeliveryCase): Promise<JournalResult> => new Trial(each).run()
 
 class Trial {
   readonly #case: DeliveryCase
@@ -49,31 +40,19 @@ class Trial {
     this.#history = new History(this.#world)
   }
 
-  async run(): Promise<DeliveryResult> {
+  run(): Promise<JournalResult> {
+    return this.#history.record(() => this.#perform().finally(() => this.#count()))
+  }
+
+  /** Each simulated event takes a turn of the real event loop, so even a rejection that is handled late is reported. */
+  async #perform(): Promise<void> {
     const world = this.#world
     const history = this.#history
-    const failures: DeliveryViolation[] = []
-    let found: DeliveryViolation[] = []
-    const fail = (error: unknown): void => {
-      failures.push({ checker: 'no-exception', atMs: world.now, node: undefined, what: inspect(error) })
-    }
-    // Each simulated event takes a turn of the real event loop, so a rejection that is handled only later is also
-    // reported.
-    process.on('unhandledRejection', fail)
-    try {
-      for (let replica = 0; replica < this.#case.size; replica++) void this.#start(replica)
-      await world.until(() => history.members.every(({ readyMs }) => readyMs <= world.now), AGREEMENT_MS)
-      await world.advance(CALM_MS)
-      for (const episode of this.#case.episodes) await this.#episode(episode)
-      found = judge(history)
-    } catch (error) {
-      fail(error)
-    } finally {
-      process.off('unhandledRejection', fail)
-    }
-    const violations = [...failures.slice(0, 1), ...found]
-    const digest = createHash('sha256').update(JSON.stringify(history.lines)).digest('hex').slice(0, 16)
-    return { violations, history, digest, counts: this.#counts() }
+    for (let replica = 0; replica < this.#case.size; replica++) void this.#start(replica)
+    await world.until(() => history.members.every(({ readyMs }) => readyMs <= world.now), AGREEMENT_MS)
+    await world.advance(CALM_MS)
+    for (const episode of this.#case.episodes) await this.#episode(episode)
+    for (const { checker, what, atMs } of judge(history)) history.violate(checker, what, atMs)
   }
 
   async #episode(episode: Episode): Promise<void> {
@@ -121,10 +100,7 @@ class Trial {
         return { hosts: [hostOf(fault.replica)], heal() {} }
       case 'link': {
         const [from, to] = [hostOf(fault.from), hostOf(fault.to)]
-        const block = (host: Host, { address }: Host): void =>
-          fault.isRejected ? host.reject(address) : this.#hosts.network.cut(host.address, address)
-        block(from, to)
-        if (!fault.isOneWay) block(to, from)
+        this.#hosts.breakLink(from, to, fault)
         const heal = (): void => {
           from.allow(to.address)
           to.allow(from.address)
@@ -222,21 +198,17 @@ class Trial {
     }
   }
 
-  #counts(): Record<string, number> {
-    const { calls, listeners } = this.#history
-    const counts: Record<string, number> = { events: this.#world.eventCount }
-    const add = (name: string, count = 1): void => {
-      counts[name] = (counts[name] ?? 0) + count
-    }
+  #count(): void {
+    const history = this.#history
+    history.count('events', this.#world.eventCount)
     for (const { fault, change } of this.#case.episodes) {
-      add(`fault: ${fault.kind}`)
-      add(`change: ${change.kind}`)
+      history.count(`fault: ${fault.kind}`)
+      history.count(`change: ${change.kind}`)
     }
-    for (const { kind } of calls) add(`call: ${kind}`)
-    for (const { messages, gaps } of listeners) {
-      add('messages received', messages.length)
-      add('gaps', gaps.length)
+    for (const { kind } of history.calls) history.count(`call: ${kind}`)
+    for (const { messages, gaps } of history.listeners) {
+      history.count('messages received', messages.length)
+      history.count('gaps', gaps.length)
     }
-    return counts
   }
 }

@@ -1,8 +1,11 @@
 /**
  * The application that every process runs: it takes part in a ring, publishes state, writes keys and sends messages.
  */
+
 import { createNode, type HearsayNode, type NodeOptions, type Ring, register } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
+import { Workload } from '../harness/workload.ts'
 import type { Ledger, Letter } from './ledger.ts'
 
 /**
@@ -17,19 +20,17 @@ const TICK_MS = 500
 const TICKS_PER_WRITE = 8
 const MESSAGES_PER_TICK = 2
 const text = register<string>()
-const silent = { debug() {}, info() {}, warn() {}, error() {} }
+const silent = warningLogger(() => {})
 
-export class Service {
+export class Service extends Workload {
   /** Process identifier, unique within a run. */
   readonly id: number
-  readonly process: HostProcess
   readonly node: HearsayNode
   readonly ring: Ring
   readonly publishedKeys: readonly string[]
   readonly #ledger: Ledger
   #ticks = 0
   #sentCount = 0
-  #stopTicking: (() => void) | undefined
 
   static async start(id: number, process: HostProcess, options: NodeOptions, ledger: Ledger): Promise<Service> {
     const node = await createNode({ ...options, ...process.options, logger: silent })
@@ -41,8 +42,8 @@ export class Service {
   }
 
   private constructor(id: number, process: HostProcess, node: HearsayNode, ledger: Ledger) {
+    super(process)
     this.id = id
-    this.process = process
     this.node = node
     this.ring = node.ring('workers')
     this.publishedKeys = PUBLISHED_KEYS.slice(0, 1 + (id % 2))
@@ -61,18 +62,13 @@ export class Service {
     await this.node.kv.update(`${EXPIRING_PREFIX}${key}`, text, (state) => state.set(key, { ttlMs }))
   }
 
-  /** Sends and writes until {@link rest}. */
-  work(): void {
-    this.rest()
-    this.#stopTicking = this.process.options.system.arm(TICK_MS, () => {
-      this.work()
-      for (let count = 0; count < MESSAGES_PER_TICK; count++) this.#send()
-      if (++this.#ticks % TICKS_PER_WRITE === 0) void this.#write(`${ITEM_PREFIX}${this.id}/${this.#ticks}`)
-    })
+  protected nextTickMs(): number {
+    return TICK_MS
   }
 
-  rest(): void {
-    this.#stopTicking?.()
+  protected tick(): void {
+    for (let count = 0; count < MESSAGES_PER_TICK; count++) this.#send()
+    if (++this.#ticks % TICKS_PER_WRITE === 0) void this.#write(`${ITEM_PREFIX}${this.id}/${this.#ticks}`)
   }
 
   async #write(key: string): Promise<void> {
@@ -82,13 +78,12 @@ export class Service {
 
   /** Sends a message, ignoring failures. The invariants cover only successful sends and delivered messages. */
   #send(): void {
-    const { random } = this.process.options.system
     const peers = this.node.members().filter(({ isSelf, status }) => !isSelf && status === 'alive')
-    const peer = peers[Math.floor(random() * peers.length)]
+    const peer = peers[Math.floor(this.random() * peers.length)]
     if (peer === undefined) return
     const letter: Letter = { from: this.id, number: ++this.#sentCount }
     const sending =
-      random() < 0.1
+      this.random() < 0.1
         ? this.node.broadcast(letter, { to: 'all' }).then(({ reached }) => reached)
         : this.node.send(peer.name, letter).then(() => [peer.name])
     sending.then(

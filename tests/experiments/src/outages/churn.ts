@@ -1,6 +1,6 @@
 /** Outages during which processes start and stop on both sides, so that a sender and a receiver may never meet. */
 import type { World } from '@hearsay/simulator'
-import { advance, finish } from '../../../kit/simulation/time.ts'
+import { advance, finish, sleep } from '../../../kit/simulation/time.ts'
 import type { Outage, OutageCase } from './case.ts'
 import type { GoMember } from './go-member.ts'
 import type { Proxies } from './proxy.ts'
@@ -107,14 +107,13 @@ const OVERLAP_MS = 5000
 
 export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Promise<ChurnOutcome> {
   const { world, proxies, replicas, goMembers, start, trace } = stage
-  const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
   const first = replicas[0]!
   const split = each.size - churn.farCount
   const near = [...replicas.slice(0, split), ...(each.isGoCutOff ? [] : goMembers)]
   const far = [...replicas.slice(split), ...(each.isGoCutOff ? goMembers : [])]
 
   async function receive(): Promise<void> {
-    await sleep(churn.receiverAtMs)
+    await sleep(world, churn.receiverAtMs)
     if (churn.receiver === 'late subscriber') await replicas.at(-1)!.subscribe()
     else if (churn.receiver !== 'member') far.push(await start('joiner', far[0]!.address))
   }
@@ -124,23 +123,23 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
     for (let index = 0; index < split * count; index++) {
       running.push(await start(`deployed${index}`, running.at(-1)!.address))
       near.push(running.at(-1)!)
-      await sleep(OVERLAP_MS)
+      await sleep(world, OVERLAP_MS)
       await running.shift()!.leave(undefined, true)
     }
   }
 
   async function send(): Promise<Replica> {
-    await sleep(churn.sendAtMs)
+    await sleep(world, churn.sendAtMs)
     const sender = churn.sender === 'job' ? await start('job', first.address) : first
     if (sender !== first) near.push(sender)
     await sender.send(churn.channel)
-    if (each.endingAfterMs > 0) await sleep(each.endingAfterMs)
+    if (each.endingAfterMs > 0) await sleep(world, each.endingAfterMs)
     if (churn.deployCount) await deploy(churn.deployCount)
     if (each.ending === 'crash') sender.crash()
     if (each.ending === 'leave') await sender.leave(undefined, true)
     if (sender === first || churn.witness === 'stay') return sender
     if (churn.witness === 'replace') near.push(await start('successor', first.address))
-    await sleep(1000)
+    await sleep(world, 1000)
     await first.leave(undefined, true)
     return sender
   }
@@ -149,7 +148,7 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
   const addresses = [...far.map(({ address }) => address), stage.addressOf('joiner')]
   trace('OUTAGE BEGINS')
   proxies.set({ ...each.outage!, addresses, peer: first.address })
-  const heal = sleep(each.outage!.durationMs).then(() => {
+  const heal = sleep(world, each.outage!.durationMs).then(() => {
     proxies.set(undefined)
     trace('OUTAGE ENDS')
   })

@@ -1,6 +1,8 @@
 /** A member that speaks only the memberlist protocol and accepts every gossiped death, as a Go program does. */
+
 import { Memberlist } from '@hearsay/membership'
 import type { Host, World } from '@hearsay/simulator'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
 import type { Proxies } from './proxy.ts'
 
 export class GoMember {
@@ -28,7 +30,7 @@ export class GoMember {
       policy: { verifiedDeaths: false },
       system: process.options.system,
       transport: proxies.transport(host.address, process, () => {}),
-      logger: { debug() {}, info() {}, warn() {}, error() {} },
+      logger: warningLogger(() => {}),
     })
     this.node.on('member', ({ type, member }) => {
       if (type === 'fail') this.deaths.push({ name: member.name, atMs: world.now })

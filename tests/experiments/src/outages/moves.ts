@@ -1,5 +1,5 @@
 /** Several members crash together, and restart under their names at new addresses, as after the loss of a host. */
-import { advance, finish } from '../../../kit/simulation/time.ts'
+import { advance, finish, sleep } from '../../../kit/simulation/time.ts'
 import type { OutageCase } from './case.ts'
 import type { Stage } from './churn.ts'
 import type { Replica } from './replica.ts'
@@ -56,7 +56,7 @@ export async function runMoves({ downtimesMs, isChained, joinAfterMs }: Moves, s
   for (const survivor of running) survivor.work()
   const restarts = replicas.slice(running.length).map(async (replica, index) => {
     replica.crash()
-    await new Promise<void>((resolve) => world.schedule(downtimesMs[index]!, resolve))
+    await sleep(world, downtimesMs[index]!)
     move(replica.name)
     const successor = await start(replica.name, running.at(isChained ? -1 : 0)!.address)
     running.push(successor)

@@ -1,7 +1,10 @@
 /** One process of the simulated service, with a record of what it sent and observed. */
+
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
-import type { Host, HostProcess, World } from '@hearsay/simulator'
+import type { Host, World } from '@hearsay/simulator'
 import { decodePacket } from '@hearsay/wire'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
+import { Workload } from '../harness/workload.ts'
 import { randomFrom } from '../statistics/random.ts'
 import type { Proxies } from './proxy.ts'
 
@@ -18,7 +21,7 @@ export interface Sent {
   readonly atMs: number
 }
 
-export class Replica {
+export class Replica extends Workload {
   readonly name: string
   readonly address: string
   readonly sent: Sent[] = []
@@ -43,31 +46,28 @@ export class Replica {
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
   node!: HearsayNode
   readonly #world: World
-  readonly #process: HostProcess
   readonly #trace: (text: string) => void
-  #stopTicking: (() => void) | undefined
   #lastId = 0
 
   constructor(world: World, host: Host, name: string, trace: (text: string) => void) {
+    super(host.spawn())
     this.name = name
     this.address = host.address
     this.#world = world
-    this.#process = host.spawn()
     this.#trace = (text) => trace(`${name} ${text}`)
   }
 
   async start(proxies: Proxies, options: Pick<NodeOptions, 'join' | 'requireJoin'>): Promise<void> {
-    const log = (message: string, fields?: object): void => {
-      const { code = message } = (fields ?? {}) as { readonly code?: string }
-      this.warnings.add(code)
+    const logger = warningLogger((message, { code = message } = {}) => {
+      this.warnings.add(String(code))
       this.#trace(`logs ${code}: ${message}`)
-    }
+    })
     const node = await createNode({
       ...options,
       name: this.name,
-      system: this.#process.options.system,
-      transport: proxies.transport(this.address, this.#process, (packet, from) => this.#inspect(packet, from)),
-      logger: { debug() {}, info() {}, warn: log, error: log },
+      system: this.process.options.system,
+      transport: proxies.transport(this.address, this.process, (packet, from) => this.#inspect(packet, from)),
+      logger,
     })
     this.node = node
     this.firstMemberCount = node.members().length
@@ -90,17 +90,12 @@ export class Replica {
     this.subscribedAtMs = this.#world.now
   }
 
-  /** Publishes and broadcasts until {@link rest}. */
-  work(): void {
-    const { arm, random } = this.#process.options.system
-    this.#stopTicking = arm(TICK_MS * (0.5 + random()), () => {
-      this.work()
-      void this.send(random() < 0.5 ? 'topic' : 'broadcast')
-    })
+  protected nextTickMs(): number {
+    return TICK_MS * (0.5 + this.random())
   }
 
-  rest(): void {
-    this.#stopTicking?.()
+  protected tick(): void {
+    void this.send(this.random() < 0.5 ? 'topic' : 'broadcast')
   }
 
   /** Stores values that do not compress. */
@@ -141,7 +136,7 @@ export class Replica {
     this.state = state
     this.stoppedAtMs = this.#world.now
     this.#trace(`has ${state}`)
-    this.#process.crash()
+    this.process.crash()
   }
 
   /** With `to`, sends a retained notification, whose gaps are those of broadcasts. */

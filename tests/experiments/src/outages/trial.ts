@@ -1,9 +1,9 @@
 /** One run: whole nodes exchange messages while the network of the last one fails. */
-import { createHash } from 'node:crypto'
-import { inspect } from 'node:util'
+
 import { LoadBalancer, World } from '@hearsay/simulator'
 import { Hosts } from '../../../kit/simulation/hosts.ts'
-import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
+import { advance, finish, runUntil, sleep } from '../../../kit/simulation/time.ts'
+import { Journal, type JournalResult } from '../harness/journal.ts'
 import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
 import { runEpisode } from './episodes.ts'
@@ -27,28 +27,19 @@ const SILENCE_MS = 150_000
 /** Members that send. More would add cost, but no new situation. */
 const SENDERS = 3
 
-export interface OutageResult {
-  readonly violations: readonly OutageViolation[]
-  readonly lines: readonly { readonly atMs: number; readonly text: string }[]
-  /** Digest of the whole trace, including times. */
-  readonly digest: string
-  readonly counts: Readonly<Record<string, number>>
-}
-
-export async function outageTrial(each: OutageCase): Promise<OutageResult> {
+export async function outageTrial(each: OutageCase): Promise<JournalResult> {
   const { outage, complication, ending, endingAfterMs, slowValueCount } = each
   const world = new World({ seed: each.seed })
   const random = world.random('network')
   const hosts = new Hosts(world, { delayMs: () => 0.1 + random() * each.maxDelayMs })
   const { network } = hosts
   const proxies = new Proxies(world)
-  const lines: { atMs: number; text: string }[] = []
-  const trace = (text: string): void => void lines.push({ atMs: world.now, text })
+  const journal = new Journal(world)
+  const trace = (text: string): void => journal.trace(text)
   const replicas: Replica[] = []
   let successor: Replica | undefined
   let job: Replica | undefined
   const goMembers: GoMember[] = []
-  const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
 
   const move = (name: string): void => void hosts.move(name)
 
@@ -102,23 +93,23 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     sender: Replica,
     { delayMs, channel, ending }: NonNullable<OutageCase['afterHeal']>,
   ): Promise<void> {
-    await sleep(delayMs)
+    await sleep(world, delayMs)
     await sender.send(channel)
     // The write reopens the connections.
-    if (sender !== job) await sender.fill(1).then(() => sleep(50))
+    if (sender !== job) await sender.fill(1).then(() => sleep(world, 50))
     await (ending === 'leave' ? sender.leave(undefined, true) : sender.crash())
   }
 
   async function end(replica: Replica): Promise<void> {
     proxies.firstByteLagMs = each.requestLagMs ?? 0
     const starting = ending === 'replace' ? start('successor') : undefined
-    await sleep(endingAfterMs)
+    await sleep(world, endingAfterMs)
     // An orchestrator stops the old replica once it sees the new one, which may still be fetching the store.
-    while (starting && !each.requestLagMs && replica.node.member('successor') === undefined) await sleep(100)
+    while (starting && !each.requestLagMs && replica.node.member('successor') === undefined) await sleep(world, 100)
     if (complication && ending === 'leave' && complication.subscribeAfterMs === undefined) await replica.fill(1)
     if (ending === 'crash') replica.crash()
     else if (ending !== 'stay') await replica.leave(undefined, each.senderCount === 0)
-    if (each.restartAfterMs !== undefined) await sleep(each.restartAfterMs)
+    if (each.restartAfterMs !== undefined) await sleep(world, each.restartAfterMs)
     if (each.movedEnding) {
       move(replica.name)
       job = await start(replica.name)
@@ -196,26 +187,23 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     return judge({ case: each, replicas, goMembers, job, successor, healMs, wasReady })
   }
 
-  const violations = await run().catch((error: unknown): OutageViolation[] => [
-    { checker: 'no-exception', atMs: world.now, node: undefined, what: inspect(error) },
-  ])
-  const sum = (count: (replica: Replica) => number): number => replicas.reduce((total, one) => total + count(one), 0)
-  const counts = {
-    events: world.eventCount,
-    [`members: ${String(each.size).padStart(2)}`]: 1,
-    [`outage: ${outage ? `${outage.mode} ${outage.protocol}` : 'none'}`]: 1,
-    [`ending: ${ending}`]: 1,
-    complications: Number(complication !== undefined),
-    'Go members': goMembers.length,
-    jobs: Number(job !== undefined),
-    'balanced seeds': Number(each.isBalanced),
-    'slow links': Number(slowValueCount > 0),
-    'messages received': sum(({ received }) => received.size),
-    gaps: sum(({ gaps }) => gaps.length),
+  function count(): void {
+    journal.count('events', world.eventCount)
+    journal.count(`members: ${String(each.size).padStart(2)}`)
+    journal.count(`outage: ${outage ? `${outage.mode} ${outage.protocol}` : 'none'}`)
+    journal.count(`ending: ${ending}`)
+    journal.count('complications', Number(complication !== undefined))
+    journal.count('Go members', goMembers.length)
+    journal.count('jobs', Number(job !== undefined))
+    journal.count('balanced seeds', Number(each.isBalanced))
+    journal.count('slow links', Number(slowValueCount > 0))
+    for (const { received, gaps } of replicas) {
+      journal.count('messages received', received.size)
+      journal.count('gaps', gaps.length)
+    }
   }
-  const digest = createHash('sha256')
-    .update(JSON.stringify([lines, counts]))
-    .digest('hex')
-    .slice(0, 16)
-  return { violations, lines, digest, counts }
+
+  return journal.record(async () => {
+    for (const { checker, what, atMs } of await run().finally(count)) journal.violate(checker, what, atMs)
+  })
 }

@@ -1,7 +1,10 @@
 /** An ordinary application with topics, broadcasts, requests, presence, the store, a ring and sharded state. */
+
 import { createNode, type HearsayNode, type Logger, type NodeOptions, register } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
-import type { Host, HostProcess } from '@hearsay/simulator'
+import type { Host } from '@hearsay/simulator'
+import { warningLogger } from '../../../kit/simulation/loggers.ts'
+import { Workload } from '../harness/workload.ts'
 import { type Allowance, ringRequestAllowance, roomOwner, shardedCallAllowance } from './allowances.ts'
 import type { MemberKind, RoutineCase } from './case.ts'
 import { type ClusterMember, composeMember } from './composed-member.ts'
@@ -45,7 +48,7 @@ export interface Environment {
   isTrue(source: Application, code: string, fields: Readonly<Record<string, unknown>>): boolean
 }
 
-export class Application {
+export class Application extends Workload {
   /** Identifies the process, whereas a member name may be reused. */
   readonly label: string
   readonly host: Host
@@ -56,12 +59,10 @@ export class Application {
   /** The same object as `node`, unless the member is composed. */
   wholeNode: HearsayNode | undefined
   readonly #kind: MemberKind
-  readonly #process: HostProcess
   readonly #environment: Environment
   readonly #received = new Set<unknown>()
   readonly #inFlight = new Set<Promise<void>>()
   #append: ((key: string, op: string) => Promise<string>) | undefined
-  #stopTicking: (() => void) | undefined
   #lastId = 0
   #firstIncarnation = 0
   /** docs/guarantees.md, "List at least two seeds": a restarted only seed misses messages until it is found. */
@@ -70,11 +71,11 @@ export class Application {
   readonly #skippedBy = new Set<string>()
 
   constructor(label: string, kind: MemberKind, host: Host, environment: Environment) {
+    super(host.spawn())
     this.label = label
     this.#kind = kind
     this.startedAtMs = environment.ledger.now
     this.host = host
-    this.#process = host.spawn()
     this.#environment = environment
   }
 
@@ -86,7 +87,7 @@ export class Application {
       if (isTrue(this, String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
       else ledger.violate('no-warning', `${label} logs ${JSON.stringify(fields)}`)
     }
-    const logger = { debug() {}, info() {}, warn, error: warn }
+    const logger = warningLogger(warn)
     ledger.trace(`${label} starts at ${this.host.address}`)
     if (this.#kind !== 'node') ledger.trace(`${label} is ${this.#kind}`)
     const node = await this.#timed('start', this.#createMember(options, logger), CALL_MS + seedWaitMs)
@@ -116,18 +117,18 @@ export class Application {
 
   async #createMember(options: NodeOptions, logger: Logger): Promise<ClusterMember> {
     if (this.#kind === 'node') {
-      this.wholeNode = await withFixedHostName(() => createNode({ ...options, ...this.#process.options, logger }))
+      this.wholeNode = await withFixedHostName(() => createNode({ ...options, ...this.process.options, logger }))
       return this.wholeNode
     }
     const hasMessaging = this.#kind === 'composed'
-    return composeMember(this.#process, { name: options.name!, seeds: options.join as string[], hasMessaging, logger })
+    return composeMember(this.process, { name: options.name!, seeds: options.join as string[], hasMessaging, logger })
   }
 
   async #hostRooms(logger: Logger): Promise<void> {
     const { label } = this
     const { ledger } = this.#environment
     const rooms = await shardedState(this.wholeNode!, 'rooms', {
-      ...{ logger, system: this.#process.options.system },
+      ...{ logger, system: this.process.options.system },
       load: (key): Room => ({ ops: [...(ledger.rows.get(key) ?? [])] }),
       save: (key, { ops }) => void ledger.rows.set(key, [...ops]),
       methods: {
@@ -155,20 +156,14 @@ export class Application {
     })
   }
 
-  /** Makes random calls until {@link rest}. */
-  work(): void {
-    const { arm, random } = this.#process.options.system
-    this.rest()
-    this.#stopTicking = arm(TICK_MS * (0.5 + random()), () => {
-      this.work()
-      const call = this.call(this.#pick(Object.keys(this.#calls) as CallKind[]))
-      this.#inFlight.add(call)
-      void call.then(() => this.#inFlight.delete(call))
-    })
+  protected nextTickMs(): number {
+    return TICK_MS * (0.5 + this.random())
   }
 
-  rest(): void {
-    this.#stopTicking?.()
+  protected tick(): void {
+    const call = this.call(this.pick(Object.keys(this.#calls) as CallKind[]))
+    this.#inFlight.add(call)
+    void call.then(() => this.#inFlight.delete(call))
   }
 
   /** Does nothing if the members lack the feature. */
@@ -186,8 +181,7 @@ export class Application {
 
   /** Writes more than gossip carries during a leave. The values are random, so that they do not compress. */
   async writeInBulk(): Promise<void> {
-    const { random } = this.#process.options.system
-    const value = (): Uint8Array => Uint8Array.from({ length: BULK_VALUE_BYTES }, () => 256 * random())
+    const value = (): Uint8Array => Uint8Array.from({ length: BULK_VALUE_BYTES }, () => 256 * this.random())
     await Promise.all(
       Array.from({ length: BULK_WRITES }, () => this.#write(`${this.label}/${++this.#lastId}`, value())),
     )
@@ -230,7 +224,7 @@ export class Application {
       const { ledger } = this.#environment
       // A host that has not reached a seed is not ready, and its calls wait.
       if (!this.#append || !this.node.joined) return
-      const key = this.#pick(ROOMS)
+      const key = this.pick(ROOMS)
       const holder = await this.#callOwner(
         'append',
         this.#append(key, id),
@@ -272,7 +266,7 @@ export class Application {
     const receivers = serving().filter((each) => each.wholeNode && each !== this && each !== skipped)
     await this.#timed(what, sent)
     for (const receiver of receivers)
-      receiver.#process.options.system.arm(CALL_MS, () => {
+      receiver.process.options.system.arm(CALL_MS, () => {
         if (receiver.state === 'serving' && !receiver.#received.has(id))
           ledger.violate('no-loss', `${receiver.label} has not received the ${what} ${id}`)
       })
@@ -294,7 +288,7 @@ export class Application {
     let disarm!: () => void
     const poll = (): void => {
       if (mayWait()) sinceMs = ledger.now
-      disarm = this.#process.options.system.arm(POLL_MS, poll)
+      disarm = this.process.options.system.arm(POLL_MS, poll)
     }
     poll()
     try {
@@ -315,14 +309,10 @@ export class Application {
     if (tookMs > limitMs) ledger.violate('no-slow-call', `${what} of ${this.label} took ${tookMs} ms`)
   }
 
-  #pick<Item>(items: readonly Item[]): Item {
-    return items[Math.floor(this.#process.options.system.random() * items.length)]!
-  }
-
   #end(how: string): void {
     this.state = 'stopped'
     this.#environment.ledger.trace(`${this.label} ${how}`)
-    this.#process.crash()
+    this.process.crash()
   }
 }
 

@@ -1,4 +1,5 @@
 /** A case: a service, the kind of its seeds, and the routine steps that it goes through. */
+import { pick } from '../harness/pick.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
 const seedKinds = ['static', 'static with a spare', 'dns', 'dns with stale addresses', 'provider', 'balancer'] as const
@@ -43,45 +44,38 @@ export interface RoutineCase {
   readonly steps: readonly Step[]
 }
 
-export const picker =
-  (random: () => number) =>
-  <Item>(items: readonly Item[]): Item =>
-    items[Math.floor(random() * items.length)]!
-
 /** Varies the basic case with a separate random stream, so that a new dimension does not change the others. */
 export function drawRoutineCase(seed: number): RoutineCase {
   const basic = drawBasicCase(seed)
   if (seed % BASIC_EVERY === 1) return basic
   const random = randomFrom(seedOf('routine restarts', seed))
-  const oneOf = picker(random)
   return {
     ...basic,
-    names: oneOf(['default', 'default', 'fixed'] as const),
+    names: pick(random, ['default', 'default', 'fixed']),
     // Sharded state needs direct replication.
     replication: random() < 0.6 && !basic.hasShardedState ? 'gossip' : 'direct',
     seedKind: random() < 0.3 && basic.size === 2 ? 'static with one seed' : basic.seedKind,
-    steps: basic.steps.map((step) => (random() < 0.35 ? oneOf(restartKinds) : step)),
+    steps: basic.steps.map((step) => (random() < 0.35 ? pick(random, restartKinds) : step)),
   }
 }
 
 function drawBasicCase(seed: number): RoutineCase {
   const random = randomFrom(seedOf('routine', seed))
-  const oneOf = picker(random)
   // Ten members, and ten minutes, each cost as much as many other runs.
-  const size = random() < 0.06 ? 10 : oneOf([1, 2, 2, 3, 3])
-  const step = (): Step => (size < 10 && random() < 0.015 ? 'idle for ten minutes' : oneOf(stepKinds))
+  const size = random() < 0.06 ? 10 : pick(random, [1, 2, 2, 3, 3])
+  const step = (): Step => (size < 10 && random() < 0.015 ? 'idle for ten minutes' : pick(random, stepKinds))
   return {
     seed,
     size,
     kinds: ['node'],
-    seedKind: oneOf(seedKinds),
+    seedKind: pick(random, seedKinds),
     names: 'unique',
     replication: 'direct',
     hasDataDir: random() < 0.25,
     hasShardedState: random() < 0.6,
     startsTogether: random() < 0.5,
     stopsTogether: random() < 0.5,
-    maxDelayMs: oneOf([0.5, 2, 5]),
+    maxDelayMs: pick(random, [0.5, 2, 5]),
     steps: Array.from({ length: size < 10 ? 4 : 2 }, step),
   }
 }

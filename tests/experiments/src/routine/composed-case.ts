@@ -1,6 +1,7 @@
 /** The cases of `routine --composed`, in which some or all members are composed from the individual packages. */
+import { pick } from '../harness/pick.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
-import { drawRoutineCase, type MemberKind, picker, type RoutineCase, type Step } from './case.ts'
+import { drawRoutineCase, type MemberKind, type RoutineCase, type Step } from './case.ts'
 
 /** Consecutive seeds cycle through these. */
 const mixes: readonly (readonly MemberKind[])[] = [
@@ -15,7 +16,6 @@ const mixes: readonly (readonly MemberKind[])[] = [
 export function drawComposedCase(seed: number): RoutineCase {
   const ofNodes = drawRoutineCase(seed)
   const random = randomFrom(seedOf('routine composed', seed))
-  const oneOf = picker(random)
   // Static seeds cannot move.
   const extraSteps: Step[] = ofNodes.seedKind.startsWith('static')
     ? ['bulk job']
@@ -24,10 +24,10 @@ export function drawComposedCase(seed: number): RoutineCase {
     ...ofNodes,
     kinds: mixes[seed % mixes.length]!,
     seedKind: ofNodes.seedKind === 'provider' ? 'dns' : ofNodes.seedKind,
-    names: oneOf(['fixed', 'fixed', 'unique'] as const),
+    names: pick(random, ['fixed', 'fixed', 'unique']),
     replication: 'direct',
     hasDataDir: false,
     hasShardedState: false,
-    steps: ofNodes.steps.with(Math.floor(random() * ofNodes.steps.length), oneOf(extraSteps)),
+    steps: ofNodes.steps.with(Math.floor(random() * ofNodes.steps.length), pick(random, extraSteps)),
   }
 }

@@ -1,23 +1,17 @@
-/** Records what the applications observe, outside the nodes, and collects the violations. */
-import type { Violation, World } from '@hearsay/simulator'
+/** Records what the applications observe, outside the nodes. */
+import { Journal } from '../harness/journal.ts'
 
-export interface RoutineViolation extends Violation {
-  readonly checker:
-    | 'no-warning'
-    | 'no-gap'
-    | 'no-loss'
-    | 'no-slow-call'
-    | 'no-failed-call'
-    | 'converges'
-    | 'fails-over'
-    | 'whole-ring'
-    | 'no-exception'
-}
+type Invariant =
+  | 'no-warning'
+  | 'no-gap'
+  | 'no-loss'
+  | 'no-slow-call'
+  | 'no-failed-call'
+  | 'converges'
+  | 'fails-over'
+  | 'whole-ring'
 
-export class Ledger {
-  readonly violations: RoutineViolation[] = []
-  readonly lines: { readonly atMs: number; readonly text: string }[] = []
-  readonly counts: Record<string, number> = {}
+export class Ledger extends Journal<Invariant> {
   /** The database of the sharded state. */
   readonly rows = new Map<string, readonly string[]>()
   /** For each acknowledged sharded call, its key and the process that ran it. */
@@ -31,30 +25,6 @@ export class Ledger {
   /** When `createNode`, or the start of a composed member, last resolved. */
   lastCreatedAtMs = 0
   readonly #ownerCrashes: { readonly key: string; readonly atMs: number }[] = []
-  readonly #world: World
-
-  constructor(world: World) {
-    this.#world = world
-  }
-
-  get now(): number {
-    return this.#world.now
-  }
-
-  trace(text: string): void {
-    this.lines.push({ atMs: this.now, text })
-  }
-
-  count(name: string): void {
-    this.counts[name] = (this.counts[name] ?? 0) + 1
-  }
-
-  /** Records the first violation of each invariant. */
-  violate(checker: RoutineViolation['checker'], what: string): void {
-    this.trace(`VIOLATION ${checker}: ${what}`)
-    if (!this.violations.some((each) => each.checker === checker))
-      this.violations.push({ checker, atMs: this.now, node: undefined, what })
-  }
 
   ownerCrashed(key: string): void {
     this.holders.delete(key)

@@ -1,9 +1,10 @@
 /** One run: a service starts, goes through routine steps under traffic, and stops. */
-import { createHash } from 'node:crypto'
-import { inspect } from 'node:util'
+
 import { register } from '@hearsay/node'
 import { type Host, World } from '@hearsay/simulator'
-import { finish } from '../../../kit/simulation/time.ts'
+import { finish, sleep } from '../../../kit/simulation/time.ts'
+import type { JournalResult } from '../harness/journal.ts'
+import { pick } from '../harness/pick.ts'
 import type { Application } from './application.ts'
 import type { RoutineCase, Step } from './case.ts'
 import { Ledger } from './ledger.ts'
@@ -23,29 +24,24 @@ const PRESENCE_CHECK_MS = 16_000
 const PUSH_PULL_MS = 30_000
 const RUN_LIMIT_MS = 3_600_000
 
-export interface RoutineResult extends Pick<Ledger, 'violations' | 'lines' | 'counts'> {
-  /** Digest of the whole trace, including times. */
-  readonly digest: string
-}
-
-export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
+export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
   const world = new World({ seed: each.seed })
   const random = world.random('steps')
   const ledger = new Ledger(world)
   const service = new Orchestrator(world, each, ledger)
   const { serving } = service
-  const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
-  const anyReplica = (): Application => serving()[Math.floor(random() * serving().length)]!
+  const anyReplica = (): Application => pick(random, serving())
   const listedAs = ({ node }: Application, ...statuses: string[]): number =>
     node.members().filter(({ status }) => statuses.includes(status)).length
   const afterLastCrash = (delayMs: number): Promise<void> =>
-    sleep(Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + delayMs - world.now)))
+    sleep(world, Math.max(0, ...[...ledger.crashes.values()].map((atMs) => atMs + delayMs - world.now)))
 
   /** Sends traffic to the replicas once they are ready and have found each other. */
   async function admit(): Promise<void> {
     const isReady = (replica: Application): boolean =>
       replica.node.joined && serving().every((peer) => replica.knows(peer))
-    for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; ) await sleep(50)
+    for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; )
+      await sleep(world, 50)
     for (const replica of serving()) replica.work()
   }
 
@@ -73,14 +69,14 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     let replica = anyReplica()
     for (let count = 0; count < times; count++) {
       crash(replica)
-      await sleep(1000 * random())
+      await sleep(world, 1000 * random())
       const failover = new Failover(ledger, service.hasMessaging ? serving() : [])
       replica = await service.start(replica.host, false, (node) => failover.watch(node))
       await admit()
       await failover.finished()
-      await sleep(REPLICATION_MS)
+      await sleep(world, REPLICATION_MS)
       checkRings()
-      await sleep(2000 * random())
+      await sleep(world, 2000 * random())
     }
   }
 
@@ -90,13 +86,13 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
 
   async function idle(durationMs: number): Promise<void> {
     for (const replica of serving()) replica.rest()
-    await sleep(durationMs)
+    await sleep(world, durationMs)
     await admit()
   }
 
   /** Waits until every crash has been detected. docs/guarantees.md counts only one crash at a time as routine. */
   async function afterCrashes(): Promise<void> {
-    while (serving().some((replica) => replica.undetectedCrashes.length > 0)) await sleep(500)
+    while (serving().some((replica) => replica.undetectedCrashes.length > 0)) await sleep(world, 500)
   }
 
   /**
@@ -106,7 +102,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
   async function untilDetectionIsPrompt(): Promise<void> {
     await afterCrashes()
     while (serving().length < 4 && serving().some((replica) => listedAs(replica, 'alive', 'dead') >= 4))
-      await sleep(500)
+      await sleep(world, 500)
   }
 
   const steps: Record<Step, () => Promise<void>> = {
@@ -142,7 +138,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     },
     async 'bulk job'() {
       const job = await service.start(service.newHost(), true)
-      await sleep(3000 * random())
+      await sleep(world, 3000 * random())
       await job.writeInBulk()
       await job.stop()
       // The next step may crash the only member that has received them.
@@ -159,14 +155,14 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       await untilDetectionIsPrompt()
       const crashed = anyReplica()
       crash(crashed)
-      await sleep(1.5 * DETECTION_MS * random())
+      await sleep(world, 1.5 * DETECTION_MS * random())
       await add(service.newHostFor(crashed))
     },
     async crash() {
       await untilDetectionIsPrompt()
       const crashed = anyReplica()
       crash(crashed)
-      await sleep(random() * (random() < 0.7 ? 1000 : DETECTION_MS))
+      await sleep(world, random() * (random() < 0.7 ? 1000 : DETECTION_MS))
       await add(service.hasStaticSeeds ? crashed.host : undefined)
     },
     async 'crash loop'() {
@@ -174,7 +170,7 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
       const host = service.newHost()
       for (let count = 0; count < 2; count++) {
         const looping = await service.start(host, true)
-        await sleep(100 + 500 * random())
+        await sleep(world, 100 + 500 * random())
         looping.crash()
       }
       await add(host)
@@ -190,12 +186,12 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
     )
 
   async function afterReplication(): Promise<void> {
-    await sleep(2 * REPLICATION_MS)
+    await sleep(world, 2 * REPLICATION_MS)
     // docs/reference/store.md: gossip can miss a member only above nine live members. A push/pull repairs that.
     const mayMiss = service.replication === 'gossip' && service.peakSize > 9
     if (mayMiss && serving().some((replica) => lackingWrites(replica).length > 0)) {
       ledger.count('waits for a push/pull')
-      await sleep(2 * PUSH_PULL_MS)
+      await sleep(world, 2 * PUSH_PULL_MS)
     }
   }
 
@@ -222,17 +218,17 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
 
   async function run(): Promise<void> {
     const starts = service.firstHosts.map((host) =>
-      sleep(random() * (each.startsTogether ? 5 : 5000)).then(() => service.start(host)),
+      sleep(world, random() * (each.startsTogether ? 5 : 5000)).then(() => service.start(host)),
     )
     await Promise.all(starts)
     await admit()
     for (const step of each.steps) {
-      await sleep(3000 * random())
+      await sleep(world, 3000 * random())
       ledger.trace(`STEP ${step}`)
       ledger.count(`step: ${step}`)
       await steps[step]()
     }
-    await sleep(3000 * random())
+    await sleep(world, 3000 * random())
     await Promise.all(serving().map((replica) => replica.finishCalls()))
     await afterCrashes()
     // A false gap or warning may follow some seconds after a verdict.
@@ -256,17 +252,9 @@ export async function routineTrial(each: RoutineCase): Promise<RoutineResult> {
         ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
   }
 
-  await finish(world, 'the run', run(), RUN_LIMIT_MS).catch((error: unknown) =>
-    ledger.violate('no-exception', inspect(error)),
-  )
   ledger.count(`members: ${String(each.size).padStart(2)}`)
   ledger.count(`seeds: ${each.seedKind}`)
   ledger.count(`names: ${each.names}`)
   ledger.count(`replication: ${service.replication}`)
-  const { violations, lines, counts } = ledger
-  const digest = createHash('sha256')
-    .update(JSON.stringify([lines, counts]))
-    .digest('hex')
-    .slice(0, 16)
-  return { violations, lines, counts, digest }
+  return ledger.record(() => finish(world, 'the run', run(), RUN_LIMIT_MS))
 }

@@ -2,8 +2,10 @@
  * One history of a scheduled job: replicas call the production `runOnce` for a thousand ticks. Faulty periods alternate
  * with fault-free ones, in which every tick must complete.
  */
+
 import type { Violation } from '@hearsay/simulator'
 import { memoryLeases, type RunOnceOptions, type TickLease } from '../../../../packages/lease/src/index.ts'
+import { pick } from '../harness/pick.ts'
 import type { Counts } from '../leases/laws.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import { DURATION_MS, Replica } from './replica.ts'
@@ -89,7 +91,7 @@ class History {
   }
 
   #anyHost(): Host {
-    return this.#hosts[Math.floor(this.#random() * this.#hosts.length)]!
+    return pick(this.#random, this.#hosts)
   }
 
   #boot(skewMs: number): Replica {

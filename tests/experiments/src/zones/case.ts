@@ -1,5 +1,7 @@
 /** A cluster in three zones: A and B lose their link, and C reaches both. */
+
 import { World } from '@hearsay/simulator'
+import { pick } from '../harness/pick.ts'
 
 export type Shape = readonly [a: number, b: number, c: number]
 
@@ -25,7 +27,7 @@ const MAX_MEMBERS = 60
 
 export function drawZoneCase(seed: number, given?: Shape): ZoneCase {
   const random = new World({ seed }).random('case')
-  const oneOf = <T>(...values: T[]): T => values[Math.floor(random() * values.length)]!
+  const oneOf = <T>(...values: T[]): T => pick(random, values)
   // The size is uniform on a logarithmic scale.
   const size = Math.floor(MIN_MEMBERS * ((MAX_MEMBERS + 1) / MIN_MEMBERS) ** random())
   const c = Math.min(size - 2, oneOf(1, 1, 2, 2, Math.ceil(size / 3)))
