@@ -67,7 +67,7 @@ export class Application extends Workload {
   #firstIncarnation = 0
   /** docs/guarantees.md, "List at least two seeds": a restarted only seed misses messages until it is found. */
   #isOnlySeed = false
-  /** The senders whose messages have skipped it for that reason. */
+  /** The senders whose messages have skipped it for that reason, until a later message of theirs is due. */
   readonly #skippedBy = new Set<string>()
 
   constructor(label: string, kind: MemberKind, host: Host, environment: Environment) {
@@ -267,6 +267,7 @@ export class Application extends Workload {
     await this.#timed(what, sent)
     for (const receiver of receivers)
       receiver.process.options.system.arm(CALL_MS, () => {
+        receiver.#skippedBy.delete(this.node.name)
         if (receiver.state === 'serving' && !receiver.#received.has(id))
           ledger.violate('no-loss', `${receiver.label} has not received the ${what} ${id}`)
       })
