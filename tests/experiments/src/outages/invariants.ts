@@ -68,17 +68,19 @@ const invariants = {
 
   /**
    * docs/reference/membership.md, "Local verdicts": each survivor waits for its own timeout. If gossip has missed it,
-   * that begins only with the confirmations that are forwarded at the first verdict. That verdict may itself wait
-   * for confirmations ("Few survivors"), depending on the random probe order.
+   * that begins only with the confirmations that are forwarded at the first verdict. Confirmations depend on the
+   * random probe order, so the first verdict is due only when the first suspicion reaches its maximum timeout.
    */
   *'crash-detected'({ case: { detectionLimitMs }, replicas }) {
     if (detectionLimitMs === undefined) return
     for (const [observer, other] of pairs(replicas)) {
       if (observer.state !== 'running' || other.state !== 'crashed') continue
       const limitMs = other.stoppedAtMs + detectionLimitMs
-      const verdicts = replicas.flatMap(({ deaths }) => deaths.filter(({ name }) => name === other.name))
-      const firstMs = Math.min(...verdicts.map(({ atMs }) => atMs))
-      const firstDueMs = limitMs + MAX_SUSPICION_MS - MIN_SUSPICION_MS
+      const earliest = (events: Replica['deaths']): number =>
+        Math.min(...events.filter(({ name }) => name === other.name).map(({ atMs }) => atMs))
+      const firstMs = earliest(replicas.flatMap(({ deaths }) => deaths))
+      const suspectedMs = earliest(replicas.flatMap(({ suspicions }) => suspicions))
+      const firstDueMs = Math.min(suspectedMs, limitMs - MIN_SUSPICION_MS) + MAX_SUSPICION_MS
       const dueMs = firstMs > firstDueMs ? firstDueMs : Math.max(limitMs, firstMs + PACKET_MS + MIN_SUSPICION_MS)
       if (!observer.deaths.some(({ name, atMs }) => name === other.name && atMs <= dueMs))
         yield [dueMs, `${observer.name} has not declared ${other.name} dead`]

@@ -27,6 +27,7 @@ export class Replica extends Workload {
   readonly sent: Sent[] = []
   readonly received = new Set<string>()
   readonly gaps: { readonly channel: Channel; readonly from: string; readonly atMs: number }[] = []
+  readonly suspicions: { readonly name: string; readonly atMs: number }[] = []
   readonly deaths: { readonly name: string; readonly atMs: number }[] = []
   /** The deaths that other members told this one, whether or not it believed them. */
   readonly toldDeaths: { readonly name: string; readonly senderAddress: string; readonly atMs: number }[] = []
@@ -72,6 +73,7 @@ export class Replica extends Workload {
     this.node = node
     this.firstMemberCount = node.members().length
     node.on('member', ({ type, member: { name } }) => {
+      if (type === 'suspect') this.suspicions.push({ name, atMs: this.#world.now })
       if (type === 'fail') this.deaths.push({ name, atMs: this.#world.now })
       this.#trace(`sees ${type} of ${name}`)
     })
