@@ -85,6 +85,19 @@ it.each(['succeed', 'fail', 'hang'])(
   },
 )
 
+it('the member with the greater name greets 500 ms later, so that a pair does not open two connections', async () => {
+  const system = new VirtualSystem()
+  const greeted: string[] = []
+  const send = async (member: string) => void greeted.push(member)
+  const delegate = new KvStore({ system }).delegate()
+  delegate.attach({ name: 'b', broadcast() {}, memberCount: () => 3, peers: { names: () => ['a', 'c'], send } })
+  delegate.peersChanged()
+  await system.advance(499)
+  expect(greeted).toEqual(['c'])
+  await system.advance(20)
+  expect(greeted).toEqual(['c', 'a'])
+})
+
 describe('the gossip queue', () => {
   function setUp() {
     const sent = new SentChanges(new Counters(), 400)

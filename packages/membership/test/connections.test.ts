@@ -204,6 +204,31 @@ describe('connect', () => {
     expect(await calledOff).toBe('ABORTED')
     expect(await waiting).toBe('CONNECT_FAILED')
   })
+
+  // See "Packets on a connection" in docs/reference/protocol.md.
+  it.each([
+    ['streamTimeoutMs', {}, brisk.streamTimeoutMs],
+    ['10 s if each packet opens a connection', { carriedPackets: { sent() {}, received() {} } }, 10_000],
+  ])('waits in the accept queue of a busy peer for %s', async (_, features, timeoutMs) => {
+    const world = new World()
+    const network = world.network({ delayMs: 0 })
+    const [near, far] = [Object.assign(network.transport(), features), network.transport()]
+    let isBusy = false
+    const listen: Transport['listen'] = far.listen.bind(far)
+    far.listen = (handler) =>
+      listen({
+        onPacket: (from, bytes) => handler.onPacket(from, bytes),
+        onStream: (stream) => (isBusy ? read(stream) : handler.onStream(stream)),
+        onDrop: () => {},
+      })
+    const [a, b] = [world.member('a', network, { transport: near }), world.member('b', network, { transport: far })]
+    for (const member of [a, b]) await world.finish(member.start())
+    await world.finish(b.join([a.address]))
+    isBusy = true
+    const startMs = world.now
+    expect(await code(world, a.connect('b', hello))).toBe('CONNECT_FAILED')
+    expect(world.now - startMs).toBeCloseTo(timeoutMs)
+  })
 })
 
 describe('a ping that requests a persistent connection', () => {

@@ -71,6 +71,16 @@ describe('members that failed', () => {
     expect(new Set([1, 2, 3].map(first)).size).toBe(3)
   })
 
+  // See "Retries" in docs/reference/membership.md. The jitter is 20%.
+  it('are contacted every 2 s at first, and every rejoin.intervalMs after five minutes', () => {
+    const times = contacts(bench(0, 1, { tuning: tuned(lan.rejoin) }), 200).map(({ at }) => at)
+    expect(times).toHaveLength(200)
+    for (const [index, at] of times.slice(0, -1).entries()) {
+      const pauseMs = at < 300_000 ? 2000 : lan.rejoin.intervalMs
+      expect(Math.abs(times[index + 1]! - at - pauseMs)).toBeLessThanOrEqual(0.2 * pauseMs)
+    }
+  })
+
   it('are contacted less often when there are more live members', () => {
     // The chance per round is dead ÷ alive: 1 in 10, over 400 rounds. The bounds are six standard deviations.
     const made = bench(9, 1, { tuning: tuned({ forgetAfterMs: 10 * 400 * intervalMs }) })
