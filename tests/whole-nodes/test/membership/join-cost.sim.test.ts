@@ -13,6 +13,16 @@ const gossipReceivedBy = (members: readonly Member[]) =>
 const lacking = (members: readonly Member[], key: string) =>
   members.flatMap(({ node }) => (node.kv.keys().includes(key) ? [] : node.name))
 
+/** Turns off periodic push/pulls and catch-up, whose times are random. */
+const pushPull = { intervalMs: 0 }
+/**
+ * Removes chance from gossip: each round reaches every known member, and a change is repeated for several rounds.
+ * Push/pulls are off, so that they cannot deliver what gossip has missed.
+ */
+const fullGossip: NodeOptions = { tuning: { gossip: { nodes: 20, retransmitMultiplier: 40 }, pushPull } }
+/** Three rounds of gossip: one at once, the next within 1.5 intervals, and one more. Anti-entropy waits for 750 ms. */
+const THREE_ROUNDS_MS = 510
+
 /** Starts members that have the key `prefix`. */
 async function group(cluster: Cluster, prefix: string, count: number, options?: NodeOptions): Promise<Member[]> {
   const members: Member[] = []
@@ -31,17 +41,22 @@ function dnsSeed(cluster: Cluster, members: readonly Member[]): NodeOptions {
   return { join: ['dns+members.internal:7946'] }
 }
 
+// "Long seed lists" in docs/reference/membership.md: the first eight addresses and the oldest member, with at most two
+// exchanges each.
 it.each([20, ...nightlyOnly(40)])(
-  'a start beside %i members makes at most 20 push/pulls, and all of them list it',
+  'a start beside %i members makes at most 18 push/pulls, and all of them list it',
   async (count) => {
     const cluster = new Cluster()
     const members = await group(cluster, 'a', count)
-    const joiner = await cluster.start('new', undefined, dnsSeed(cluster, members.toReversed()))
+    const joiner = await cluster.start('new', undefined, {
+      ...dnsSeed(cluster, members.toReversed()),
+      tuning: { pushPull },
+    })
     expect(members.filter(({ node }) => node.member('new'))).toHaveLength(count)
     expect(lacking([joiner], 'a')).toEqual([])
     await cluster.finish(joiner.node.announce())
     await cluster.wait(3000)
-    expect(pushPullsOf(joiner)).toBeLessThanOrEqual(20)
+    expect(pushPullsOf(joiner)).toBeLessThanOrEqual(2 * (8 + 1))
   },
 )
 
@@ -86,17 +101,11 @@ it.each([4, 10])('a start that connects two halves of %i spreads the data of bot
   const cluster = new Cluster()
   const [previous] = await group(cluster, 'saved', 1, { dataDir: '/data' })
   await cluster.finish(previous!.node.leave())
-  const members = [...(await group(cluster, 'a', count)), ...(await group(cluster, 'b', count))]
+  const members = [...(await group(cluster, 'a', count, fullGossip)), ...(await group(cluster, 'b', count, fullGossip))]
   await cluster.wait(30_000)
-  const before = gossipReceivedBy(members)
-  await cluster.start('saved0', undefined, { ...dnsSeed(cluster, members), dataDir: '/data' })
-  await cluster.wait(1000)
-  expect(gossipReceivedBy(members)).toBeGreaterThan(before)
-  // Gossip can miss members while the halves learn of each other. Anti-entropy follows after 1, 2 and 4 s.
-  await cluster.wait(9000)
+  await cluster.start('saved0', undefined, { ...fullGossip, ...dnsSeed(cluster, members), dataDir: '/data' })
+  await cluster.wait(THREE_ROUNDS_MS)
   expect(['a', 'b', 'saved'].flatMap((key) => lacking(members, key))).toEqual([])
-  // An alive message that gossip has missed arrives with a periodic push/pull.
-  await cluster.wait(60_000)
   expect(members.map(({ node }) => node.members().length)).toEqual(members.map(() => 2 * count + 1))
 })
 
@@ -105,13 +114,12 @@ it.each([
   ['all as seeds', (a: Member[], b: Member[]) => [...a, ...b]],
 ])('a start that connects two new groups gossips their rings, with %s', async (_, seedsOf) => {
   const cluster = new Cluster()
-  const [a, b] = [await group(cluster, 'a', 8), await group(cluster, 'b', 8)]
+  const [a, b] = [await group(cluster, 'a', 8, fullGossip), await group(cluster, 'b', 8, fullGossip)]
   const rings = [...a, ...b].map(({ node }) => node.ring('work'))
   await cluster.finish(Promise.all(rings.map((ring) => ring.join())))
   await cluster.wait(5000)
-  await cluster.start('new', undefined, { join: addressesOf(seedsOf(a, b)) })
-  // Ten rounds of gossip. Anti-entropy alone takes 3 s or more.
-  await cluster.wait(2000)
+  await cluster.start('new', undefined, { ...fullGossip, join: addressesOf(seedsOf(a, b)) })
+  await cluster.wait(THREE_ROUNDS_MS)
   expect(rings.map((ring) => ring.instances().length)).toEqual(rings.map(() => 16))
 })
 
