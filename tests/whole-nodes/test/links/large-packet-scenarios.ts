@@ -27,13 +27,16 @@ async function feed(cluster: RelayCluster, publisher: Member, subscribers: reado
         const startMs = cluster.world.now
         await cluster.finish(publisher.node.topic('news').publish([sent.length, text(sizeBytes)]))
         sent.push(sent.length)
-        if (cluster.world.now - startMs > 400) stallsMs.push(cluster.world.now - startMs)
+        if (cluster.world.now - startMs > 400) stallsMs.push(Math.round(cluster.world.now - startMs))
       }
     },
     assertDelivered(): void {
       for (const list of received) assert.deepEqual(list, sent)
     },
-    /** A call waits 3 s beyond its transfer time, so the check at 3 s is repeated after the minimum of 100 ms. */
+    /**
+     * "Relays" in docs/reference/delivery.md allows one delay of about 3 s. A call waits 3 s beyond its transfer time,
+     * so the check at 3 s is repeated after the minimum of 100 ms.
+     */
     assertOneStall(limitMs = 3100): void {
       assert.ok(stallsMs.length === 1 && stallsMs[0]! <= limitMs, `stalls of ${stallsMs.join(', ')} ms`)
     },

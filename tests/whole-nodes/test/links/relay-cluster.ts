@@ -8,7 +8,7 @@ import { hostAddress } from '../../../kit/simulation/hosts.ts'
 import { codeLogger } from '../../../kit/simulation/loggers.ts'
 import { Simulation } from '../../../kit/simulation/simulation.ts'
 
-/** The documented time within which calls work again. */
+/** The time within which calls work again, from "Broken links" in docs/messages.md. */
 export const RECOVERY_MS = 5000
 
 /** The unit in which a throttled link delivers a write. */

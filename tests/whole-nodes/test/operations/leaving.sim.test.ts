@@ -151,9 +151,9 @@ describe('leave() under load', () => {
     await cluster.wait(300)
     await leave(cluster, b)
     const outcomes = await stop()
-    // The last request may be in flight when the member closes its connections.
+    // "Shutdown" in docs/reference/delivery.md has the codes of a request that crosses the closing of the connection,
+    // or the leave message. A round trip is shorter than the pause between requests, so only one can cross each.
     if (outcomes.at(-1) === 'CONNECTION_LOST') outcomes.pop()
-    // One request may cross the leave message, so that its refusal arrives too late.
     const answered = outcomes.filter((_, index) => index !== outcomes.indexOf('MEMBER_GONE'))
     expect(new Set(answered)).toEqual(new Set(['ok', 'UNKNOWN_MEMBER']))
     expect([countOk(outcomes), b.warnings]).toEqual([calls.started, []])
