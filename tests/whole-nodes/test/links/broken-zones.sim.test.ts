@@ -1,4 +1,4 @@
-// Goal: when the link between two hosts or zones breaks, requests work again within 5 s, and the relays share the load.
+// Goal: when the link between two hosts or zones breaks, requests work again within 5 s, and nobody is suspected.
 // Method: whole nodes with default timing on virtual time.
 import { expect, it } from 'vitest'
 import { relayTrial } from './link-scenarios.ts'

@@ -4,39 +4,62 @@ import { faithful } from '@hearsay/membership'
 import type { Scenario } from './link-scenarios.ts'
 import { type Member, RECOVERY_MS, RelayCluster } from './relay-cluster.ts'
 
+type Fault = 'drop' | 'reject'
+
 /**
  * Each digit of `layout` is the zone of a member, in the order of their names. Zone 2 reaches both others. Each member
- * of zone 0 calls up to `callCount` members of zone 1.
+ * of zone 0 calls up to `callCount` members of zone 1. Returns the number of connections that each member of zone 2
+ * relays.
  */
-export const splitsZones = (fault: 'drop' | 'reject', layout: string, callCount: number): Scenario => ({
-  name: `requests between two zones recover in time, and the relays share the load (${fault}, zones ${layout})`,
-  async run(cluster) {
-    const members = await cluster.start(String.fromCharCode(...Array.from(layout, (_, index) => 97 + index)))
-    const zone = (digit: string): Member[] => members.filter((_, index) => layout[index] === digit)
-    const [left, right] = [zone('0'), zone('1')]
-    const pairs = left.flatMap((from, index) =>
-      right.filter((_, at) => (at + index) % right.length < callCount).map((to) => [from, to] as const),
-    )
-    const callAll = () => Promise.all(pairs.map(([from, to]) => from.node.request(to.node.name, 'echo', 1)))
-    await cluster.finish(callAll())
-    // Candidates race, so jitter alone would spread the load somewhat, whatever their order.
-    cluster.jitterMs = 0
-    for (const one of left) for (const other of right) cluster[fault](one, other)
-    await cluster.finish(callAll(), RECOVERY_MS)
+export async function splitZones(cluster: RelayCluster, fault: Fault, layout: string, callCount: number) {
+  const members = await cluster.start(String.fromCharCode(...Array.from(layout, (_, index) => 97 + index)))
+  const zone = (digit: string): Member[] => members.filter((_, index) => layout[index] === digit)
+  const [left, right] = [zone('0'), zone('1')]
+  const pairs = left.flatMap((from, index) =>
+    right.filter((_, at) => (at + index) % right.length < callCount).map((to) => [from, to] as const),
+  )
+  const callAll = () => Promise.all(pairs.map(([from, to]) => from.node.request(to.node.name, 'echo', 1)))
+  await cluster.finish(callAll())
+  // Candidates race, so jitter alone would spread the load somewhat, whatever their order.
+  cluster.jitterMs = 0
+  for (const one of left) for (const other of right) cluster[fault](one, other)
+  await cluster.finish(callAll(), RECOVERY_MS)
 
-    const loads = zone('2').map(({ node }) => node.metrics().messaging.relayedConnections ?? 0)
-    const total = loads.reduce((sum, load) => sum + load)
-    // A member prefers a relay that has worked for it, so the loads are uneven. In name order, one takes nearly all.
-    const maxShare = loads.length > 1 ? 0.6 : 1
-    assert.ok(total >= pairs.length && Math.max(...loads) <= maxShare * total, `loads of ${loads.join()}`)
+  const loads = zone('2').map(({ node }) => node.metrics().messaging.relayedConnections ?? 0)
+  assert.ok(loads.reduce((sum, load) => sum + load) >= pairs.length, `loads of ${loads.join()}`)
+  return loads
+}
+
+const recovers = (fault: Fault, layout: string, callCount: number): Scenario => ({
+  name: `requests between two zones recover in time (${fault}, zones ${layout})`,
+  async run(cluster) {
+    await splitZones(cluster, fault, layout, callCount)
   },
 })
 
 export const zoneScenarios: readonly Scenario[] = [
-  splitsZones('reject', '000011112222', 4),
-  splitsZones('drop', '00000001111112', 2),
-  splitsZones('drop', '000000000011111111112222222222', 4),
+  recovers('reject', '000011112222', 4),
+  recovers('drop', '00000001111112', 2),
+  recovers('drop', '000000000011111111112222222222', 4),
   {
+    name: 'pairs that have the same candidates do not all choose the same relay',
+    async run(cluster) {
+      cluster.jitterMs = 0
+      const members = await cluster.start('abcdefghijkl')
+      // No member is in two pairs and probes still pass, so only the order of the candidates decides.
+      const relays = new Set<string | undefined>()
+      for (let index = 4; index < members.length; index += 2) {
+        const [from, to] = [members[index]!, members[index + 1]!]
+        cluster.reject(from, to)
+        await cluster.echo(from, to)
+        await cluster.wait(RECOVERY_MS)
+        relays.add(from.node.metrics().messaging.brokenLinks?.[0]?.relay)
+      }
+      assert.ok(relays.size > 1 && !relays.has(undefined), `relays ${[...relays].join()}`)
+    },
+  },
+  {
+    // See "Broken links" in docs/reference/membership.md.
     name: 'members of two zones that a single member connects do not suspect each other',
     async run(cluster) {
       const members = await cluster.start('abcdefghijklmnopq')

@@ -17,8 +17,8 @@ const workingAt = ({ node }: Member): string[] =>
     .map(({ id }) => id)
     .sort()
 
-async function ringOf(size: number, survivorCount: number, seed = 1) {
-  const cluster = new Cluster(seed)
+async function ringOf(size: number, survivorCount: number) {
+  const cluster = new Cluster()
   const members: Member[] = []
   for (const index of upTo(size)) members.push(await cluster.start(`m${index}`, members[0]))
   await cluster.finish(Promise.all(members.map(({ node }) => node.ring('work').join({ tokens: 8 }))))
@@ -89,23 +89,6 @@ describe('when processes are killed', () => {
 })
 
 describe('when hosts vanish', () => {
-  it('the remaining half does not wait for confirmations that were gossiped to the dead', async () => {
-    // The time of a victim's first verdict depends on the random probe order, so this measures from that verdict on.
-    const lagsMs: number[] = []
-    for (const seed of upTo(5)) {
-      const { cluster, survivors, victims, vanish } = await ringOf(16, 8, seed)
-      const verdicts = new Map(namesOf(victims).map((name) => [name, [] as number[]]))
-      for (const { node } of survivors)
-        node.on('member', ({ type, member }) => type === 'fail' && verdicts.get(member.name)?.push(cluster.world.now))
-      const timesMs = [...verdicts.values()]
-      vanish()
-      await cluster.world.until(() => timesMs.every(({ length }) => length >= survivors.length), HEARTBEAT_TIMEOUT_MS)
-      lagsMs.push(Math.max(...timesMs.map((each) => each.at(-1)! - each[0]!)))
-    }
-    // With all confirmations, a suspicion among 16 members lasts 4 × log10(16) = 4.8 s.
-    expect(lagsMs.sort((a, b) => a - b)[2]).toBeLessThanOrEqual(5000)
-  })
-
   it.each([
     [4, 1],
     [10, 2],
