@@ -2,10 +2,11 @@
 import { describe, expect, it, vi } from 'vitest'
 import { asUnixMs, register } from '../src/index.ts'
 import { ProbedMembers } from '../src/node/probed-members.ts'
-import { AntiEntropy, type ComparedStore, type ComparisonInput } from '../src/peers/anti-entropy.ts'
+import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_DISAGREEMENTS } from '../src/peers/anti-entropy.ts'
 import { MAX_MISSING_MEMBERS } from '../src/peers/departures.ts'
+import { MAX_COMPARED_TYPES } from '../src/peers/messages.ts'
 import { encodePair } from '../src/replication/codec.ts'
-import { digestOf } from '../src/replication/digests.ts'
+import { bucketOf, digestOf, placeOf } from '../src/replication/digests.ts'
 import { Deletions } from '../src/replication/unknown-deletions.ts'
 import { PairQueue } from '../src/store/pair-queue.ts'
 import { Receiver } from '../src/store/receiver.ts'
@@ -25,10 +26,11 @@ describe('anti-entropy', () => {
     message: { kind: 'totals', totals: new Map() },
   })
 
-  /** Runs anti-entropy on a stand-in for an empty store. */
-  function start() {
+  /** Runs anti-entropy on a stand-in for a store whose keys have all just changed. */
+  function start(storedKeys: readonly string[] = []) {
+    const entries = storedKeys.map((key) => ({ key, type: register, digest: 1, updatedAt: now }))
     const store = {
-      entries: () => [],
+      entries: () => entries,
       types: () => [register],
       digests: { update: () => [], of: () => [] },
       unapplied: { differsByTime: () => false },
@@ -63,6 +65,65 @@ describe('anti-entropy', () => {
       run(inputs)
       expect(machine.disagreementCount).toBe(0)
     }
+  })
+
+  /** A comparison in which a member has these key hashes. The store postpones its own keys, and repairs the others. */
+  function differing(member: string, places: readonly number[]): ComparisonInput {
+    const codec = digestOf(register.codecId)
+    const buckets = [...new Set(places.map(bucketOf))].map((bucket) => {
+      const inBucket = places.filter((place) => bucketOf(place) === bucket)
+      return { codec, bucket, digests: new Map(inBucket.map((place) => [place, 2])) }
+    })
+    return { kind: 'message', member, message: { kind: 'keys', isLossy: false, buckets } }
+  }
+
+  /** Gives the member `peer` one entry in each of the tables of postponed keys, repair attempts and disagreements. */
+  function startWithTables(storedKeys = ['0']) {
+    const { run } = start(storedKeys)
+    const input = differing('peer', [placeOf('0'), placeOf('absent')])
+    run([members('peer')])
+    // A leaked entry affects only memory, so the test captures the private tables.
+    const set = vi.spyOn(Map.prototype, 'set')
+    run([input])
+    const tables = set.mock.contexts.filter((_, index) => /^peer/.test(`${set.mock.calls[index]![0]}`))
+    set.mockRestore()
+    const sizes = () => [...new Set(tables as Map<string, unknown>[])].map(({ size }) => size)
+    return { run, input, sizes }
+  }
+
+  it.each<[string, (differs: ComparisonInput) => ComparisonInput[]]>([
+    ['departs', () => [members()]],
+    ['departs while its comparison is queued', (differs) => [differs, members()]],
+    ['finds that the stores agree', () => [totals('peer')]],
+    [
+      'replies that the stores agree',
+      () => [{ kind: 'message', member: 'peer', message: { kind: 'buckets', types: new Map() } }],
+    ],
+  ])('empties its tables of differences when the member %s', (_, inputsOf) => {
+    const { run, input, sizes } = startWithTables()
+    expect(sizes()).toEqual([1, 1, 1])
+    run(inputsOf(input))
+    expect(sizes()).toEqual([0, 0, 0])
+  })
+
+  it('keeps the repair attempts if an agreeing comparison may have omitted their type', () => {
+    const { run, sizes } = startWithTables()
+    const totals = new Map(keys(MAX_COMPARED_TYPES).map((_, codec) => [codec, 0]))
+    run([{ kind: 'message', member: 'peer', message: { kind: 'totals', totals } }])
+    expect(sizes()).toContain(1)
+  })
+
+  it('remembers up to MAX_DISAGREEMENTS postponed keys and repair attempts', () => {
+    const storedKeys = keys(256)
+    const { run, sizes } = startWithTables(storedKeys)
+    const names = keys(MAX_DISAGREEMENTS / 256 + 1)
+    const input = differing('', [...storedKeys, ...storedKeys.map((key) => `absent ${key}`)].map(placeOf))
+    run([members(...names)])
+    const inputs = names.map((member) => ({ ...input, member }))
+    run(inputs.slice(1))
+    expect(sizes().filter((size) => size === MAX_DISAGREEMENTS)).toHaveLength(2)
+    run(inputs.slice(0, 1))
+    expect(Math.max(...sizes())).toBeLessThanOrEqual(MAX_DISAGREEMENTS)
   })
 
   it.each<ComparisonInput>([{ kind: 'lost', member: 'a' }, { kind: 'deadline' }])(

@@ -168,6 +168,11 @@ interface Options {
 /** Whether a value expires or awaits its purge, which each member does by its own clock. */
 const isEnding = ({ expiresAt, deleted }: Entry): boolean => expiresAt !== undefined || deleted
 
+/** Deletes a member's entries from a table whose keys begin with the name of a member and a space. */
+function deleteEntriesOf(member: string, table: Map<string, unknown>): void {
+  for (const name of table.keys()) if (name.startsWith(`${member} `)) table.delete(name)
+}
+
 export class AntiEntropy {
   readonly #store: ComparedStore
   readonly #random: (() => number) | undefined
@@ -238,7 +243,7 @@ export class AntiEntropy {
         this.#compareSoon()
         break
       case 'greeted':
-        this.#forgetAttempts(input.member)
+        deleteEntriesOf(input.member, this.#attempts)
         break
       case 'rejected':
         this.#reviewAt = Math.min(this.#reviewAt, now + REVIEW_INTERVAL_MS)
@@ -294,9 +299,9 @@ export class AntiEntropy {
     this.#names = names
     for (const gone of [this.#due, this.#lossy, this.#incomplete])
       for (const name of gone) if (!now.has(name)) gone.delete(name)
-    for (const gone of [this.#repairs, this.#disagreements, this.#urgentRounds, this.#covered ?? new Map()])
+    for (const gone of [this.#repairs, this.#urgentRounds, this.#covered ?? new Map()])
       for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
-    for (const name of before) if (!now.has(name)) this.#forgetAttempts(name)
+    for (const name of before) if (!now.has(name)) this.#forgetDifferences(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
     this.#makeSomeDue(added)
@@ -319,8 +324,17 @@ export class AntiEntropy {
     this.#compareSoon()
   }
 
-  #forgetAttempts(member: string): void {
-    for (const name of this.#attempts.keys()) if (name.startsWith(`${member} `)) this.#attempts.delete(name)
+  #forgetDifferences(member: string): void {
+    this.#disagreements.delete(member)
+    deleteEntriesOf(member, this.#attempts)
+    deleteEntriesOf(member, this.#postponed)
+  }
+
+  /** Handles a comparison of `typeCount` types that has found no difference. */
+  #agreed(member: string, typeCount: number): void {
+    // If the types take turns, an omitted one may still differ, and its repairs must keep backing off.
+    if (typeCount >= MAX_COMPARED_TYPES - 1) this.#disagreements.delete(member)
+    else this.#forgetDifferences(member)
   }
 
   /** Schedules comparisons with the members whose rejected values this store would now accept. */
@@ -498,7 +512,7 @@ export class AntiEntropy {
           const total = request.totals.get(codec)
           if (total !== undefined && total !== totalOf(sums)) types.set(codec, sums) // mutant: types-differ
         }
-        if (types.size === 0) this.#disagreements.delete(member)
+        if (types.size === 0) this.#agreed(member, request.totals.size)
         return this.#send(member, { kind: 'buckets', types })
       }
       case 'buckets':
@@ -535,7 +549,7 @@ export class AntiEntropy {
 
   *#answerBuckets(member: string, { types }: BucketsMessage): Generator<void, void> {
     if (types.size === 0) {
-      this.#disagreements.delete(member)
+      this.#agreed(member, this.#store.types().length)
       return this.#compared(member, 0)
     }
     const own = yield* this.#sums()
@@ -594,6 +608,8 @@ export class AntiEntropy {
         else if (!this.#store.unapplied.differsByTime(place, ending.has(place))) disagreements.add(place)
       }
     this.#disagreements.set(member, disagreements.size)
+    // The member may have departed while its request was queued.
+    if (!this.#names.includes(member)) this.#forgetDifferences(member)
     this.#send(member, { kind: 'differences', places })
     this.#repair(member, this.#sendable(selected.filter(({ place }) => places.has(place))))
   }
