@@ -177,3 +177,35 @@ it('a durable call that restores the cached value is saved on either side of a r
     expect(database.get('x')?.ops).toEqual([node.name])
   }
 })
+
+it('a copy that is handed over while saves lose their replies costs no call if load adds ids and a time', async () => {
+  const { cluster, start, finish } = scene()
+  let row = { ops: [] as number[], version: 0, updatedAt: 17e11 }
+  let isReplyLost = false
+  const options = {
+    load: () => ({ ...row, ops: row.ops.map((op) => ({ op, id: op + 1 })) }),
+    save(_: string, room: { ops: { op: number }[]; version: number }) {
+      if (room.version !== row.version) return false
+      row = { ops: room.ops.map(({ op }) => op), version: ++room.version, updatedAt: row.updatedAt + 1000 }
+      return !isReplyLost || fail()
+    },
+  }
+  const a = await start('a', options)
+  await finish(a.rooms.for('x').append({ op: 0 }))
+  await cluster.wait(6000)
+  isReplyLost = true
+  await finish(a.rooms.for('x').append({ op: 1 }))
+  await cluster.wait(6000)
+  await finish(a.rooms.for('x').append({ op: 2 }))
+  const b = await start('b', options)
+  await finish(a.node.leave())
+  await cluster.wait(6000)
+  for (const op of upTo(30).slice(3)) {
+    await finish(b.rooms.for('x').append({ op }))
+    await cluster.wait(500)
+  }
+  isReplyLost = false
+  await cluster.wait(6000)
+  expect(row.ops).toEqual(upTo(30))
+  expect([...a.warnings, ...b.warnings]).not.toContain('HEARSAY_SHARDING_CONFLICT')
+})
