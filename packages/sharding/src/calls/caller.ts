@@ -256,7 +256,7 @@ export class Caller {
     } else {
       const { refused, to } = Object(reply) as Refusal
       if (refused !== 'order') {
-        this.#holders[lane.shard] = to
+        this.#holders[lane.shard] = to // mutant: follow-redirect
         lane.reason = reasons[refused]
       }
       this.#wait(lane, call)
@@ -274,6 +274,7 @@ export class Caller {
 
   #failed(lane: Lane, call: Call, error: MessagingError): void {
     const { code, message, cause } = error
+    // mutant: resend-unhandled
     if (notHandled.has(code)) {
       this.#holders[lane.shard] = undefined
       lane.reason = message

@@ -162,7 +162,7 @@ export class Entry implements CallSource {
   call(invocation: Invocation): CallReply | Promise<CallReply> {
     if (this.#isStuck) throw stuckError()
     const state = this.store.copy?.state
-    const isIdle = !this.isBusy && this.waitingCount === 0 && this.#shard.isServing
+    const isIdle = !this.isBusy && this.waitingCount === 0 && this.#shard.isServing // mutant: await-method
     const isDirect = !this.#host.settings.durable && !this.#wouldDelaySave(invocation)
     if (state && isIdle && invocation.method && this.store.isTrusted && isDirect)
       return this.#callNow(state, invocation)

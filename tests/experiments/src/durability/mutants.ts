@@ -12,6 +12,15 @@ export const durabilityMutants: readonly Mutant[] = [
     seed: 8,
   },
   {
+    name: 'former holder called',
+    wrong: 'a caller keeps calling the previous holder of a key after a handover',
+    at: 'follow-redirect',
+    change: drop,
+    invariants: ['no-failure'],
+    scenario: 'durable',
+    seed: 1,
+  },
+  {
     name: 'unchanged key saved',
     wrong: 'a copy that was only read counts as changed',
     at: 'detect-change',

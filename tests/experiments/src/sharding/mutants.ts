@@ -11,6 +11,22 @@ export const shardingMutants: readonly Mutant[] = [
     seed: 7,
   },
   {
+    name: 'fast path overlooks a method',
+    wrong: 'a call starts at once if none is queued, although an asynchronous method is still running',
+    at: 'await-method',
+    change: code('this.#awaitedCopies === 0 && this.waitingCount === 0 && this.#shard.isServing'),
+    invariants: ['one-at-a-time'],
+    seed: 1,
+  },
+  {
+    name: 'unsent call not resent',
+    wrong: 'a call that did not reach a handler is rejected instead of being sent again',
+    at: 'resend-unhandled',
+    change: condition(false),
+    invariants: ['no-failure'],
+    seed: 1,
+  },
+  {
     name: 'result emptied',
     wrong: 'a list in the result of a method arrives empty',
     at: 'copy-result',
