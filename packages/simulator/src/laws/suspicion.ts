@@ -194,19 +194,26 @@ export const selfDefence = law(
     name: 'self-defence',
     law: 'A member immediately refutes an accusation at or above its incarnation with a higher one; an older accusation at its current address changes nothing',
   },
-  (beliefs, check) => ({
-    afterInput(node, input) {
-      const self = beliefs.touched[0]
-      if (!self?.isSelf || self.before?.status !== 'alive' || self.after?.status !== 'alive') return
-      const accusations = self.claims.filter(({ type, incarnation }) => type !== 'alive' && incarnation < CEILING)
-      if (accusations.length === 0 || self.claims.length > accusations.length) return
-      const [before, after] = [self.before.incarnation, self.after.incarnation]
-      const highest = Math.max(...accusations.map(({ incarnation }) => incarnation))
-      // A member whose previous address is listed as failed may repeat its takeover, which needs one new incarnation.
-      const repeatsTakeover =
-        after === before + 1 && beliefs.policyOf(node).provenTakeover && accusesElsewhere(input, self.before)
-      const isRight = highest >= before ? after > highest : after === before || repeatsTakeover
-      check(isRight, node, () => `accused at ${highest}, it went from ${before} to ${after}`)
-    },
-  }),
+  (beliefs, check) => {
+    /** The processes that have repeated their takeover since they last joined. */
+    const repeated = new WeakSet<object>()
+    return {
+      afterInput(node, input) {
+        if (input.kind === 'leave') repeated.delete(node.machine)
+        const self = beliefs.touched[0]
+        if (!self?.isSelf || self.before?.status !== 'alive' || self.after?.status !== 'alive') return
+        const accusations = self.claims.filter(({ type, incarnation }) => type !== 'alive' && incarnation < CEILING)
+        if (accusations.length === 0 || self.claims.length > accusations.length) return
+        const [before, after] = [self.before.incarnation, self.after.incarnation]
+        const highest = Math.max(...accusations.map(({ incarnation }) => incarnation))
+        // A member whose previous address is listed as failed may repeat its takeover once, with one new incarnation.
+        const repeatsTakeover =
+          after === before + 1 && beliefs.policyOf(node).provenTakeover && accusesElsewhere(input, self.before)
+        const isRight =
+          highest >= before ? after > highest : after === before || (repeatsTakeover && !repeated.has(node.machine))
+        if (highest < before && repeatsTakeover) repeated.add(node.machine)
+        check(isRight, node, () => `accused at ${highest}, it went from ${before} to ${after}`)
+      },
+    }
+  },
 )

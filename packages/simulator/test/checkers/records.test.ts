@@ -201,15 +201,17 @@ describe('self-defence', () => {
     expect(accused(3, 5)).toHaveLength(1)
   })
   it.each([
-    ['accepts one new incarnation', 'a previous', 'z', 5, 0],
-    ['reports two new incarnations', 'a previous', 'z', 6, 1],
-    ['reports a new incarnation', 'the current', 'a', 5, 1],
-  ])('%s after a stale accusation at %s address', (_result, _address, host, incarnation, violations) => {
+    ['accepts one new incarnation', 'a previous', 'z', [5, 5], 0],
+    ['reports two new incarnations', 'a previous', 'z', [6], 1],
+    ['reports a second takeover', 'a previous', 'z', [5, 6], 1],
+    ['reports a new incarnation', 'the current', 'a', [5], 1],
+  ])('%s after a stale accusation at %s address', (_result, _address, host, incarnations, violations) => {
     const history = new History(selfDefence)
     history.step({ input: packet(suspect('a', 3)), at: 5, leaves: set('a', { incarnation: 4 }) })
     const address = Uint8Array.of(10, 0, 0, host.charCodeAt(0))
     const input = pushPull({ name: 'a', address, port: 7946, meta: null, incarnation: 1, state: 2, versions: null })
-    expect(history.step({ input, at: 6, leaves: set('a', { incarnation }) }).end()).toHaveLength(violations)
+    for (const incarnation of incarnations) history.step({ input, at: 6, leaves: set('a', { incarnation }) })
+    expect(history.end()).toHaveLength(violations)
   })
 })
 
