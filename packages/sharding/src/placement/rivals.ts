@@ -105,26 +105,31 @@ export class Rivals {
    * as dead are asked only if `asksAll` is set, since that can take seconds.
    */
   async haveSaved(key: string, copy: Copy, epoch: number, asksAll: boolean): Promise<boolean | undefined> {
-    if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
+    this.#beginReunion(epoch)
     const hosts = this.#placement.ringMembers()
-    const requests = hosts.map(async (host) =>
-      asksAll || this.#placement.isLive(host) ? this.#ask(host, key, copy) : undefined,
+    const answers = await untilConfirmed(
+      hosts.map(async (host) => (asksAll || this.#placement.isLive(host) ? this.#ask(host, key, copy) : undefined)),
     )
-    const all = Promise.all(requests)
-    // One confirmation decides, so it does not wait for the hosts that have crashed.
-    const confirmed = requests.map(async (request) => ((await request) === true ? [true] : all))
-    const answers = await Promise.race([all, ...confirmed])
     if (answers.includes(true)) return true
     // A lone host may have lost the others from its ring.
     const hasAll = hosts.length > 1 || this.#hosts.size <= 1
     return hasAll && answers.every((answer) => answer === false) ? false : undefined
   }
 
-  /** Whether a host has saved the key after the copy's last save, without having loaded that save. */
-  async haveOverwritten(key: string, copy: Copy): Promise<boolean> {
+  /**
+   * Whether a host has saved the key after the copy's last save, without having loaded that save. After an absence of
+   * this member, hosts that count as dead are asked too, because it may not have met them again yet.
+   */
+  async haveOverwritten(key: string, copy: Copy, absenceEpoch: number | undefined): Promise<boolean> {
+    if (absenceEpoch !== undefined) this.#beginReunion(absenceEpoch)
     const saved = digestOf(copy.base)
-    const answers = await Promise.all(this.#placement.hosts.map((host) => this.#ask(host, key, copy, saved)))
+    const hosts = absenceEpoch === undefined ? this.#placement.hosts : this.#placement.ringMembers()
+    const answers = await untilConfirmed(hosts.map((host) => this.#ask(host, key, copy, saved)))
     return answers.includes(true)
+  }
+
+  #beginReunion(epoch: number): void {
+    if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
   }
 
   async #ask(host: string, key: string, copy: Copy, saved: string = ''): Promise<unknown> {
@@ -142,6 +147,12 @@ export class Rivals {
       await pause(system, RETRY_MS, this.#closed)
     }
   }
+}
+
+/** Resolves with all answers, or with the first `true`, which decides without waiting for hosts that have crashed. */
+function untilConfirmed(requests: readonly Promise<unknown>[]): Promise<unknown[]> {
+  const all = Promise.all(requests)
+  return Promise.race([all, ...requests.map(async (request) => ((await request) === true ? [true] : all))])
 }
 
 const digestOf = (snapshot: Uint8Array | undefined): string | undefined =>

@@ -3,14 +3,24 @@ import type { Copy } from '../copies/copy.ts'
 import { TimeoutError } from '../time-limit.ts'
 import type { StoreEntry, StoreHost } from './key-store.ts'
 
-/** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy lacks. */
-export async function discard(discarded: Copy, kept: Copy, entry: StoreEntry, host: StoreHost): Promise<void> {
+/**
+ * Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy lacks. `absenceEpoch` is the epoch
+ * of the partition watch, if the copy was checked because this member had been absent.
+ */
+export async function discard(
+  discarded: Copy,
+  kept: Copy,
+  entry: StoreEntry,
+  host: StoreHost,
+  absenceEpoch?: number,
+): Promise<void> {
   const { settings, reports, stamps, rivals } = host
   const { onConflict } = settings
   const { key } = entry
   // Only an unconditional save can overwrite another.
   const mayBeOverwritten = discarded.wasSaved && !stamps.isVersioned && !settings.durable
-  if (!discarded.isDirty() && !(mayBeOverwritten && (await rivals.haveOverwritten(key, discarded)))) return
+  if (!discarded.isDirty() && !(mayBeOverwritten && (await rivals.haveOverwritten(key, discarded, absenceEpoch))))
+    return
   if (onConflict === undefined) return reports.conflict(key)
   try {
     kept.changedAtMs ??= settings.system.now()

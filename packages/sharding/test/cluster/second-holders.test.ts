@@ -96,6 +96,30 @@ it.each([
   expect([...a.warnings, ...b.warnings]).toContain('HEARSAY_SHARDING_CONFLICT')
 })
 
+it('an overwritten save is reported if its holder checks the row just before the hosts meet again', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const [a, b] = [await start('a', { save }), await start('b', { save })]
+  await cluster.wait(5000)
+  cluster.isolate(a, [b])
+  await cluster.wait(25_000)
+  await finish(b.rooms.for('x').read())
+  for (const { rooms, node } of [a, b]) {
+    await finish(rooms.for('x').append(node.name))
+    await cluster.wait(8000)
+  }
+  expect(database.get('x')?.ops).toEqual(['b'])
+  // After a long pause, the next call checks the copy.
+  a.process.pause(20_000)
+  await cluster.wait(20_100)
+  const read = a.rooms.for('x').read()
+  await cluster.wait(1500)
+  cluster.network.heal()
+  await finish(a.node.join([b.node.address]))
+  await finish(read)
+  await cluster.wait(10_000)
+  expect(a.warnings).toContain('HEARSAY_SHARDING_CONFLICT')
+})
+
 it('a durable write that equals an outdated copy is not acknowledged, whatever the name of the version', async () => {
   const { cluster, start, job, finish } = scene()
   let row = { status: 'new', seq: 0 }
