@@ -121,7 +121,7 @@ function beginAbsence(cluster: Cluster, absent: readonly Service[]): number {
   const outside = cluster.pick(['writes', 'writes', 'writes', 'reads'])
   for (const service of cluster.running) service.traffic = absent.includes(service) ? inside : outside
   cluster.ledger.note(`traffic of the absent side: ${inside}, of the others: ${outside}`)
-  cluster.ledger.split()
+  cluster.ledger.split(absent)
   return cluster.pick([3000, 12_000, 25_000, 45_000])
 }
 
@@ -134,4 +134,5 @@ async function awaitReturn(cluster: Cluster, durationMs: number): Promise<void> 
   await cluster.advance(quietMs)
   for (const { service, traffic } of before) service.traffic = traffic
   cluster.ledger.note('the absence ends')
+  cluster.ledger.met()
 }

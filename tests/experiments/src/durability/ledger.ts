@@ -4,6 +4,7 @@ import { Journal } from '../sharding/journal.ts'
 import { SETTING_KEY, type Setup } from './setup.ts'
 
 const DEFAULT_SAVE_INTERVAL_MS = 5000
+const DEFAULT_IDLE_MS = 300_000
 const METHOD_TIMEOUT_MS = 10_000
 /** Allowance for the round trips of a handover, a load and a save. */
 const LATENCY_MS = 250
@@ -58,6 +59,10 @@ interface Op {
   reportedAtMs: number
   /** When a leaving holder last failed to deliver it to a crashed receiver. */
   undeliveredAtMs?: number
+  /** When a method last ran on a copy that contains it. */
+  usedAtMs: number
+  /** The process whose write has last contained it. */
+  savedBy?: Process
   overwrittenBy: Write | undefined
 }
 
@@ -78,7 +83,10 @@ export class Ledger extends Journal {
   /** The calls that have set a value, in the order in which they ran. */
   readonly #sets: { readonly id: number; readonly value: number; readonly on: Process }[] = []
   #lastId = 0
-  #wasSplit = false
+  /** The processes on the smaller side of this episode's partition or pause. */
+  readonly #isolated = new Set<Process>()
+  /** When the two sides last found each other, or were reconnected. */
+  #metAtMs = NEVER
   #seedless: Process | undefined
   #stoppedAtMs = NEVER
   #hadFault = false
@@ -97,18 +105,25 @@ export class Ledger extends Journal {
   beginEpisode(name: string): void {
     this.note(`episode: ${name}`)
     this.count(`episodes: ${name}`)
-    this.#wasSplit = false
+    this.#isolated.clear()
     this.#seedless = undefined
     this.#stoppedAtMs = NEVER
   }
 
-  split(): void {
-    this.#wasSplit = this.#hadFault = true
+  split(isolated: readonly Process[]): void {
+    for (const process of isolated) this.#isolated.add(process)
+    this.#metAtMs = NEVER
+    this.#hadFault = true
+  }
+
+  /** Records that the network has healed, or that a member has seen another one join or return. */
+  met(): void {
+    this.#metAtMs = this.now
   }
 
   /** Records the restart of a member without seeds, which is a cluster of its own until the others find it. */
   startedAlone(process: Process): void {
-    this.split()
+    this.split([process])
     this.#seedless = process
   }
 
@@ -150,9 +165,16 @@ export class Ledger extends Journal {
       appliedAtMs: this.now,
       committedAtMs: NEVER,
       reportedAtMs: NEVER,
+      usedAtMs: this.now,
       overwrittenBy: undefined,
     })
     for (const op of this.#known(predecessors)) hold(op, on)
+    this.used(predecessors)
+  }
+
+  /** Records that a method has run on a copy with these operations, which therefore is not idle. */
+  used(ids: readonly number[]): void {
+    for (const op of this.#known(ids)) op.usedAtMs = this.now
   }
 
   ranSet(id: number, value: number, held: number, on: Process): void {
@@ -219,6 +241,7 @@ export class Ledger extends Journal {
     for (const op of this.#known(previous)) op.overwrittenBy = write
     for (const op of this.#known(write.ops)) {
       op.committedAtMs = Math.min(op.committedAtMs, this.now)
+      op.savedBy = write.by
       op.overwrittenBy = undefined
     }
   }
@@ -305,7 +328,10 @@ export class Ledger extends Journal {
     const { level, merges } = this.#setup
     if (level === 'durable') return undefined
     if (crashOf(op) < op.committedAtMs) return 'crash'
-    if (op.committedAtMs < NEVER && op.overwrittenBy && this.#mayOverwrite(op.overwrittenBy, op)) return 'blind write'
+    if (op.overwrittenBy && this.#mayOverwrite(op.overwrittenBy, op)) {
+      if (this.#mayGoUnnoticed(op.overwrittenBy, op)) return 'blind write'
+      return merges ? undefined : 'conflict'
+    }
     if (this.#isMemoryErased || this.#couldNotBeSavedAtStop(op)) return 'full stop'
     // A failed save can still commit after its copy was discarded in a conflict.
     if (op.committedAtMs < op.reportedAtMs || merges) return undefined
@@ -314,7 +340,7 @@ export class Ledger extends Journal {
     // A save that commits after its process has ended competes with the next holder, like the other side of a
     // partition.
     const isOrphan = (rival: Op): boolean => rival.committedAtMs < NEVER && crashOf(rival) < rival.committedAtMs
-    return this.#rivalsOf(op).some((rival) => this.#wasSplit || isOrphan(rival)) ? 'conflict' : undefined
+    return this.#rivalsOf(op).some((rival) => this.#isolated.size > 0 || isOrphan(rival)) ? 'conflict' : undefined
   }
 
   #couldNotBeSavedAtStop(op: Op): boolean {
@@ -329,8 +355,26 @@ export class Ledger extends Journal {
    */
   #mayOverwrite({ by, sentAtMs, ops }: Write, op: Op): boolean {
     const wasAbsent = this.#outages.some(({ of, toMs }) => of === by && op.committedAtMs < toMs && toMs <= sentAtMs)
-    const hasChanges = this.#rivalsOf(op).some(({ id }) => ops.includes(id))
-    return this.#setup.versioning === 'none' && this.#wasSplit && hasChanges && !wasAbsent
+    // A copy can change sides in a handover, before the partition or after it.
+    const hasOtherSide = this.#rivalsOf(op).some(
+      ({ id, ranOn }) => ops.includes(id) && (this.#areApart(ranOn, op.ranOn) || this.#areApart(by, op.savedBy!)),
+    )
+    return this.#setup.versioning === 'none' && hasOtherSide && !wasAbsent
+  }
+
+  /**
+   * docs/reference/sharding.md, "Conflicts": an overwritten copy goes to `onConflict` when the partition ends, provided
+   * that it is still in memory and the host that overwrote it is still running.
+   */
+  #mayGoUnnoticed({ by, sentAtMs }: Write, { savedBy, usedAtMs }: Op): boolean {
+    const endMs = this.#metAtMs + REUNION_MS
+    if (!this.#areApart(by, savedBy!) || sentAtMs > endMs) return false
+    const mayBeUnloaded = usedAtMs + (this.#setup.idleMs ?? DEFAULT_IDLE_MS) <= endMs
+    return mayBeUnloaded || savedBy!.isStopping || by.isStopping
+  }
+
+  #areApart(first: Process, second: Process): boolean {
+    return this.#isolated.has(first) !== this.#isolated.has(second)
   }
 
   /** The operations that ran on another copy: neither saw the other. */

@@ -84,6 +84,7 @@ export class Service implements Process {
     this.node.on('member', ({ type, member }) => {
       ledger.note(`${this.label} sees ${type} of ${member.name}`)
       if (type === 'fail') dead.add(member.name)
+      if (type === 'join') ledger.met()
       if (type === 'join' && dead.delete(member.name)) ledger.reunited(this)
     })
     this.rooms = await shardedState<Room, RoomMethods>(this.#observed(), 'rooms', {
@@ -102,7 +103,11 @@ export class Service implements Process {
           room.setting = value
           await this.#sleep(15)
         },
-        read: (room, key) => [...shape.decode(key, room.data)],
+        read: (room, key) => {
+          const ops = shape.decode(key, room.data)
+          ledger.used(ops)
+          return [...ops]
+        },
       },
     })
     void this.#makeCalls()
