@@ -151,11 +151,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   {
     command: 'durability --level saved --seed SEED',
-    seeds: [6],
-    reason: 'a handed-over copy kept an old modification time, and its own save then counted as a conflict',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
     seeds: [535],
     reason: 'a save waited for the answer of a crashed host',
   },
