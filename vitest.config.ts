@@ -1,9 +1,8 @@
 // The suites that need only Node.js. scripts/run.mjs maps `npm test` and the `test:…` commands to these projects.
-import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { join, relative, sep } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
-import { isFull } from './vitest.runs.ts'
+import { isFull, runSeed } from './vitest.runs.ts'
 import { nativeSources, shared, usual } from './vitest.shared.ts'
 
 const withSuffix = (suffix: string): string => `**/test/**/*.${suffix}{,.nightly}.test.ts`
@@ -19,15 +18,6 @@ const realtime = [withSuffix('realtime'), 'scripts/test/*.test.js']
 const heap = [withSuffix('heap')]
 /** Folders whose tests have a project or a configuration of their own. */
 const otherSuites = ['{docs,examples}/**', 'tests/!(whole-nodes)/**']
-
-/**
- * Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values.
- */
-function runSeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
-  if (setting === 'random') return String(randomInt(2 ** 31))
-  if (!/^-?\d+$/.test(setting)) throw new Error(`HEARSAY_TEST_SEED must be an integer or "random", not "${setting}"`)
-  return setting
-}
 
 // Workers inherit the variable.
 process.env.HEARSAY_TEST_SEED = runSeed()

@@ -1,3 +1,5 @@
+import { randomInt } from 'node:crypto'
+
 /** Long tests are short by default. HEARSAY_TEST_RUNS=full runs them in full, as `npm run nightly` does. */
 export const isFull = process.env.HEARSAY_TEST_RUNS === 'full'
 /** Minimum number of runs. Nearly every property failure seen so far occurred within this number. */
@@ -11,4 +13,11 @@ export function runs(full: number, fewest = FEWEST_RUNS): number {
 /** Returns the cases of a table that only a full run includes. Keep at least one case of each test outside of it. */
 export function nightlyOnly<const Case>(...cases: Case[]): Case[] {
   return isFull ? cases : []
+}
+
+/** Reads `HEARSAY_TEST_SEED`: an integer, or `random`. By default every run tests the same values. */
+export function runSeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
+  if (setting === 'random') return String(randomInt(2 ** 31))
+  if (!/^-?\d+$/.test(setting)) throw new Error(`HEARSAY_TEST_SEED must be an integer or "random", not "${setting}"`)
+  return setting
 }

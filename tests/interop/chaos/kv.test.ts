@@ -10,9 +10,10 @@ import { losing, reviving } from '../src/chaos/kv/plant.ts'
 import { type KvRun, playKv } from '../src/chaos/kv/run.ts'
 import type { View } from '../src/chaos/kv/view.ts'
 import { ourKvMember } from '../src/chaos/our-build.ts'
+import { announcedSeed } from '../../kit/chance.ts'
 
 const minutes = Number(process.env.HEARSAY_KV_MINUTES ?? 0)
-const seed = Number(process.env.HEARSAY_KV_SEED ?? 1)
+const seed = announcedSeed()
 /** Minimum number of updates: 1,000 per minute in the long run. The short run is mostly startup and shutdown. */
 const leastUpdates = minutes > 0 ? minutes * 1000 : 500
 /**

@@ -1,7 +1,6 @@
 // Goal: while zones A and B have no link and C reaches both, no member is suspected, no key moves, and no call fails,
 // is lost or runs twice. Method: each zone is a process of default nodes in a network namespace. The test appends
 // unique entries to sharded lists through every member, and compares its ledger of the receipts with the final lists.
-import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, it } from 'vitest'
 import { links, onLinks } from '../../kit/namespaces/faults.ts'
@@ -10,7 +9,9 @@ import { run } from '../../kit/namespaces/tools.ts'
 import { raisePriority } from '../../kit/processes/programs.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { type Receipt, Zone } from '../src/chaos/zone.ts'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 
+const SEED = announcedSeed()
 const [A, B, C] = [0, 1, 2]
 /** Outlasts the ring's heartbeat timeout of a minute. */
 const FAULT_MS = 70_000
@@ -116,13 +117,14 @@ class Ledger {
   calls = 0
   slowestMs = 0
   readonly failures: string[] = []
+  readonly #chance = new Chance(SEED)
   readonly #receipts = new Map(keys.map((key) => [key, [] as (Receipt & { entry: number })[]]))
 
   /** Appends a new entry through a random member of the zone. */
   async call(zone: Zone, key: string): Promise<void> {
     const entry = this.calls++
     const startMs = performance.now()
-    await zone.append(randomInt(zone.size), key, entry).then(
+    await zone.append(this.#chance.below(zone.size), key, entry).then(
       (receipt) => this.#receipts.get(key)!.push({ ...receipt, entry }),
       (error: Error) => this.failures.push(`entry ${entry}: ${error.message}`),
     )
@@ -134,7 +136,7 @@ class Ledger {
     const calls: Promise<void>[] = []
     const endMs = performance.now() + durationMs
     while (performance.now() < endMs) {
-      for (const zone of zones) calls.push(this.call(zone, keys[randomInt(keys.length)]!))
+      for (const zone of zones) calls.push(this.call(zone, this.#chance.pick(keys)))
       await sleep(CALL_INTERVAL_MS)
     }
     await Promise.all(calls)

@@ -17,7 +17,7 @@ import {
   uint,
   yes,
 } from './bytes.ts'
-import type { Chance } from './chance.ts'
+import type { Chance } from '../../kit/chance.ts'
 
 /** Encodes a number in a random format that can represent it. */
 export function anyInt(value: number, chance: Chance): Encoded {

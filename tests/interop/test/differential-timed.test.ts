@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { Chance } from '../hostile/chance.ts'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 import { playScript, playScripts } from '../src/differential/campaign.ts'
 import { GoMembers } from '../src/differential/go-member.ts'
 import { describeTimedCounts } from '../src/differential/report.ts'
@@ -20,12 +20,14 @@ afterAll(() => go.end())
 
 const SCRIPTS_OF_A_KIND = runs(10, 4)
 
-const scripts = (kind: string, count = SCRIPTS_OF_A_KIND) =>
-  Array.from({ length: count }, (_, seed) => kinds[kind]!(new Chance(seed)))
+const FIRST_SEED = SCRIPTS_OF_A_KIND * (announcedSeed() - 1)
+
+const scripts = (kind: string, firstSeed = 0) =>
+  Array.from({ length: SCRIPTS_OF_A_KIND }, (_, index) => kinds[kind]!(new Chance(firstSeed + index)))
 
 for (const kind of Object.keys(kinds))
   test(`timed sequences of the kind ${kind} have the same effect on Go and on our member`, async () => {
-    const campaign = await playScripts(go, scripts(kind))
+    const campaign = await playScripts(go, scripts(kind, FIRST_SEED))
     console.log(describeTimedCounts(campaign))
     expect(
       campaign.faults.map(
@@ -36,7 +38,8 @@ for (const kind of Object.keys(kinds))
   })
 
 describe('the timed comparison detects altered timing', () => {
-  // Halving all durations makes events too early, and doubling them makes events too late.
+  // Halving all durations makes events too early, and doubling them makes events too late. The scripts are fixed,
+  // because they are the input of a test of the comparison.
   test.each(Object.keys(kinds))('in scripts of the kind %s', async (kind) => {
     const missed = new Set(scripts(kind).flatMap(({ watches }) => watches.map(({ what }) => what)))
     for (const script of scripts(kind))

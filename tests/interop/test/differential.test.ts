@@ -15,6 +15,7 @@ import { play, type Tamper } from '../src/differential/play.ts'
 import { describeCampaign, describeFault } from '../src/differential/report.ts'
 import { shrink } from '../src/differential/shrink.ts'
 import type { Sequence, Step } from '../src/differential/steps.ts'
+import { announcedSeed } from '../../kit/chance.ts'
 
 let go: GoMembers
 beforeAll(() => {
@@ -23,7 +24,7 @@ beforeAll(() => {
 afterAll(() => go.end())
 
 test('random sequences have the same effect on Go and on our member, except for the listed differences', async () => {
-  const campaign = await playSeeds(go, 1, runs(DEFAULT_SEEDS, 60))
+  const campaign = await playSeeds(go, 1 + DEFAULT_SEEDS * (announcedSeed() - 1), runs(DEFAULT_SEEDS, 60))
   console.log(describeCampaign(campaign))
   expect(campaign.faults.map(describeFault)).toEqual([])
   // A sequence is cut short after an irreconcilable difference. That must remain the exception.

@@ -12,8 +12,8 @@ import { kinds } from '../hostile/rows/kinds.ts'
 import { runCorpus } from '../hostile/run-corpus.ts'
 import { runRows } from '../hostile/run-rows.ts'
 import { verdictsPage } from '../hostile/table.ts'
+import { announcedSeed } from '../../kit/chance.ts'
 
-const SEED = 20_261_126
 const PACKETS = runs(DEFAULT_PACKETS, 400)
 const STREAMS = runs(DEFAULT_STREAMS, 100)
 
@@ -41,7 +41,7 @@ describe('generated malformed inputs', () => {
   })
 
   it('are handled identically by Go and hearsay, except for the documented differences', async () => {
-    const result = await runCorpus({ seed: SEED, packets: PACKETS, streams: STREAMS })
+    const result = await runCorpus({ seed: announcedSeed(), packets: PACKETS, streams: STREAMS })
     expect(result.surprises.map(describeSurprise)).toEqual([])
     // Rejected garbage alone would prove little, so many inputs must have had an effect.
     expect(result.inputs).toBe(PACKETS + STREAMS)

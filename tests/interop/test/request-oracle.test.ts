@@ -2,7 +2,7 @@
 // pinned library and hearsay run the same random scenarios on virtual time. RING_ORACLE_CASES=1000000 runs more of
 // them.
 import { expect, it } from 'vitest'
-import { Chance } from '../hostile/chance.ts'
+import { Chance } from '../../kit/chance.ts'
 import { casesTimes, firstSeed, PATIENCE_MS, startedOracle } from '../src/rings/oracle-run.ts'
 import { playAlike } from '../src/rings/request-scenes.ts'
 

@@ -1,5 +1,5 @@
 // Goal: hearsay's rings match dskit's. Method: the pinned library and hearsay run the same queries on the same random
-// rings. RING_ORACLE_CASES=1000000 runs more cases, and RING_ORACLE_SEED=7 selects different ones.
+// rings. RING_ORACLE_CASES=1000000 runs more cases, and HEARSAY_TEST_SEED=7 selects different ones.
 import { describe, expect, it } from 'vitest'
 import { askAboutRings } from '../src/rings/campaign.ts'
 import { mergeAlike } from '../src/rings/merges.ts'

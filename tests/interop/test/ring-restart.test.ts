@@ -7,6 +7,7 @@ import { expect, it } from 'vitest'
 import { DskitPeer } from '../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 
 const key = 'collectors/ring'
 const TOKENS = 32
@@ -94,13 +95,14 @@ it('twelve Go and hearsay ingesters keep their tokens through a rolling restart,
   const { shards } = await watcher.page()
   expect(shards.map(({ id, state }) => `${id} ${state}`)).toEqual(names.map((name) => `${name} ACTIVE`))
 
+  const chance = new Chance(announcedSeed())
   const failures: string[] = []
   let asked = 0
   const asking = setInterval(() => {
     for (const op of operations) {
       asked++
       try {
-        ring.replicas(Math.floor(Math.random() * 2 ** 32), { op })
+        ring.replicas(chance.below(2 ** 32), { op })
       } catch (error) {
         failures.push(`${op}: ${error}`)
       }

@@ -17,6 +17,7 @@ import { freePort } from '../../../scripts/free-port.mjs'
 import { runs } from '../../../vitest.runs.ts'
 import { HOST, type ServerProcess, temporaryFolder } from '../../kit/processes/programs.ts'
 import { startPostgres, USER } from '../../kit/servers/postgres.ts'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 
 const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? runs(60))
 const MEMBERS = 4
@@ -94,8 +95,8 @@ class Member {
   }
 }
 
-const between = (least: number, most: number): number => least + Math.random() * (most - least)
-const anyOf = <T>(values: readonly T[]): T | undefined => values[Math.floor(Math.random() * values.length)]
+const chance = new Chance(announcedSeed())
+const between = (least: number, most: number): number => least + chance.next() * (most - least)
 
 it(`a cluster completes ${NIGHTS} runs of the nightly job, none of them twice`, {
   timeout: 60_000 + NIGHTS * 5000,
@@ -120,8 +121,8 @@ it(`a cluster completes ${NIGHTS} runs of the nightly job, none of them twice`, 
       const running = members.filter(({ isPaused }) => !isPaused)
       // A fault at a random time seldom falls within a job, least of all on a busy machine.
       const victim: Member | undefined =
-        Math.random() < 0.5 ? (await once(starts, 'night', { signal }))[0] : anyOf(running)
-      if (Math.random() < 0.5) pauses.push(victim?.pause(between(1.2, 3) * LEASE_MS) ?? Promise.resolve())
+        chance.often(0.5) ? (await once(starts, 'night', { signal }))[0] : chance.pick(running)
+      if (chance.often(0.5)) pauses.push(victim?.pause(between(1.2, 3) * LEASE_MS) ?? Promise.resolve())
       else {
         victim?.restart()
         kills++

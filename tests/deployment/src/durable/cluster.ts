@@ -3,8 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { poolOf } from '../../../kit/servers/postgres.ts'
 import { HostProcess } from './host-process.ts'
 import { type Call, isAcknowledgedAppend, violationsOf } from './ledger.ts'
+import { announcedSeed, Chance } from '../../../kit/chance.ts'
 
 export const KEYS: readonly string[] = Array.from({ length: 6 }, (_, index) => `room-${index}`)
+const SEED = announcedSeed()
 const SHARDS = 1024
 /** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 120_000
@@ -19,6 +21,7 @@ export class DurableCluster implements AsyncDisposable {
   /** The ledger, in the order in which the calls were made. */
   readonly calls: Call[] = []
   readonly #table = `rooms_${++tables}`
+  readonly #chance = new Chance(SEED)
   readonly #program: string
   readonly #databasePort: number
   /** A single connection, so that a transaction can span queries. */
@@ -123,7 +126,7 @@ export class DurableCluster implements AsyncDisposable {
 
   /** Calls in bursts, so that calls share a save, and a read sees unsaved changes. Never retries. */
   async #keepCalling(host: HostProcess, key: string): Promise<void> {
-    for (; this.hosts.includes(host); await sleep(Math.random() * MAX_PAUSE_MS))
+    for (; this.hosts.includes(host); await sleep(this.#chance.next() * MAX_PAUSE_MS))
       await Promise.allSettled((['append', 'read', 'append'] as const).map((method) => this.#call(host, key, method)))
   }
 

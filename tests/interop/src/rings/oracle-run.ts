@@ -2,14 +2,15 @@
 import { afterAll, beforeAll } from 'vitest'
 import { runs } from '../../../../vitest.runs.ts'
 import { RingOracle } from '../ring-oracle.ts'
+import { announcedSeed } from '../../../kit/chance.ts'
 
 const cases = Number(process.env.RING_ORACLE_CASES ?? runs(40_000, 10_000))
 
 /** Returns a fraction of `RING_ORACLE_CASES`, which defaults to 40,000. */
 export const casesTimes = (part: number): number => Math.ceil(cases * part)
 
-/** First seed of the run, derived from `RING_ORACLE_SEED`. */
-export const firstSeed = 1 + 1_000_000 * Number(process.env.RING_ORACLE_SEED ?? 0)
+/** First seed of the run, derived from `HEARSAY_TEST_SEED`. */
+export const firstSeed = 1 + 1_000_000 * (announcedSeed() - 1)
 
 /** Test timeout, long enough for a very large `RING_ORACLE_CASES`. */
 export const PATIENCE_MS = 12 * 3_600_000

@@ -10,7 +10,7 @@ import {
   partitionTokens,
   ringDesc,
 } from '@hearsay/ring'
-import { Chance } from '../../hostile/chance.ts'
+import { Chance } from '../../../kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 import { normal, ourAnswers, randomQuestions } from './partition-questions.ts'
 import { randomPartitions } from './random-partitions.ts'

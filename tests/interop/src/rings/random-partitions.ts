@@ -12,7 +12,7 @@ import {
   partitionTokens,
   RingDesc,
 } from '@hearsay/ring'
-import type { Chance } from '../../hostile/chance.ts'
+import type { Chance } from '../../../kit/chance.ts'
 
 /** A ring of partitions and one of instances. */
 export interface RandomPartitions {

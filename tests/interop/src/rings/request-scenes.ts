@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type CallContext, doBatch, doForReplicas, doUntilQuorum } from '@hearsay/ring'
 import { VirtualSystem } from '../../../../packages/ring/test/virtual-store.ts'
-import type { Chance } from '../../hostile/chance.ts'
+import type { Chance } from '../../../kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 
 interface SceneInstance {

@@ -1,3 +1,13 @@
+/** Random choices for the tests with real programs. */
+import { runSeed } from '../../vitest.runs.ts'
+
+/** Returns the seed that `HEARSAY_TEST_SEED` selects, and prints it, so that a failure can be replayed. */
+export function announcedSeed(): number {
+  const seed = runSeed()
+  console.log(`Random choices use HEARSAY_TEST_SEED=${seed}`)
+  return Number(seed)
+}
+
 /** Seeded pseudo-random number generator. */
 export class Chance {
   #state: number
