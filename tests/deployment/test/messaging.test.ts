@@ -134,24 +134,25 @@ it('a loop of requests to the local owner does not get the member declared dead'
 })
 
 describe('unawaited calls under a heap limit of 256 MB', () => {
-  // The loop that makes the calls blocks the sender's event loop, on a busy machine for seconds. With probes, the
-  // sender would be declared dead, and its calls in flight would reject with CONNECTION_LOST.
-  const limited = { heapMegabytes: 256, node: { tuning: { probe: { intervalMs: 600_000 } } } }
+  const sender = { heapMegabytes: 256 }
+  // The test's loop blocks the sender for as long as the machine needs, so the receiver must not probe it. The sender
+  // does probe, and calls would reject if it declared the flooded receiver dead.
+  const receiver = { ...sender, node: { tuning: { probe: { intervalMs: 600_000 } } } }
 
   it.each([
     ['notify', 200_000],
     ['notifySingly', 200_000],
   ] as const)('%s %i times: each is delivered or refused', async (command, count) => {
-    using a = await startMessenger('a', limited)
-    using b = await startMessenger('b', { ...limited, join: a })
+    using a = await startMessenger('a', sender)
+    using b = await startMessenger('b', { ...receiver, join: a })
     const { fine = 0, MEMBER_SLOW: refused = 0, ...others } = await a[command]('b', count)
     expect([fine + refused, fine > 50_000, others]).toEqual([count, true, {}])
     await soon(async () => expect((await b.state()).notified).toBe(fine))
   })
 
   it('30,000 requests of 32 KiB take a bounded amount of memory', async () => {
-    using a = await startMessenger('a', limited)
-    using _b = await startMessenger('b', { ...limited, join: a })
+    using a = await startMessenger('a', sender)
+    using _b = await startMessenger('b', { ...receiver, join: a })
     const outcomes = await a.request('b', 30_000, 32 * 1024)
     const { fine = 0, MEMBER_SLOW: refused = 0, TOO_MANY_REQUESTS: held = 0, ...others } = outcomes
     expect([fine + refused + held, fine > 1000, others]).toEqual([30_000, true, {}])

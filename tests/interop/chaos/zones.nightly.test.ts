@@ -90,9 +90,8 @@ it.concurrent.for([
     await callEveryKey()
 
     // Starting 20 members in one process can stall it for longer than a probe timeout, before any link is broken.
-    const duringStart = new Set(
-      zones.flatMap((zone) => zone.accusations()).filter((line) => line.includes(' suspect ')),
-    )
+    const excused = sizeOfB === 20 ? zones.flatMap((zone) => zone.accusations()) : []
+    const duringStart = new Set(excused.filter((line) => line.includes(' suspect ')))
     const traffic = ledger.keepCalling(zones, FAULT_MS + SETTLE_MS)
     const repair = await faults[fault](network)
     await sleep(FAULT_MS)

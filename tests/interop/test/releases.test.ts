@@ -109,6 +109,7 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
     )
     const [old, first, second, ...recent] = ours.all
     await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', ...recent.map(({ name }) => name))
+    await manyChanges(ours.all)
     await messages(ours.all, 'go-2')
 
     const party = (name: string, each: NodeProcess | MemberlistPeer): Party => ({
@@ -140,8 +141,6 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
       expect(await go.health()).toBe(0)
     }
     expect(doubts(ours.all)).toEqual([])
-    // This comes last, because it keeps all nodes busy at once, and on two shared cores the writer stalls for seconds.
-    await manyChanges(ours.all)
   })
 
   it("works over dskit's transport with a label, TLS and a ring", async () => {
