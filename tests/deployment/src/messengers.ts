@@ -1,6 +1,6 @@
 /** Starts `messenger.ts` as a process, with the packages of the working tree or of a release. */
 import { fork } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeOptions } from '@hearsay/node'
@@ -24,24 +24,33 @@ export interface MessengerOptions {
   readonly node?: NodeOptions
 }
 
-/** Disposing of the result kills the process. */
-export async function startMessenger(name: string, options: MessengerOptions = {}): Promise<Messenger> {
-  const directory = mkdtempSync(join(tmpdir(), 'hearsay-messenger-'))
-  const program = join(directory, 'messenger.mjs')
-  await build({
+const bundles = new Map<Release | undefined, Promise<Uint8Array>>()
+
+async function bundle(release: Release | undefined): Promise<Uint8Array> {
+  const { outputFiles } = await build({
     stdin: {
       contents: readFileSync(join(import.meta.dirname, 'messenger.ts'), 'utf8'),
       loader: 'ts',
-      resolveDir: options.release ? packagesAt(RELEASED_COMMITS[options.release]) : import.meta.dirname,
+      resolveDir: release ? packagesAt(RELEASED_COMMITS[release]) : import.meta.dirname,
     },
     nodePaths: [join(import.meta.dirname, '../../../packages/kv/node_modules')],
-    outfile: program,
+    write: false,
     bundle: true,
     platform: 'node',
     format: 'esm',
     conditions: ['@hearsay/source'],
     banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
   })
+  return outputFiles[0]!.contents
+}
+
+/** Disposing of the result kills the process. */
+export async function startMessenger(name: string, options: MessengerOptions = {}): Promise<Messenger> {
+  const bundled = bundles.get(options.release) ?? bundle(options.release)
+  bundles.set(options.release, bundled)
+  const directory = mkdtempSync(join(tmpdir(), 'hearsay-messenger-'))
+  const program = join(directory, 'messenger.mjs')
+  writeFileSync(program, await bundled)
   const seeds = options.join ? [(await options.join.state()).address] : []
   const execArgv = options.heapMegabytes ? [`--max-old-space-size=${options.heapMegabytes}`] : []
   const child = fork(program, [JSON.stringify({ name, join: seeds, ...options.node })], { execArgv })

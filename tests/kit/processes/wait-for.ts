@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** Default limit. No longer than the push/pull interval, so that repair cannot hide a lost change. */
 const CONVERGENCE_MS = 30_000
 
+const MAX_POLL_INTERVAL_MS = 100
+
 /** Timeout for waits that do not test the cluster, such as process startup or the response to a test command. */
 export const PATIENCE_MS = 120_000
 
@@ -13,12 +15,14 @@ export async function waitFor<T>(
   look: () => T | Promise<T>,
   { timeoutMs = CONVERGENCE_MS, view }: { timeoutMs?: number; view?: () => unknown } = {},
 ): Promise<NonNullable<Exclude<T, false>>> {
-  const until = performance.now() + timeoutMs
+  const startMs = performance.now()
   for (;;) {
     const found = await look()
     if (found !== undefined && found !== false && found !== null) return found as NonNullable<Exclude<T, false>>
-    if (performance.now() > until)
+    const waitedMs = performance.now() - startMs
+    if (waitedMs > timeoutMs)
       throw new Error(`waited ${timeoutMs} ms in vain: ${what}${view ? `; last seen: ${JSON.stringify(view())}` : ''}`)
-    await sleep(20)
+    // Each poll costs CPU time in two processes, so a long wait polls less often.
+    await sleep(Math.min(20 + waitedMs / 20, MAX_POLL_INTERVAL_MS))
   }
 }
