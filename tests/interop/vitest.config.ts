@@ -12,7 +12,7 @@ export default defineConfig({
     name: 'interop',
     include: ['test/**/*.test.ts'],
     exclude: usual.exclude,
-    maxWorkers: 3,
+    maxWorkers: 4,
     isolate: usual.isolate,
     // The first build of dskit takes minutes, so it runs before the tests.
     globalSetup: ['src/build-peers.ts'],

@@ -1,6 +1,6 @@
 // Configuration of the tests that need Chromium. tests/browser/main.mjs runs them; `npm test` does not.
 import { defineConfig } from 'vitest/config'
-import { nativeSources, shared } from '../../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,
@@ -9,6 +9,7 @@ export default defineConfig({
     ...nativeSources,
     name: 'browser',
     include: ['*.test.ts'],
+    exclude: usual.exclude,
     testTimeout: 300_000,
     hookTimeout: 300_000,
     fileParallelism: false,

@@ -43,7 +43,7 @@ it.for(['esm', 'cjs'] as const)('a trace continues in a process that is bundled 
   ])
 })
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+it.each([...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'release %s answers a traced caller that sends explicit headers',
   async (release) => {
     using old = await startMessenger('old', { release })

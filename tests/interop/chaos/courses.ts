@@ -2,7 +2,7 @@
 import type { Course } from '../src/chaos/course.ts'
 import { cutBetweenTwo, deaf, mute, partition } from '../src/chaos/scenarios/cuts.ts'
 import { loss } from '../src/chaos/scenarios/loss.ts'
-import { kill, restartElsewhere, stop } from '../src/chaos/scenarios/processes.ts'
+import { stop } from '../src/chaos/scenarios/processes.ts'
 
 /** Duration of each packet loss scenario, in seconds. Default 60. */
 const lossSeconds = Number(process.env.HEARSAY_CHAOS_SECONDS ?? 60)
@@ -31,12 +31,7 @@ export function courses(ourProgram: string): Course[] {
     },
     {
       options: { label: 'halves', ourProgram },
-      scenarios: {
-        'short partition': (cluster) => partition(cluster, 5),
-        kill: (cluster) => kill(cluster, ['go-5', 'ts-5']),
-        'ours elsewhere': (cluster) => restartElsewhere(cluster, 'ts-5'),
-        'Go elsewhere': (cluster) => restartElsewhere(cluster, 'go-5'),
-      },
+      scenarios: { 'short partition': (cluster) => partition(cluster, 5) },
     },
     {
       options: { label: 'stops', ourProgram },

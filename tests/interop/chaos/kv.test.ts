@@ -4,13 +4,13 @@
 // docs/measurements/network-faults.md.
 
 import { beforeAll, describe, expect, it } from 'vitest'
+import { announcedSeed } from '../../kit/chance.ts'
 import type { Operation } from '../src/chaos/kv/operation.ts'
 import { longPlan, shortPlan } from '../src/chaos/kv/plan.ts'
 import { losing, reviving } from '../src/chaos/kv/plant.ts'
 import { type KvRun, playKv } from '../src/chaos/kv/run.ts'
 import type { View } from '../src/chaos/kv/view.ts'
 import { ourKvMember } from '../src/chaos/our-build.ts'
-import { announcedSeed } from '../../kit/chance.ts'
 
 const minutes = Number(process.env.HEARSAY_KV_MINUTES ?? 0)
 const seed = announcedSeed()

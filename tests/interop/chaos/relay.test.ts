@@ -2,6 +2,7 @@
 // when it heals. Method: four nodes in network namespaces, whose bridge drops the traffic of one pair. One
 // candidate for a relay is a release without relaying.
 import { expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { type Fault, links, onLinks } from '../../kit/namespaces/faults.ts'
 import { memberPort, Network } from '../../kit/namespaces/network.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
@@ -10,12 +11,16 @@ import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 
 const both = [...links([0], [1]), ...links([1], [0])]
 
-it.concurrent.for<[string, ProcessOptions, readonly Fault[], Version]>([
+type Case = [name: string, options: ProcessOptions, faults: readonly Fault[], versionOfB: Version]
+
+it.concurrent.for<Case>([
   ['everything', { encryptionKeys: ['07'.repeat(16)], label: 'blue' }, onLinks(both, 100), 'today'],
-  ['tcp', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), 'ac46a89'],
-  ['streams', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '9c2d927'],
-  ['connections', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '8a3fc914'],
-  ['segments', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '459834f2'],
+  ...nightlyOnly<Case>(
+    ['tcp', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), 'ac46a89'],
+    ['streams', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '9c2d927'],
+    ['connections', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '8a3fc914'],
+    ['segments', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '459834f2'],
+  ),
   ['traffic', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), 'c45f64cc'],
 ])('a pair whose link drops %s is relayed and reported until it heals', async ([name, options, faults, versionOfB]) => {
   await using network = await Network.make(`relay-${name}`, 4)

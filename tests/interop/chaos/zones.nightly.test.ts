@@ -3,13 +3,13 @@
 // unique entries to sharded lists through every member, and compares its ledger of the receipts with the final lists.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeAll, it } from 'vitest'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 import { links, onLinks } from '../../kit/namespaces/faults.ts'
 import { memberPort, Network } from '../../kit/namespaces/network.ts'
 import { run } from '../../kit/namespaces/tools.ts'
 import { raisePriority } from '../../kit/processes/programs.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { type Receipt, Zone } from '../src/chaos/zone.ts'
-import { announcedSeed, Chance } from '../../kit/chance.ts'
 
 const SEED = announcedSeed()
 const [A, B, C] = [0, 1, 2]

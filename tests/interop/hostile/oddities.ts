@@ -1,4 +1,6 @@
 /** Generates field values: valid ones in every encoding that a peer must accept, and invalid ones of every kind. */
+
+import type { Chance } from '../../kit/chance.ts'
 import {
   array,
   bin8,
@@ -17,7 +19,6 @@ import {
   uint,
   yes,
 } from './bytes.ts'
-import type { Chance } from '../../kit/chance.ts'
 
 /** Encodes a number in a random format that can represent it. */
 export function anyInt(value: number, chance: Chance): Encoded {

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import { announcedSeed } from '../../kit/chance.ts'
 import { playSeeds, unused } from '../src/differential/campaign.ts'
 import { DEFAULT_SEEDS } from '../src/differential/command.ts'
 import type { Difference } from '../src/differential/compare.ts'
@@ -15,7 +16,6 @@ import { play, type Tamper } from '../src/differential/play.ts'
 import { describeCampaign, describeFault } from '../src/differential/report.ts'
 import { shrink } from '../src/differential/shrink.ts'
 import type { Sequence, Step } from '../src/differential/steps.ts'
-import { announcedSeed } from '../../kit/chance.ts'
 
 let go: GoMembers
 beforeAll(() => {

@@ -4,6 +4,7 @@
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { isFull } from '../../../vitest.runs.ts'
 import type { MemberlistVersion } from '../src/memberlist-peer.ts'
 import { Scene, type SceneOptions } from '../src/scene.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
@@ -45,6 +46,9 @@ const cells: Cell[] = [false, true].flatMap((encryption) =>
   ),
 )
 
+/** The gate's sample, in which any two settings occur in all four combinations. */
+const sample = [0, 7, 11, 13, 14].map((index) => cells[index]!)
+
 const optionsOf = ({ keySizeBytes, label, compression, protocol }: Omit<Cell, 'title'>): SceneOptions => {
   const keys = keySizeBytes ? [key(keySizeBytes)] : []
   return {
@@ -56,7 +60,9 @@ const optionsOf = ({ keySizeBytes, label, compression, protocol }: Omit<Cell, 't
 // These tests spend most of their time waiting for probes.
 vi.setConfig({ maxConcurrency: 4 })
 describe.concurrent('an encrypted cluster with memberlist v0.7.0', () => {
-  it.for(cells.map((cell) => [cell.title, cell] as const))('%s', ([, cell]) => play(optionsOf(cell)))
+  it.for((isFull ? cells : sample).map((cell) => [cell.title, cell] as const))('%s', ([, cell]) =>
+    play(optionsOf(cell)),
+  )
 })
 
 describe.concurrent('an encrypted cluster with older versions of memberlist', () => {

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import { announcedSeed } from '../../kit/chance.ts'
 import { DEFAULT_PACKETS, DEFAULT_STREAMS, describeProblem, describeSurprise, PAGE } from '../hostile/command.ts'
 import { corpus, corpusGroups } from '../hostile/corpus.ts'
 import { rows, unplayed } from '../hostile/rows/index.ts'
@@ -12,7 +13,6 @@ import { kinds } from '../hostile/rows/kinds.ts'
 import { runCorpus } from '../hostile/run-corpus.ts'
 import { runRows } from '../hostile/run-rows.ts'
 import { verdictsPage } from '../hostile/table.ts'
-import { announcedSeed } from '../../kit/chance.ts'
 
 const PACKETS = runs(DEFAULT_PACKETS, 400)
 const STREAMS = runs(DEFAULT_STREAMS, 100)

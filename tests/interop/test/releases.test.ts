@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { nightlyOnly } from '../../../vitest.runs.ts'
+import { nightlyOnly, runs } from '../../../vitest.runs.ts'
 import { type DskitFlags, DskitPeer } from '../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { RELEASES } from '../../kit/releases.ts'
@@ -25,7 +25,7 @@ afterAll(() => certificate[Symbol.dispose]())
 const oldKey = Uint8Array.from({ length: 16 }, (_, index) => 3 * index + 1)
 const newKey = Uint8Array.from({ length: 32 }, (_, index) => 5 * index + 2)
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
-const MANY = 3000
+const MANY = runs(3000)
 /**
  * dskit gossips its whole backlog in one packet, which overflows the queue of 1,024 messages of the other Go member,
  * with or without hearsay: ours send at most 255 in a round. What is dropped arrives only with a push/pull, which Go
@@ -65,7 +65,7 @@ const doubts = (ours: readonly NodeProcess[]): string[] =>
     events.flatMap(({ event, name }) => (/suspect|fail|leave|conflict/.test(event) ? [`${by}: ${event} ${name}`] : [])),
   )
 
-/** Checks that thousands of changes from a current node reach the other hearsay nodes. */
+/** Checks that a burst of changes from a current node reaches the other hearsay nodes. */
 async function manyChanges([old, first, second, ...recent]: Ours): Promise<void> {
   await first.write('many', 'by', 'new-1', MANY)
   for (const node of [second, old, ...recent])
@@ -101,10 +101,7 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
     await using ours = await nodes(
       go1.address,
       { label: 'prod', encryptionKeys: [hex(oldKey)] },
-      'addca39',
-      'ac46a89',
-      '9c2d927',
-      ...nightlyOnly('8a3fc914', '459834f2'),
+      ...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'),
       'c45f64cc',
     )
     const [old, first, second, ...recent] = ours.all

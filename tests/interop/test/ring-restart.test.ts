@@ -4,10 +4,10 @@
 
 import type { HearsayNode } from '@hearsay/node'
 import { expect, it } from 'vitest'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 import { DskitPeer } from '../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import { ourNode } from '../src/our-node.ts'
-import { announcedSeed, Chance } from '../../kit/chance.ts'
 
 const key = 'collectors/ring'
 const TOKENS = 32

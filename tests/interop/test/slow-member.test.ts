@@ -102,7 +102,7 @@ describe.concurrent('a slow member among hearsay members', () => {
 })
 
 describe.concurrent('a slow member among dskit members', () => {
-  for (const isTls of [false, true])
+  for (const isTls of [...nightlyOnly(false), true])
     it(`stays in the cluster and keeps up with their ring: ${isTls ? 'TLS' : 'plain TCP'}`, async ({
       expect,
       annotate,
@@ -144,12 +144,14 @@ describe.concurrent('a slow member among dskit members', () => {
 })
 
 describe.concurrent.each([
-  ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
-  ['of addca39', RELEASED_COMMITS.addca39],
-  ['of ac46a89', RELEASED_COMMITS.ac46a89],
-  ...nightlyOnly<[string, string]>(['of 9c2d927', RELEASED_COMMITS['9c2d927']]),
-  ...nightlyOnly<[string, string]>(['of 8a3fc914', RELEASED_COMMITS['8a3fc914']]),
-  ...nightlyOnly<[string, string]>(['of 459834f2', RELEASED_COMMITS['459834f2']]),
+  ...nightlyOnly<[string, string]>(
+    ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
+    ['of addca39', RELEASED_COMMITS.addca39],
+    ['of ac46a89', RELEASED_COMMITS.ac46a89],
+    ['of 9c2d927', RELEASED_COMMITS['9c2d927']],
+    ['of 8a3fc914', RELEASED_COMMITS['8a3fc914']],
+    ['of 459834f2', RELEASED_COMMITS['459834f2']],
+  ),
   ['of c45f64cc', RELEASED_COMMITS.c45f64cc],
 ])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {

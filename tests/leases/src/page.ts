@@ -29,7 +29,7 @@ export function writePage(results: ReadonlyMap<string, Measurement>, durationMs:
 
 This page measures how long a lease has no holder after a fault, and the load that waiting processes put on the store. Three processes compete for a lease of
 ${durationMs / 1000} s, and each writes to a resource that rejects stale fencing tokens. In no run did two processes have the lease at the same time, and every late
-write was refused. The command is \`HEARSAY_LEASES=full npm run leases -- faults\`.
+write was refused. The command is \`HEARSAY_TEST_RUNS=full HEARSAY_LEASES=full npm run leases -- faults\`.
 
 Times are the minimum and maximum of ${all[0]!.rounds.length} rounds. Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]!.model.trim()}, with a load of ${load.toFixed(1)} before.
 

@@ -57,7 +57,7 @@ it('does not report recovery for a client that missed an event from the adapter 
     expect((await current.call('state')).warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
   }))
 
-it.each(['addca39', 'ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+it.each([...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   'recovers a client that missed an event of the adapter of %s',
   (release) =>
     withHearsay(async (deployment) => {

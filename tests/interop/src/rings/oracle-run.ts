@@ -1,8 +1,8 @@
 /** Shared setup of the comparisons with dskit's rings: the number of cases, the seed and the oracle process. */
 import { afterAll, beforeAll } from 'vitest'
 import { runs } from '../../../../vitest.runs.ts'
-import { RingOracle } from '../ring-oracle.ts'
 import { announcedSeed } from '../../../kit/chance.ts'
+import { RingOracle } from '../ring-oracle.ts'
 
 const cases = Number(process.env.RING_ORACLE_CASES ?? runs(40_000, 10_000))
 

@@ -4,7 +4,6 @@ import { createRequire } from 'node:module'
 import { createLeases, memoryLeases } from '@hearsay/lease'
 import { CronExpression } from '@nestjs/schedule'
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 
 interface CronTime {
   getNextDateFrom(start: Date, timeZone: string): { toMillis(): number }
@@ -22,10 +21,8 @@ const repeated = (at: string): string[] => [`15 1,2,3 * * * at ${at}:00.000Z: fa
 
 it.each<readonly [string, string, readonly string[]]>([
   ['Europe/Berlin', '2024-03-30T23:30:00Z', []],
-  ...nightlyOnly(
-    ['Europe/Berlin', '2024-10-26T23:30:00Z', repeated('2024-10-27T01:15')],
-    ['America/New_York', '2024-03-10T05:30:00Z', []],
-  ),
+  ['Europe/Berlin', '2024-10-26T23:30:00Z', repeated('2024-10-27T01:15')],
+  ['America/New_York', '2024-03-10T05:30:00Z', []],
   ['America/New_York', '2024-11-03T04:30:00Z', repeated('2024-11-03T06:15')],
 ])('runOnce runs the job each time a named NestJS schedule fires, in %s from %s', async (timeZone, start, expected) => {
   const disagreements: string[] = []

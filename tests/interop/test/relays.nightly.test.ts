@@ -2,7 +2,6 @@
 // releases, which relay. Method: real processes whose names alternate, so that each is in the range of the other kind.
 // Only delivered changes count, not repairs by push/pull or anti-entropy.
 import { expect, it, onTestFinished } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { waitFor } from '../../kit/processes/wait-for.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
@@ -12,13 +11,13 @@ const CHANGES = 20
 const tuning = { pushPull: { intervalMs: 3_600_000 } }
 
 it.each<readonly Version[]>([
-  ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
   ['today', '46ded5b', '607bccd', 'today'],
-  ...nightlyOnly(['addca39', 'today', 'addca39', 'today', '46ded5b']),
-  ...nightlyOnly(['ac46a89', 'today', 'ac46a89', 'today']),
-  ...nightlyOnly(['9c2d927', 'today', '9c2d927', 'today', 'ac46a89']),
-  ...nightlyOnly(['8a3fc914', 'today', '8a3fc914', 'today', '9c2d927']),
-  ...nightlyOnly(['459834f2', 'today', '459834f2', 'today', '8a3fc914']),
+  ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
+  ['addca39', 'today', 'addca39', 'today', '46ded5b'],
+  ['ac46a89', 'today', 'ac46a89', 'today'],
+  ['9c2d927', 'today', '9c2d927', 'today', 'ac46a89'],
+  ['8a3fc914', 'today', '8a3fc914', 'today', '9c2d927'],
+  ['459834f2', 'today', '459834f2', 'today', '8a3fc914'],
   ['c45f64cc', 'today', 'c45f64cc', 'today', '459834f2'],
 ])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
   const nodes: NodeProcess[] = []

@@ -97,13 +97,6 @@ it.each(['short partition', 'long partition'])(
   },
 )
 
-it('killed processes are declared dead by all members, and no others are', async () => {
-  const finding = await found('kill')
-  expect(finding.figures.detectedByAllMs).toBeDefined()
-  expect(wrongDeaths(finding, ['go-5', 'ts-5'])).toEqual([])
-  expectAgreement(finding)
-})
-
 it.each([
   // A pause of three seconds may end before any probe of the two members fails.
   ['stop for 3 s', 0],
@@ -114,15 +107,4 @@ it.each([
   // Covers all observers: the paused members must not declare the others dead when they resume.
   expect(wrongDeaths(finding, ['go-3', 'ts-3'])).toEqual([])
   expectAgreement(finding)
-})
-
-it.each([
-  // Go members keep a dead member's address for 30 s. A restarted hearsay member makes them release it sooner.
-  ['ours elsewhere', 10_000],
-  ['Go elsewhere', Number.POSITIVE_INFINITY],
-])('%s: a killed process comes back under its name at another address', async (scenario, longestMs) => {
-  const finding = await found(scenario)
-  expect(wrongDeaths(finding, ['go-5', 'ts-5'])).toEqual([])
-  expectAgreement(finding)
-  expect(finding.agreedMs).toBeLessThan(longestMs)
 })

@@ -1,7 +1,6 @@
 // Goal: a hearsay member causes no problems for its peers over a long run. Method: Debian's Serf agents and
 // Alertmanagers, two of each, with one hearsay member per pair and light traffic. No log may contain a warning. The
-// default run takes 15 s; HEARSAY_COMPANY_MINUTES=60 npm run interop -- long-company is the one-hour run cited in the
-// docs.
+// default run takes 15 s; HEARSAY_COMPANY_MINUTES=60 selects the one-hour run cited in the docs.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeText } from '@hearsay/encoding'

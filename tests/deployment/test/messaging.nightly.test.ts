@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
 import { describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { Link } from '../src/link.ts'
 import { type Messenger, startMessenger } from '../src/messengers.ts'
 
@@ -17,35 +16,34 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([
-    undefined,
-    '46ded5b',
-    ...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'),
-  ] as const)('a member (release %s) whose event loop is blocked for 12 s misses no broadcast', async (release) => {
-    using a = await startMessenger('a')
-    using b = await startMessenger('b', { join: a, ...(release && { release }) })
-    using c = await startMessenger('c', { join: a })
-    await allSee(3, a, b, c)
-    await a.broadcast(0)
-    const blocked = b.block(12_000)
-    const results = []
-    for (let number = 1; number < 150; number++) {
-      results.push(a.broadcast(number))
-      await sleep(100)
-    }
-    await blocked
-    const missed = (await Promise.all(results)).flatMap(({ missed }, index) => (missed.length > 0 ? [index + 1] : []))
-    expect((await a.state()).events).toContain('fail b')
-    await soon(async () => expect((await b.state()).heard.at(-1)).toBe(149))
-    const { heard, events } = await b.state()
-    const hasSessions = release !== '46ded5b'
-    // A release without sessions loses the messages in flight when it is declared dead, and the sender sees them as
-    // missed.
-    expect(heard).toEqual(
-      upTo(150).filter((number) => hasSessions || heard.includes(number) || !missed.includes(number)),
-    )
-    expect(events.filter((event) => event === 'rejoin' || event === 'gap')).toEqual(hasSessions ? ['rejoin'] : [])
-  })
+  it.for([undefined, '46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'] as const)(
+    'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
+    async (release) => {
+      using a = await startMessenger('a')
+      using b = await startMessenger('b', { join: a, ...(release && { release }) })
+      using c = await startMessenger('c', { join: a })
+      await allSee(3, a, b, c)
+      await a.broadcast(0)
+      const blocked = b.block(12_000)
+      const results = []
+      for (let number = 1; number < 150; number++) {
+        results.push(a.broadcast(number))
+        await sleep(100)
+      }
+      await blocked
+      const missed = (await Promise.all(results)).flatMap(({ missed }, index) => (missed.length > 0 ? [index + 1] : []))
+      expect((await a.state()).events).toContain('fail b')
+      await soon(async () => expect((await b.state()).heard.at(-1)).toBe(149))
+      const { heard, events } = await b.state()
+      const hasSessions = release !== '46ded5b'
+      // A release without sessions loses the messages in flight when it is declared dead, and the sender sees them as
+      // missed.
+      expect(heard).toEqual(
+        upTo(150).filter((number) => hasSessions || heard.includes(number) || !missed.includes(number)),
+      )
+      expect(events.filter((event) => event === 'rejoin' || event === 'gap')).toEqual(hasSessions ? ['rejoin'] : [])
+    },
+  )
 
   it('a new member that has announced itself misses no broadcast', async () => {
     using a = await startMessenger('a')
@@ -54,7 +52,7 @@ describe.concurrent('messaging between real processes', () => {
     using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
     using recent = await startMessenger('recent', { join: a, release: 'addca39' })
     using later = await startMessenger('later', { join: a, release: 'ac46a89' })
-    using newer = await startMessenger('newer', { join: a, release: nightlyOnly('8a3fc914')[0] ?? '9c2d927' })
+    using newer = await startMessenger('newer', { join: a, release: '8a3fc914' })
     using previous = await startMessenger('previous', { join: a, release: '459834f2' })
     using latest = await startMessenger('latest', { join: a, release: 'c45f64cc' })
     await allSee(9, a, b, old, oldest, recent, later, newer, previous, latest)
@@ -160,7 +158,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each([...nightlyOnly('46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+it.each(['46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'] as const)(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

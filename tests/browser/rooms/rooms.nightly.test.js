@@ -1,4 +1,4 @@
-// Drives examples/rooms in Chromium: npx vitest run --root tests/browser/rooms
+// Drives examples/rooms in Chromium: HEARSAY_TEST_RUNS=full npx vitest run --root tests/browser/rooms
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest'
 import { Database } from '../../../examples/rooms/src/database.js'
 import { testDatabase } from '../../../examples/rooms/test/database-contract.js'
@@ -7,9 +7,6 @@ import { startPostgres } from '../../kit/servers/postgres.ts'
 import { DESKTOP, enter, PHONE, say, startRooms } from './driver.js'
 
 const AUTHORS = ['guest-1', '<i>guest-2</i>', 'guest-3']
-const IS_FULL = process.env.HEARSAY_TEST_RUNS === 'full'
-/** The gate tests SQLite without a browser, in tests/packages/rooms.mjs. */
-const DATABASES = IS_FULL ? ['PostgreSQL', 'SQLite'] : ['PostgreSQL']
 
 const confirmed = (page) => page.locator('#posts p').allTextContents()
 const unconfirmed = (page) => page.locator('#outbox p').allTextContents()
@@ -38,7 +35,7 @@ const stopTyping = (page) =>
   })
 
 // Each test continues with the pages and replicas of the one before.
-describe.each(DATABASES)('rooms on %s', (kind) => {
+describe.each(['PostgreSQL', 'SQLite'])('rooms on %s', (kind) => {
   const pages = []
   const pageErrors = []
   let browser, postgres, rooms, database
@@ -116,27 +113,24 @@ describe.each(DATABASES)('rooms on %s', (kind) => {
     })
   })
 
-  it.each(IS_FULL ? ['draft', 'confirmation'] : ['confirmation'])(
-    'posts once if a broken connection loses the %s',
-    async (lost) => {
-      const text = `lost ${lost}`
-      const page = await browser.newPage()
-      let connectionCount = 0
-      await page.routeWebSocket(/socket/, (client) => {
-        const server = client.connectToServer()
-        if (++connectionCount > 1) return
-        const [from, to] = lost === 'draft' ? [client, server] : [server, client]
-        from.onMessage((data) => (data.includes(text) ? Promise.all([client.close(), server.close()]) : to.send(data)))
-      })
-      await say(await enter(page, rooms.url, 'guest-4'), text)
-      await expect.poll(() => unconfirmed(page)).toEqual([])
-      expect(connectionCount).toBeGreaterThan(1)
-      for (const texts of [await confirmed(page), await stored()])
-        expect(texts.filter((each) => each === text)).toEqual([text])
-      await page.close()
-      await expect.poll(() => people(pages[0])).toEqual(AUTHORS.toSorted())
-    },
-  )
+  it.each(['draft', 'confirmation'])('posts once if a broken connection loses the %s', async (lost) => {
+    const text = `lost ${lost}`
+    const page = await browser.newPage()
+    let connectionCount = 0
+    await page.routeWebSocket(/socket/, (client) => {
+      const server = client.connectToServer()
+      if (++connectionCount > 1) return
+      const [from, to] = lost === 'draft' ? [client, server] : [server, client]
+      from.onMessage((data) => (data.includes(text) ? Promise.all([client.close(), server.close()]) : to.send(data)))
+    })
+    await say(await enter(page, rooms.url, 'guest-4'), text)
+    await expect.poll(() => unconfirmed(page)).toEqual([])
+    expect(connectionCount).toBeGreaterThan(1)
+    for (const texts of [await confirmed(page), await stored()])
+      expect(texts.filter((each) => each === text)).toEqual([text])
+    await page.close()
+    await expect.poll(() => people(pages[0])).toEqual(AUTHORS.toSorted())
+  })
 
   it('replaces a history that the database lacks, and keeps the notice and the draft', async () => {
     await fetch(`${rooms.url}/rooms/restored`, { method: 'POST', body: 'stored' })

@@ -2,8 +2,8 @@
 // Method: four processes, one PostgreSQL server, and nights of 300 ms. At random times a process is killed and
 // restarted, or paused for longer than its lease. Half the time it is the process that is running the job.
 //
-//   npm run leases -- nightly-job                       60 nights
-//   HEARSAY_NIGHTS=1000 npm run leases -- nightly-job   a thousand
+//   HEARSAY_TEST_RUNS=full npm run leases -- nightly-job                       60 nights
+//   HEARSAY_TEST_RUNS=full HEARSAY_NIGHTS=1000 npm run leases -- nightly-job   a thousand
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
@@ -14,12 +14,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { runs } from '../../../vitest.runs.ts'
+import { announcedSeed, Chance } from '../../kit/chance.ts'
 import { HOST, type ServerProcess, temporaryFolder } from '../../kit/processes/programs.ts'
 import { startPostgres, USER } from '../../kit/servers/postgres.ts'
-import { announcedSeed, Chance } from '../../kit/chance.ts'
 
-const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? runs(60))
+const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? 60)
 const MEMBERS = 4
 const LEASE_MS = 1000
 const example = fileURLToPath(new URL('../../../examples/job-runner/', import.meta.url))
@@ -120,8 +119,9 @@ it(`a cluster completes ${NIGHTS} runs of the nightly job, none of them twice`, 
       await sleep(between(300, 3000))
       const running = members.filter(({ isPaused }) => !isPaused)
       // A fault at a random time seldom falls within a job, least of all on a busy machine.
-      const victim: Member | undefined =
-        chance.often(0.5) ? (await once(starts, 'night', { signal }))[0] : chance.pick(running)
+      const victim: Member | undefined = chance.often(0.5)
+        ? (await once(starts, 'night', { signal }))[0]
+        : chance.pick(running)
       if (chance.often(0.5)) pauses.push(victim?.pause(between(1.2, 3) * LEASE_MS) ?? Promise.resolve())
       else {
         victim?.restart()

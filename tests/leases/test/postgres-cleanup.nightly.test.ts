@@ -10,7 +10,6 @@ import {
   postgresLeasesSql,
 } from '@hearsay/lease'
 import { describe, expect, it, vi } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
 import { poolOf, startWithClock } from '../../kit/servers/postgres.ts'
 import {
   ask,
@@ -95,7 +94,7 @@ describe.concurrent('cleanup of unused lease rows', () => {
     }
   })
 
-  it.each(['46ded5b', ...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+  it.each(['46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'] as const)(
     'keeps mutual exclusion and increasing fencing tokens while release %s and this version compete for leases being deleted',
     async (release) => {
       const database = await createDatabase()
