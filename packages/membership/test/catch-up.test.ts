@@ -63,6 +63,8 @@ describe('a push/pull that discovers new members', () => {
     const gaps = all.map(({ at }, index) => at - (all[index - 1]?.at ?? 0))
     expect(gaps[0]).toBeGreaterThanOrEqual(375)
     expect(gaps[0]).toBeLessThanOrEqual(625)
+    expect(gaps[1]).toBeGreaterThanOrEqual(750)
+    expect(gaps[1]).toBeLessThanOrEqual(1250)
     for (const gap of gaps.slice(2)) expect(gap).toBeGreaterThanOrEqual(1500)
     expect(Math.max(...gaps)).toBeLessThanOrEqual(2500)
   })

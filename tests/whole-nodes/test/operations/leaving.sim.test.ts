@@ -7,6 +7,8 @@ import { recorded } from '../../../kit/simulation/seeds.ts'
 
 /** Time to announce the leave: two gossip rounds of 200 ms, and the steps around them. */
 const GOODBYE_MS = 500
+/** Under steady traffic, leave() waits for running handlers three times: twice before the announcement, once after. */
+const busyLeaveMs = (handlerMs: number): number => 3 * handlerMs + GOODBYE_MS
 
 const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))
 const outcomeOf = (call: Promise<unknown>): Promise<string> =>
@@ -74,7 +76,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     await serve(cluster, b, run)
     const outcome = outcomeOf(triggers[kind](a))
     await cluster.wait(100)
-    expect(await leave(cluster, b)).toBeLessThan(8500)
+    expect(await leave(cluster, b)).toBeLessThan(7000 - 100 + GOODBYE_MS)
     expect([calls.finished, await outcome, b.warnings]).toEqual([1, 'ok', []])
   })
 
@@ -136,7 +138,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     b.node.handle('work', run)
     const stop = steadily(cluster, () => triggers[kind](a))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(1500 + 4 * durationMs)
+    expect(await leave(cluster, b)).toBeLessThan(busyLeaveMs(durationMs))
     expect([calls.finished, b.warnings]).toEqual([calls.started, []])
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
@@ -159,14 +161,14 @@ describe('leave() under load', () => {
     expect([countOk(outcomes), b.warnings]).toEqual([calls.started, []])
   })
 
-  it('completes within 2 s and loses no acknowledged notification while a connected sender keeps sending', async () => {
+  it('is not prolonged and loses no acknowledged notification while a connected sender keeps sending', async () => {
     const { cluster, a, b } = await trio()
     const { calls, run } = work(cluster, 300)
     a.node.handle('reconnect', () => {})
     b.node.handle('work', () => run().then(() => outcomeOf(b.node.notify('a', 'reconnect'))))
     const stop = steadily(cluster, () => triggers.notification(a))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(2000)
+    expect(await leave(cluster, b)).toBeLessThan(busyLeaveMs(300))
     expect(calls.finished).toBe(calls.started)
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
@@ -181,7 +183,7 @@ describe('leave() under load', () => {
     await cluster.wait(2000)
     const stop = steadily(cluster, (number) => a.node.ring('workers').request(`key ${number}`, 'work'))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(3000)
+    expect(await leave(cluster, b)).toBeLessThan(busyLeaveMs(100))
     const outcomes = await stop()
     expect([new Set(outcomes), countOk(outcomes), b.warnings]).toEqual([new Set(['ok']), calls.started, []])
   })
@@ -266,7 +268,7 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
       const { cluster, b, heard, send } = await scene(seed && recorded(seed))
       const stop = steadily(cluster, send)
       await cluster.wait(300)
-      expect(await leave(cluster, b)).toBeLessThan(2000)
+      expect(await leave(cluster, b)).toBeLessThan(GOODBYE_MS)
       const outcomes = await stop()
       await cluster.wait(5000)
       expect([heard, b.warnings]).toEqual([upTo(countOk(outcomes)), []])
@@ -304,5 +306,6 @@ it('a leave does not wait for store frames to a member that has just vanished', 
   await cluster.finish(b.node.kv.update('key', register<number>(), (value) => value.set(1)))
   await cluster.wait(1000)
   cluster.isolate(c, [a, b])
-  expect(await leave(cluster, b)).toBeLessThan(3000)
+  // Only the leave message waits for that member: 500 ms for a packet, and 1 s for a stream.
+  expect(await leave(cluster, b)).toBeLessThan(1500 + GOODBYE_MS)
 })

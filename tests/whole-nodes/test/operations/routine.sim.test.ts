@@ -101,13 +101,15 @@ it('a Go member that crashes and restarts causes no gap', async () => {
   expect(alarms()).toEqual([])
 })
 
-it.each([1, 8, 24])('%i addresses of deleted hosts delay a required join by less than 3 s', async (count) => {
+it.each([1, 8, 24])('%i addresses of deleted hosts delay a required join by one grace period', async (count) => {
   const { cluster, timeOf } = await service(3)
   const stale = upTo(count).map((index) => `10.0.9.${index + 1}`)
   for (const ip of stale) cluster.network.cut('10.0.0.4:7946', `${ip}:7946`, 'both')
   cluster.world.names.set('seeds.internal', [...stale, '10.0.0.1', '10.0.0.2', '10.0.0.3'])
   const joining = cluster.spawn('new', undefined, { join: ['dns+seeds.internal:7946'], requireJoin: true })
-  expect(await timeOf(joining)).toBeLessThan(3000)
+  // The grace period of "How long a join takes" in docs/reference/membership.md. Each further batch of eight dials
+  // starts 250 ms later, and a required join then waits 250 ms for a name conflict.
+  expect(await timeOf(joining)).toBeLessThan(1500 + 250 * Math.ceil(count / 8) + 10)
   const { node, warnings } = await joining
   expect([node.kv.keys(), warnings]).toEqual([['key'], []])
 })
