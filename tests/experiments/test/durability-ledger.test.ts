@@ -53,7 +53,7 @@ describe('a save that overwrites the save of another host', () => {
     }
     if (atMs < 30_000) overwriteRow()
     clock.now = 30_000
-    ledger.met()
+    ledger.healed()
     if (atMs >= 30_000) overwriteRow()
     if (stopped) hosts[stopped].isStopping = true
     if (isReported) ledger.reported(KEY)
@@ -93,6 +93,25 @@ it.each([
     clock.now = 30_000 + meetsAfterMs
     ledger.reunited(hosts.a)
     clock.now = 30_000 + savesAfterMs
+    save(1, hosts.a)
+    expect(violated()).toEqual(expected)
+  },
+)
+
+it.each([
+  { meetsAfterMs: 2000, savesAfterMs: 6000, expected: [] },
+  { meetsAfterMs: 2000, savesAfterMs: 7000, expected: ['saved-in-time'] },
+  { meetsAfterMs: 5500, savesAfterMs: 6000, expected: ['saved-in-time'] },
+])(
+  'a holder that kept its database, meets after $meetsAfterMs ms and saves after $savesAfterMs ms violates $expected',
+  ({ meetsAfterMs, savesAfterMs, expected }) => {
+    const { clock, ledger, hosts, append, save, violated } = history()
+    append(1, hosts.a)
+    clock.now = 1000
+    ledger.healed()
+    clock.now = 1000 + meetsAfterMs
+    ledger.reunited(hosts.a)
+    clock.now = 1000 + savesAfterMs
     save(1, hosts.a)
     expect(violated()).toEqual(expected)
   },

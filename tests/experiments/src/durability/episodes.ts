@@ -134,5 +134,5 @@ async function awaitReturn(cluster: Cluster, durationMs: number): Promise<void> 
   await cluster.advance(quietMs)
   for (const { service, traffic } of before) service.traffic = traffic
   cluster.ledger.note('the absence ends')
-  cluster.ledger.met()
+  cluster.ledger.healed()
 }

@@ -87,6 +87,9 @@ export class Ledger extends Journal {
   readonly #isolated = new Set<Process>()
   /** When the two sides last found each other, or were reconnected. */
   #metAtMs = NEVER
+  #healedAtMs = NEVER
+  /** The periods after a partition in which a process that had kept its database waited to meet the other hosts. */
+  readonly #reunions: Outage[] = []
   #seedless: Process | undefined
   #stoppedAtMs = NEVER
   #hadFault = false
@@ -116,7 +119,12 @@ export class Ledger extends Journal {
     this.#hadFault = true
   }
 
-  /** Records that the network has healed, or that a member has seen another one join or return. */
+  /** Records the end of a partition or pause. */
+  healed(): void {
+    this.#healedAtMs = this.#metAtMs = this.now
+  }
+
+  /** Records that a member has seen another one join or return. */
   met(): void {
     this.#metAtMs = this.now
   }
@@ -145,6 +153,8 @@ export class Ledger extends Journal {
   reunited(process: Process): void {
     const absence = this.#outages.findLast(({ of }) => of === process)
     if (absence && this.now >= absence.toMs && this.now <= absence.toMs + REUNION_MS) absence.reunitedAtMs = this.now
+    else if (this.now >= this.#healedAtMs && this.now <= this.#healedAtMs + REUNION_MS)
+      this.#reunions.push({ fromMs: this.#healedAtMs, toMs: this.now, of: process })
   }
 
   newOp(): number {
@@ -311,7 +321,10 @@ export class Ledger extends Journal {
     const endMs = Math.min(op.committedAtMs, op.reportedAtMs, crashOf(op), this.now)
     // A leaving member hands over without waiting for the database, and saves only once it gives up on the receiver.
     if (op.undeliveredAtMs !== undefined && endMs <= op.undeliveredAtMs + TAKE_BACK_MS) return
-    const unsavedMs = this.#longestUptime(op, op.appliedAtMs, endMs)
+    const waitsMs = this.#reunions
+      .filter(({ of }) => op.pastHolders.has(of!))
+      .map(({ fromMs, toMs }) => Math.min(toMs, endMs) - Math.max(fromMs, op.appliedAtMs))
+    const unsavedMs = this.#longestUptime(op, op.appliedAtMs, endMs) - Math.max(0, ...waitsMs)
     const what = (): string => `operation ${op.id} of ${op.key} was unsaved for ${Math.round(unsavedMs)} ms of uptime`
     this.require(unsavedMs <= this.saveDeadlineMs, 'saved-in-time', what)
   }
