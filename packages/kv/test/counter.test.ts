@@ -55,6 +55,12 @@ describe('a counter', () => {
     })
   })
 
+  it('keeps the greater count of a store when an older one arrives later', () => {
+    const older = write(counter.empty(), (c) => c.add(5), 'a', 0)
+    const newer = write(older, (c) => c.add(2), 'a', 1)
+    expect([both(newer, older).value, both(older, newer).value]).toEqual([7, 7])
+  })
+
   it('includes a pending increment in its value, and rejects amounts that are not integers', () => {
     expect(counter.empty().add(3).value).toBe(3)
     for (const wrong of [0.5, Number.NaN, 2 ** 53])

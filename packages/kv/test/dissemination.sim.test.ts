@@ -1,5 +1,6 @@
 // Tests direct connections with large clusters, values and bursts.
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { MAX_PAIR_BYTES } from '../src/peers/messages.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
@@ -49,14 +50,26 @@ describe('a change sent over direct connections', () => {
     expect(network.members.get('m2')!.store.keys()).toHaveLength(2000)
   })
 
-  it('costs one message per member in a large cluster, with a bounded fan-out', async () => {
-    const { network, system } = await settledCluster(100)
-    await write(network, 'm5', 'k')
-    await system.advance(10)
-    expect(lacking(network, 'k')).toEqual([])
-    expect(pairsMessages(network)).toHaveLength(99)
-    expect(pairsMessages(network).filter(({ from }) => from === 'm5').length).toBeLessThan(40)
-  }, 20_000)
+  // A member's peers are its 32 neighbours, and those 32, 48, 64, 128, 192, 256, 512 and 768 places ahead.
+  it.each([{ size: 100, peerCount: 35 }, ...nightlyOnly({ size: 1000, peerCount: 40 })])(
+    'costs one message per member among $size members, none of which needs more than 48 connections',
+    async ({ size, peerCount }) => {
+      const { network, system } = cluster(size)
+      const contacts = new Map([...network.members.keys()].map((name) => [name, new Set<string>()]))
+      network.onPassing = ({ from, to }) => {
+        contacts.get(from)!.add(to)
+        contacts.get(to)!.add(from)
+      }
+      await system.advance(600)
+      network.passed.length = 0
+      await write(network, 'm5', 'k')
+      await system.advance(10)
+      expect(lacking(network, 'k')).toEqual([])
+      expect(pairsMessages(network)).toHaveLength(size - 1)
+      expect(pairsMessages(network).filter(({ from }) => from === 'm5')).toHaveLength(peerCount)
+      expect(Math.max(...Array.from(contacts.values(), (names) => names.size))).toBeLessThanOrEqual(48)
+    },
+  )
 
   it('reaches the members assigned to a relay that acknowledges it but does not forward it', async () => {
     const { network, system } = await settledCluster(40)

@@ -36,7 +36,11 @@ export class PeerNetwork {
   onPassing: (passing: Passing) => void = () => {}
 
   add(name: string, options: KvStoreOptions = {}): KvStore {
-    const store = new KvStore({ system: this.system, writer: name, ...options })
+    return this.attach(name, new KvStore({ system: this.system, writer: name, ...options }))
+  }
+
+  /** Connects a store that runs on the network's system. */
+  attach(name: string, store: KvStore): KvStore {
     const queue: QueuedBroadcast[] = []
     const others = () => [...this.members.keys()].filter((other) => other !== name)
     this.members.set(name, { store, queue })
