@@ -14,6 +14,8 @@ const tsconfigRaw = readFileSync(join(root, 'tsconfig.base.json'), 'utf8')
 /** Shared by all workers and runs. */
 const cache = join(root, 'node_modules', '.cache', 'compiled-sources')
 mkdirSync(cache, { recursive: true })
+/** The files to load in place of sources, by path. `npm run simulate -- mutants` injects its bugs this way. */
+const replacedSources = JSON.parse(process.env.HEARSAY_REPLACED_SOURCES ?? '{}')
 
 /** @type {import('node:module').LoadHook} */
 export function load(url, context, nextLoad) {
@@ -22,7 +24,7 @@ export function load(url, context, nextLoad) {
 }
 
 function compile(sourcefile) {
-  const source = readFileSync(sourcefile, 'utf8')
+  const source = readFileSync(replacedSources[sourcefile] ?? sourcefile, 'utf8')
   const options = { loader: 'ts', tsconfigRaw, sourcefile, sourcemap: 'inline', sourcesContent: false }
   const cached = join(cache, hash('sha256', JSON.stringify([version, options, source])))
   if (existsSync(cached)) return readFileSync(cached, 'utf8')

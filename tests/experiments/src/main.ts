@@ -11,8 +11,6 @@ export interface Command {
 /** Summaries of the commands, in the order of the help text. */
 const summaries: Readonly<Record<string, string>> = {
   swarm: 'random clusters with random faults under all checkers',
-  kv: 'key-value stores in such clusters, under laws of their own',
-  dissemination: 'how soon the last member has a change of the store, with faults, beside gossip alone',
   routes: 'what gets worse without each route of a change of the store',
   messaging: 'members that send and ask over connections that stay open',
   leases: 'processes that want one lease, which a store gives to one at a time',

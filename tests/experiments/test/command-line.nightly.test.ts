@@ -7,9 +7,6 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { readCaseText } from '../src/command-line/case-text.ts'
 import { UsageError } from '../src/command-line/usage-error.ts'
 import { run as epidemics } from '../src/epidemics/command.ts'
-import { drawKvCase } from '../src/kv/case.ts'
-import { kvCaseForm } from '../src/kv/case-form.ts'
-import { run as kv } from '../src/kv/command.ts'
 import { main } from '../src/main.ts'
 import { run as mutants } from '../src/mutants/command.ts'
 import { run as replay } from '../src/replay/command.ts'
@@ -18,7 +15,7 @@ import { drawCase } from '../src/swarm/case.ts'
 import { caseForm } from '../src/swarm/case-form.ts'
 import { run as swarm } from '../src/swarm/command.ts'
 
-const commands = { epidemics, kv, mutants, replay, sample, swarm }
+const commands = { epidemics, mutants, replay, sample, swarm }
 const load = async (name: string) => ({ run: commands[name as keyof typeof commands] })
 
 afterEach(() => {
@@ -32,7 +29,7 @@ describe('an invalid command line', () => {
     ['swarm', '--seeds', ''],
     ['swarm', '--from', '1e300'],
     ['swarm', '--minutes', '0'],
-    ['kv', '--minutes', 'x'],
+    ['swarm', '--minutes', 'x'],
     ['swarm', '--nodes', '1'],
     ['swarm', '--profile', 'x'],
     ['swarm', '--nobody', 'knows'],
@@ -46,9 +43,6 @@ describe('an invalid command line', () => {
     ['replay', '--case', '@nofile'],
     ['replay', '--case', '{"seed":1}'],
     ['replay', '--case', 'null'],
-    ['kv', '--seeds', 'x'],
-    ['kv', '--nodes', '2'],
-    ['kv', '--case', '{"seed":1}'],
     ['mutants', '--of', 'x'],
     ['mutants', '--of', 'toString'],
     ['mutants', '--only', 'nobody is called so'],
@@ -94,31 +88,28 @@ describe('the sample of simulations', () => {
 
 describe('a simulation case', () => {
   const seeds = Array.from({ length: 200 }, (_, seed) => seed)
-  const drawn = [
-    { of: 'the swarm', form: caseForm, cases: seeds.map((seed) => drawCase(seed, { profile: 'mixed', maxNodes: 20 })) },
-    { of: 'the stores', form: kvCaseForm, cases: seeds.map((seed) => drawKvCase(seed, { maxNodes: 20 })) },
-  ]
-  const read = (text: string, form: object) => () => readCaseText(text, form as typeof caseForm)
+  const cases = seeds.map((seed) => drawCase(seed, { profile: 'mixed', maxNodes: 20 }))
+  const read = (text: string) => () => readCaseText(text, caseForm)
 
-  it.each(drawn)('for $of round-trips through JSON', ({ form, cases }) => {
+  it('round-trips through JSON', () => {
     for (const each of cases) {
       const text = JSON.stringify(each)
-      expect(read(text, form)()).toEqual(JSON.parse(text))
+      expect(read(text)()).toEqual(JSON.parse(text))
     }
   })
 
-  it.each(drawn)('for $of is rejected when a field is missing', ({ form, cases }) => {
+  it('is rejected when a field is missing', () => {
     const [each] = cases
     for (const name of Object.keys(each!))
-      expect(read(JSON.stringify({ ...each, [name]: undefined }), form)).toThrow(UsageError)
+      expect(read(JSON.stringify({ ...each, [name]: undefined }))).toThrow(UsageError)
   })
 
   it('is rejected when a fault lacks a field other than the optional restart time', () => {
-    const faults = drawn[0]!.cases.flatMap(({ plan }) => plan)
+    const faults = cases.flatMap(({ plan }) => plan)
     expect(new Set(faults.map(({ kind }) => kind)).size).toBe(faultKinds.length)
-    const [each] = drawn[0]!.cases
+    const [each] = cases
     for (const fault of faults)
       for (const name of Object.keys(fault).filter((name) => name !== 'downMs'))
-        expect(read(JSON.stringify({ ...each, plan: [{ ...fault, [name]: undefined }] }), caseForm)).toThrow(UsageError)
+        expect(read(JSON.stringify({ ...each, plan: [{ ...fault, [name]: undefined }] }))).toThrow(UsageError)
   })
 })

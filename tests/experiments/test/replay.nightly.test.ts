@@ -2,7 +2,6 @@
 // to run, simulates a non-deterministic state machine.
 import { Trace } from '@hearsay/simulator'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { run as kv } from '../src/kv/command.ts'
 import { run as replay } from '../src/replay/command.ts'
 import { drawCase } from '../src/swarm/case.ts'
 import { shrinkCase } from '../src/swarm/failing.ts'
@@ -36,13 +35,6 @@ describe('a run that is not deterministic', () => {
     differ()
     expect(runSeed(SEED, small).violations.map(({ checker }) => checker)).toEqual(['determinism'])
     const { status, lines } = await outcome(replay, '--seed', `${SEED}`, '--nodes', '3')
-    expect(status).toBe(1)
-    expect(lines[0]).toContain('determinism')
-  })
-
-  it('is detected by the `kv` command in a store simulation', async () => {
-    differ()
-    const { status, lines } = await outcome(kv, '--seed', `${SEED}`, '--nodes', '3')
     expect(status).toBe(1)
     expect(lines[0]).toContain('determinism')
   })

@@ -7,11 +7,9 @@ import { describe, expect, it } from 'vitest'
 const program = join(import.meta.dirname, '../src/main.mjs')
 
 describe('a worker whose parent has disconnected', () => {
-  it.each([
-    ['swarm', { seed: 1, options: { profile: 'improved', maxNodes: 4 } }],
-    ['kv', { seed: 1, options: { maxNodes: 4 } }],
-  ])('exits without an error in the %s command', async (command, request) => {
-    const worker = fork(program, [command], { env: { ...process.env, HEARSAY_SWARM_WORKER: '1' }, silent: true })
+  it('exits without an error', async () => {
+    const request = { seed: 1, options: { profile: 'improved', maxNodes: 4 } }
+    const worker = fork(program, ['swarm'], { env: { ...process.env, HEARSAY_SWARM_WORKER: '1' }, silent: true })
     let said = ''
     worker.stderr!.on('data', (text) => {
       said += text

@@ -234,6 +234,7 @@ export class PeerLinks {
         if (!isCurrent()) return
         // As in Karn's algorithm, skip the RTT sample if the delivery waited for a new connection. It would inflate the
         // timeout of all links.
+        // mutant: same-connection
         if (peers.connectionId?.(link.member) === connectionId)
           this.#ackTimeout.sample(this.#system.now() - pending.sentAt, this.#overlay.peers.length)
         this.#acknowledged(link, pending)

@@ -1,10 +1,8 @@
-/** The mutants of each simulation, by the name of its command. */
+/** All mutants, in the groups that `--of` selects. */
 
 import { clockMutants } from '../clocks/mutants.ts'
 import { deliveryMutants } from '../delivery/mutants.ts'
-import { disseminationMutants } from '../dissemination/mutants.ts'
 import { durabilityMutants } from '../durability/mutants.ts'
-import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
@@ -12,11 +10,11 @@ import { outageMutants } from '../outages/mutants.ts'
 import { shardingMutants } from '../sharding/mutants.ts'
 import { membershipMutants } from '../swarm/mutants.ts'
 import { tickMutants } from '../ticks/mutants.ts'
+import { storeMutants } from './store.ts'
 
+/** The mutants of each simulation, by the name of its command. */
 export const mutantsBySimulation = {
   swarm: membershipMutants,
-  kv: storeMutants,
-  dissemination: disseminationMutants,
   messaging: messagingMutants,
   leases: leaseMutants,
   ticks: tickMutants,
@@ -27,3 +25,6 @@ export const mutantsBySimulation = {
   durability: durabilityMutants,
   clocks: clockMutants,
 }
+
+/** The mutants that scripted tests kill, by the name of their package. */
+export const mutantsByPackage = { kv: storeMutants }

@@ -42,7 +42,7 @@ async function search(simulation: string, mutant: Mutant, maxSeeds: number, runn
   const seeds: number[] = []
   let invariants: readonly string[] = mutant.invariants
   for (let seed = first; seed <= last; seed++) {
-    const outcome = await runner.run({ simulation, seed, scenario, mutant: name, invariants })
+    const outcome = await runner.run({ simulation, seed, scenario, mutant: name })
     if ('aborted' in outcome) return { seeds, failure: `seed ${seed} ${outcome.aborted}` }
     const remaining = invariants.filter((each) => !outcome.violated.includes(each))
     if (remaining.length < invariants.length) seeds.push(seed)

@@ -7,8 +7,6 @@ export interface TrialRequest extends CaseId {
   readonly simulation: string
   /** The name of the mutant to activate. Without one, the unmodified code runs. */
   readonly mutant?: string
-  /** The invariants that the mutant must violate. The trial may stop once all are violated. */
-  readonly invariants?: readonly string[]
 }
 
 export interface TrialResponse {
@@ -17,17 +15,13 @@ export interface TrialResponse {
 }
 
 type Result = { readonly violations: readonly Violation[] }
-export type Trial = (
-  seed: number,
-  scenario: string | undefined,
-  invariants?: readonly string[],
-) => Result | Promise<Result>
+export type Trial = (seed: number, scenario: string | undefined) => Result | Promise<Result>
 
 /** Serves the requests of the parent process with the trial of each simulation. */
 export function serveTrials(trials: Readonly<Record<string, Trial>>): void {
-  process.on('message', async ({ simulation, seed, scenario, mutant, invariants }: TrialRequest) => {
+  process.on('message', async ({ simulation, seed, scenario, mutant }: TrialRequest) => {
     Object.assign(globalThis, { activeMutant: mutant })
-    const { violations } = await trials[simulation]!(seed, scenario, invariants)
+    const { violations } = await trials[simulation]!(seed, scenario)
     const response: TrialResponse = { violated: [...new Set(violations.map(({ checker }) => checker))] }
     // Unhandled rejections surface first, so that they cannot be attributed to the next mutant.
     setImmediate(() => answer(response))

@@ -5,12 +5,8 @@ import { clocksTrial } from '../clocks/trial.ts'
 import { oneOf } from '../command-line/values.ts'
 import { drawDeliveryCase } from '../delivery/case.ts'
 import { deliveryTrial } from '../delivery/trial.ts'
-import { drawCase as drawDisseminationCase } from '../dissemination/case.ts'
-import { check } from '../dissemination/laws.ts'
 import { LEVELS } from '../durability/setup.ts'
 import { durabilityTrial } from '../durability/trial.ts'
-import { drawKvCase } from '../kv/case.ts'
-import { guardedTrial } from '../kv/run.ts'
 import { drawLeaseCase } from '../leases/case.ts'
 import { leaseTrial } from '../leases/trial.ts'
 import { drawMessagingCase } from '../messaging/case.ts'
@@ -31,8 +27,6 @@ const clockNames = Object.keys(clockScenarios) as (keyof typeof clockScenarios)[
 
 serveTrials({
   swarm: (seed) => guarded(() => trial(drawCase(seed, { profile: 'improved', maxNodes: 8 }))),
-  kv: (seed, _, untilViolated) => guardedTrial(drawKvCase(seed, { maxNodes: 8 }), { untilViolated }),
-  dissemination: (seed) => check(drawDisseminationCase(seed, 40)),
   messaging: (seed) => guardedMessagingTrial(drawMessagingCase(seed, 4)),
   leases: (seed) => ({ violations: leaseTrial(drawLeaseCase(seed, 5)) }),
   ticks: async (seed) => ({ violations: await tickTrial(seed, 5) }),

@@ -4,9 +4,7 @@ import { run as clocks } from '../clocks/command.ts'
 import { Tally } from '../command-line/tally.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 import { run as delivery } from '../delivery/command.ts'
-import { run as dissemination } from '../dissemination/command.ts'
 import { run as durability } from '../durability/command.ts'
-import { run as kv } from '../kv/command.ts'
 import { run as leases } from '../leases/command.ts'
 import type { Command } from '../main.ts'
 import { run as messaging } from '../messaging/command.ts'
@@ -26,9 +24,7 @@ const usage = `npm run simulate -- sample [options]
 const commands = {
   clocks,
   delivery,
-  dissemination,
   durability,
-  kv,
   leases,
   messaging,
   nodes,
@@ -42,12 +38,11 @@ const commands = {
 }
 
 /**
- * The seed ranges avoid the failed seeds, which run anyway, and are the whole sample of `kv`, `nodes` and `delivery`.
+ * The seed ranges avoid the failed seeds, which run anyway, and are the whole sample of `nodes` and `delivery`.
  * `month` has no short run, so it runs on demand.
  */
 const samples = [
   'swarm --from 9 --seeds 1 --nodes 20 --shrink 0 --workers 1',
-  'dissemination --from 100 --seeds 1 --nodes 40',
   'messaging --seeds 4 --workers 1',
   'leases --seeds 3000 --workers 1',
   'ticks --from 5 --seeds 1',

@@ -17,7 +17,6 @@ export interface FailedSeeds {
 }
 
 const swarm = 'replay --seed SEED --profile improved --nodes 20'
-const kv = 'kv --seed SEED --nodes 8'
 const nodes = 'nodes --seed SEED'
 const delivery = 'delivery --seed SEED'
 const outages = (scenario: ScenarioName): string => `outages --scenario ${scenario} --seed SEED`
@@ -50,8 +49,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [6000, 6066, 6280],
     reason: "invariant: prompt ignored dropped idle connections, and backpressure another sender's reconnection",
   },
-  { command: kv, seeds: [589], reason: 'the model expected two changes of one input to report different versions' },
-  { command: kv, seeds: [136], reason: 'the model expected an expiry to be replicated' },
   { command: clocks, seeds: [784], reason: 'the model took a change and its reversal for a repeated notification' },
   { command: outages('one-fault'), seeds: [34], reason: 'a single replica left while its store was in transit' },
   {
@@ -84,14 +81,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'invariant: unknown-answers forgot the pings of a paused process',
   },
   { command: swarm, seeds: [8055], reason: 'harness: a timer on a slow clock fired forever at one instant' },
-  {
-    command: kv,
-    seeds: [858],
-    reason: 'invariant: bounded-queues was off by half a millisecond',
-    caseChange: 'the faults and edits differ',
-  },
-  { command: kv, seeds: [9, 55], reason: 'harness: the peer list lagged behind a death or a join' },
-  { command: kv, seeds: [66], reason: 'invariant: an early expiry by a fast clock counted as a resurrection' },
   { command: nodes, seeds: [1], reason: 'a clock jump emptied the ring' },
   { command: nodes, seeds: [3], reason: 'a new member routed keys to a dead instance; expired keys were never purged' },
   { command: nodes, seeds: [6], reason: 'a clock jump expired the published state of live members' },
@@ -289,17 +278,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [478761113],
     reason: 'invariant: the suspicion of a responding member could not be extended',
   },
-  {
-    command: kv,
-    seeds: [94, 126, 175],
-    reason: 'invariant: news-queued expected a removal that was too old to replicate',
-  },
   { command: clocks, seeds: [505, 601], reason: 'invariant: the last writer had to win across a large clock step' },
-  {
-    command: 'dissemination --from SEED --seeds 1 --nodes 40',
-    seeds: [119],
-    reason: 'harness: members of an old release wrote over faulty links',
-  },
   {
     command: swarm,
     seeds: [159499841, 159499880],

@@ -112,7 +112,7 @@ function populate(
  * Joins groups of members that have never known each other, and so cannot reconnect by themselves. memberlist never
  * reconnects and relies on the application's rejoin loop, so under its policy every member is made to join again.
  */
-export function introduce(cluster: Cluster, acquaintances: Acquaintances, profile: Profile): void {
+function introduce(cluster: Cluster, acquaintances: Acquaintances, profile: Profile): void {
   const [first, ...others] = acquaintances.circles(cluster.nodes)
   const host = first?.[0]
   if (!host) return
