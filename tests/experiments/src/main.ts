@@ -23,7 +23,6 @@ const summaries: Readonly<Record<string, string>> = {
   sharding: 'sharded state through simultaneous joins and leaves, crashes, pauses and partitions',
   durability: 'what sharded state loses at each level of durability, with a database that fails and commits late',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
-  month: 'a rate limiter and a ban list on whole nodes, through a month of daily deploys',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
   replay: 'one run of the swarm again, from what it printed',
   mutants: 'injected bugs, which show that the invariants can fail',

@@ -9,20 +9,12 @@ import { Service } from './service.ts'
 const DNS_NAME = 'members.internal'
 const PORT = 7946
 
-export interface Layout
-  extends Pick<NodesCase, 'size' | 'hasDataDir' | 'hasFixedNames' | 'hasSeedProvider' | 'maxDelayMs'> {
-  /** Maps a timer's requested delay to its actual delay. Default: timers fire on time. */
-  readonly timerDelayMs?: (delayMs: number) => number
-  /** The services join the ring and publish their state, but neither write keys nor send messages. */
-  readonly isIdle?: boolean
-}
-
 export class Deployment {
   /** The host of each replica, by index. */
   readonly hosts: Host[]
   readonly #services: (Service | undefined)[] = []
   readonly #world: World
-  readonly #case: Layout
+  readonly #case: NodesCase
   readonly #ledger: Ledger
   readonly #pool: Hosts
   readonly #onLeak: (what: string) => void
@@ -30,7 +22,7 @@ export class Deployment {
   #clockOffsetMs = 0
 
   /** `onLeak` is called when a process still holds a resource after its node has left. */
-  constructor(world: World, each: Layout, ledger: Ledger, onLeak: (what: string) => void) {
+  constructor(world: World, each: NodesCase, ledger: Ledger, onLeak: (what: string) => void) {
     const random = world.random('delays')
     this.#world = world
     this.#case = each
@@ -100,7 +92,7 @@ export class Deployment {
   }
 
   async #start(replica: number): Promise<void> {
-    const { hasDataDir, hasFixedNames, hasSeedProvider, timerDelayMs, isIdle } = this.#case
+    const { hasDataDir, hasFixedNames, hasSeedProvider } = this.#case
     const provider = (): string[] => (this.#world.names.get(DNS_NAME) ?? []).map((ip) => `${ip}:${PORT}`)
     const id = ++this.#processCount
     const options = {
@@ -110,13 +102,7 @@ export class Deployment {
       dataDir: hasDataDir ? '/var/lib/service' : undefined,
     }
     const process = this.hosts[replica]!.spawn()
-    const { system } = process.options
-    const { arm } = system
-    if (timerDelayMs)
-      Object.assign(system, { arm: (delayMs: number, run: () => void) => arm(timerDelayMs(delayMs), run) })
-    const service = await Service.start(id, process, options, this.#ledger)
-    if (isIdle) service.rest()
-    this.#services[replica] = service
+    this.#services[replica] = await Service.start(id, process, options, this.#ledger)
   }
 
   async #leave(services: readonly Service[]): Promise<void> {

@@ -39,7 +39,6 @@ const commands = {
 
 /**
  * The seed ranges avoid the failed seeds, which run anyway, and are the whole sample of `nodes` and `delivery`.
- * `month` has no short run, so it runs on demand.
  */
 const samples = [
   'swarm --from 9 --seeds 1 --nodes 20 --shrink 0 --workers 1',
