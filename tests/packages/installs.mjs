@@ -195,6 +195,7 @@ finish()
 async function checkManual(sources, packedUser) {
   const installs = manualInstalls().filter(({ source }) => source !== 'registry')
   const isFromSources = ({ command }) => /hearsay\.git"?$/.test(command)
+  const formOf = ({ source, command }) => `${source} ${command.match(/ --\S+/g)}`
   let npms = []
   await check('find the commands of the manual, and fetch each version of npm', () => {
     assert.ok(installs.some(isFromSources), 'found no command that installs from the sources')
@@ -204,8 +205,10 @@ async function checkManual(sources, packedUser) {
     for (const [index, install] of installs.entries()) {
       const folder = project(`npm-${npm.version}-${index}`)
       const isNewest = npm === npms.at(-1)
-      // The tarball commands differ only in their packages, so the versions of npm take turns.
-      if (install.source === 'tarball' && npm !== npms[index % npms.length]) continue
+      // The versions of npm take turns with the tarball commands that differ from an earlier one only in their
+      // packages.
+      const isRepeated = install !== installs.find((other) => formOf(other) === formOf(install))
+      if (install.source === 'tarball' && isRepeated && npm !== npms[index % npms.length]) continue
       const isMeasured = isNewest && install === installs.find(isFromSources)
       const script = install.script
         .replaceAll('git+https://github.com/OWNER/hearsay.git', sources)
