@@ -12,9 +12,9 @@ const manifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'
 
 /**
  * Copies each package installed in `user` to its own folder in `store`, where it can resolve only its declared
- * dependencies. Returns a function that gives the path of a package.
+ * dependencies. Returns a function that installs a package in a folder, by a link to that copy.
  */
-function separate(store, user) {
+export function strictInstaller(store, user) {
   const place = (name) => join(store, name.replace('/', '+'), 'node_modules', name)
   const add = (name) => {
     const source = join(user, 'node_modules', name)
@@ -26,9 +26,9 @@ function separate(store, user) {
       if (existsSync(place(dependency))) link(place(dependency), join(store, name.replace('/', '+')), dependency)
     }
   }
-  return (name) => {
+  return (folder, name) => {
     add(name)
-    return place(name)
+    link(place(name), folder, name)
   }
 }
 
@@ -45,11 +45,9 @@ const entriesOf = ({ name, publishConfig }) =>
 
 /**
  * Checks that each package passes a strict type check on its own, and exports every value that its declarations name.
- * Returns a function that installs a package in a folder.
+ * `installInto` is the result of {@link strictInstaller}.
  */
-export async function checkAlone(folder, user, packages) {
-  const place = separate(join(folder, 'store'), user)
-  const installInto = (target, name) => link(place(name), target, name)
+export async function checkAlone(folder, packages, installInto) {
   for (const each of packages) {
     const home = join(folder, each.name.replace('/', '+'))
     installInto(home, each.name)
@@ -68,7 +66,6 @@ for (const [index, entry] of ${JSON.stringify(entries)}.entries()) {
       run(process.execPath, ['all.mjs'], home)
     })
   }
-  return installInto
 }
 
 const parsedFiles = new Map()

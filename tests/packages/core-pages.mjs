@@ -7,27 +7,26 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { unpackedPackages, writeStandalone } from '../../scripts/packages/standalone.mjs'
+import { writeStandalone } from '../../scripts/packages/standalone.mjs'
 import { check } from '../kit/reports/check.mjs'
 
 const CORE = ['wire', 'transport', 'membership', 'kv', 'ring']
 const PAGES = [...CORE.map((name) => `packages/${name}/README.md`), 'docs/composing.md']
 const COMPILER = join(root, 'node_modules/typescript7/bin/tsc')
 
-/** The packages must have been built. */
-export async function checkCorePages(folder) {
-  await check('pack the core packages as standalone tarballs', () => packStandalone(folder))
+/** `packages` is the result of `unpackedPackages`. */
+export async function checkCorePages(folder, packages) {
+  await check('pack the core packages as standalone tarballs', () => packStandalone(folder, packages))
   for (const [index, page] of PAGES.entries())
     await check(`${page}: the samples compile under tsc --init, and run from the tarballs`, () =>
       follow(page, join(folder, `project-${index}`), folder),
     )
 }
 
-function packStandalone(checkout) {
+function packStandalone(checkout, packages) {
   const [work, packed] = [join(checkout, 'work'), join(checkout, 'packed')]
   for (const each of [work, packed]) mkdirSync(each, { recursive: true })
   const names = [...CORE, 'messaging'].map((name) => `@hearsay/${name}`)
-  const packages = unpackedPackages(names, work)
   const folderOf = (name) => join(work, 'standalone', basename(name))
   for (const name of names) writeStandalone(packages, name, folderOf(name))
   run('npm', ['pack', '--silent', '--pack-destination', packed, ...names.map(folderOf)], work)

@@ -4,15 +4,19 @@
 // first.
 
 import assert from 'node:assert/strict'
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from '../../scripts/packages/run.mjs'
 
 const INTERNAL_IMPORT = /\b(?:from|import)\s*\(?\s*["'](@hearsay\/[\w.-]+)\/internal["']/g
 
-/** Unpacks the tarballs, `{ name: path }`, below `folder`, and throws if a dependency among them is not pinned. */
-export function assertPinned(folder, tarballs) {
-  const packages = new Map(Object.entries(tarballs).map(([name, path]) => [name, unpack(path, join(folder, name))]))
+/** Throws if a dependency among the packages is not pinned. `packed` is the result of `unpackedPackages`. */
+export function assertPinned(packed) {
+  const packages = new Map(
+    Object.values(packed).map(({ manifest, folder }) => [
+      manifest.name,
+      { ...manifest, internals: internalsOf(folder) },
+    ]),
+  )
   assert.ok(
     [...packages.values()].some(({ internals }) => internals.length > 0),
     'found no import of an /internal entry point',
@@ -28,17 +32,11 @@ export function assertPinned(folder, tarballs) {
   if (problems.length > 0) throw new Error(`${problems.join('\n')}\nUse "workspace:*" in dependencies.`)
 }
 
-/**
- * Returns the manifest, and as `internals` the packages whose `/internal` entry point the code or the declarations
- * import.
- */
-function unpack(tarball, folder) {
-  mkdirSync(folder, { recursive: true })
-  run('tar', ['-xzf', tarball, '--strip-components=1'], folder)
-  const internals = readdirSync(folder, { recursive: true })
+/** Returns the packages whose `/internal` entry point the code or the declarations in `folder` import. */
+function internalsOf(folder) {
+  return readdirSync(folder, { recursive: true })
     .filter((file) => /\.(js|d\.ts)$/.test(file))
     .flatMap((file) =>
       Array.from(readFileSync(join(folder, file), 'utf8').matchAll(INTERNAL_IMPORT), ([, name]) => name),
     )
-  return { ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')), internals }
 }

@@ -22,28 +22,28 @@ export function writeReadmePrograms(folder, packages, prefix = 'readme', correct
   })
 }
 
-/** Type-checks the programs under both module resolution modes, and compiles them to JavaScript. */
-export async function checkTypes(folder) {
-  const resolutions = {
-    node16: { module: 'node16', moduleResolution: 'node16' },
-    bundler: { module: 'esnext', moduleResolution: 'bundler', noEmit: true },
+const RESOLUTIONS = {
+  node16: { module: 'node16', moduleResolution: 'node16' },
+  bundler: { module: 'esnext', moduleResolution: 'bundler', noEmit: true },
+}
+
+/** Type-checks the programs under a module resolution mode. `node16` also compiles them to JavaScript. */
+export async function checkTypes(folder, resolution) {
+  const compilerOptions = {
+    ...RESOLUTIONS[resolution],
+    target: 'es2022',
+    lib: ['es2023', 'esnext.disposable'],
+    strict: true,
+    skipLibCheck: false,
+    // Uses the Node.js type declarations of this checkout.
+    typeRoots: [join(root, 'node_modules', '@types')],
+    types: ['node'],
   }
-  for (const [name, how] of Object.entries(resolutions)) {
-    const compilerOptions = {
-      ...how,
-      target: 'es2022',
-      lib: ['es2023', 'esnext.disposable'],
-      strict: true,
-      skipLibCheck: false,
-      // Uses the Node.js type declarations of this checkout.
-      typeRoots: [join(root, 'node_modules', '@types')],
-      types: ['node'],
-    }
-    writeFileSync(join(folder, `tsconfig.${name}.json`), JSON.stringify({ compilerOptions, include: ['*.mts'] }))
-    await check(`types resolve and hold under ${name}`, () =>
-      run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', `tsconfig.${name}.json`], folder),
-    )
-  }
+  const project = `tsconfig.${resolution}.json`
+  writeFileSync(join(folder, project), JSON.stringify({ compilerOptions, include: ['*.mts'] }))
+  await check(`types resolve and hold under ${resolution}`, () =>
+    run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', project], folder),
+  )
 }
 
 /** Type-checks a JavaScript program strictly against the packages that are installed beside it. */
@@ -112,19 +112,13 @@ export async function checkNames(folder, installInto) {
 /** Runs all usage checks with one version of Node.js. */
 export async function checkUse(folder, packages, programs, node = process.execPath) {
   const version = run(node, ['--version'], folder).trim()
-  const use = (file, code) => {
-    writeFileSync(join(folder, file), code)
-    run(node, [file], folder)
-  }
-  const exportsSomething = 'if (Object.keys(m).length === 0) throw new Error("exports nothing")'
-  for (const { name } of packages) {
-    await check(`${version} ${name}: import`, () =>
-      use('import.mjs', `const m = await import('${name}'); ${exportsSomething}`),
-    )
-    await check(`${version} ${name}: require`, () =>
-      use('require.cjs', `const m = require('${name}'); ${exportsSomething}`),
-    )
-  }
+  for (const [file, load] of Object.entries({ 'import.mjs': 'await import', 'require.cjs': 'require' }))
+    await check(`${version} ${file} loads every package`, () => {
+      const program = `for (const name of ${JSON.stringify(packages.map(({ name }) => name))})
+  if (Object.keys(${load}(name)).length === 0) throw new Error(name + ' exports nothing')`
+      writeFileSync(join(folder, file), program)
+      run(node, [file], folder)
+    })
   for (const program of programs) await check(`${version} ${program} runs`, () => run(node, [`${program}.mjs`], folder))
   await check(`${version} hearsayd -version`, () =>
     run(node, ['node_modules/@hearsay/daemon/dist/hearsayd.js', '-version'], folder),
