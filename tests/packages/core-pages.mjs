@@ -10,7 +10,7 @@ import { run } from '../../scripts/packages/run.mjs'
 import { writeStandalone } from '../../scripts/packages/standalone.mjs'
 import { check } from '../kit/reports/check.mjs'
 
-const CORE = ['wire', 'transport', 'membership', 'kv', 'ring']
+export const CORE = ['wire', 'transport', 'membership', 'kv', 'ring']
 const PAGES = [...CORE.map((name) => `packages/${name}/README.md`), 'docs/composing.md']
 const COMPILER = join(root, 'node_modules/typescript7/bin/tsc')
 
@@ -19,7 +19,7 @@ export async function checkCorePages(folder, packages) {
   await check('pack the core packages as standalone tarballs', () => packStandalone(folder, packages))
   for (const [index, page] of PAGES.entries())
     await check(`${page}: the samples compile under tsc --init, and run from the tarballs`, () =>
-      follow(page, join(folder, `project-${index}`), folder),
+      followWithTarballs(page, join(folder, `project-${index}`), folder),
     )
 }
 
@@ -32,18 +32,32 @@ function packStandalone(checkout, packages) {
   run('npm', ['pack', '--silent', '--pack-destination', packed, ...names.map(folderOf)], work)
 }
 
-/** Takes the blocks in order, so that a sample has only the packages that were installed above it. */
-function follow(page, home, checkout) {
+/** npm is offline, because these tarballs must not need a registry. */
+function followWithTarballs(page, home, checkout) {
+  followPage(join(root, page), home, (command) => {
+    if (!command.includes('/path/to/hearsay/')) return
+    const [, ...words] = command.split(' ')
+    const args = words.map((word) => word.replace('/path/to/hearsay', checkout))
+    run('npm', [...args, '--prefix', home, '--offline', '--no-audit', '--no-fund', '--loglevel=error'], home)
+  })
+}
+
+/**
+ * Follows a page in the new folder `home`. Takes the blocks in order, so that a sample has only the packages that were
+ * installed above it.
+ *
+ * @param {string} page
+ * @param {string} home
+ * @param {(command: string) => void} install Runs or ignores an `npm install` command of the page.
+ */
+export function followPage(page, home, install) {
   mkdirSync(home)
   run(process.execPath, [COMPILER, '--init'], home)
-  const blocks = readFileSync(join(root, page), 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)
+  const blocks = readFileSync(page, 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)
   let samples = 0
   for (const [, language, code] of blocks) {
-    if (code.startsWith('npm install /path/to/hearsay/')) {
-      const [, ...words] = code.trim().split(' ')
-      const args = words.map((word) => word.replace('/path/to/hearsay', checkout))
-      run('npm', [...args, '--prefix', home, '--no-audit', '--no-fund', '--loglevel=error'], home)
-    } else if (language === 'ts') {
+    if (code.startsWith('npm install ')) install(code.trim())
+    else if (language === 'ts') {
       writeFileSync(join(home, 'main.mts'), code)
       run(process.execPath, [COMPILER], home)
       // The first sample is also offered as JavaScript, so it runs as printed.

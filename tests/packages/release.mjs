@@ -1,5 +1,5 @@
 // Follows the README's release steps as an ordinary user, in a new repository made from an archive of HEAD, against a
-// registry on loopback. Then uses what they publish, and the packed tarballs. Ends with "N passed, N failed".
+// registry on loopback. Then uses what they publish. Ends with "N passed, N failed".
 //
 //   node tests/packages/release.mjs
 //   node tests/packages/release.mjs --manual      also runs the manual's commands that install from the registry;
@@ -13,19 +13,11 @@ import { parseArgs } from 'node:util'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from '../kit/reports/check.mjs'
+import { CORE, followPage } from './core-pages.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 import { confinedTo, emptyProject, withRegistry } from './registry.mjs'
 import { createPublisher, withOneTimePasswords } from './release-publisher.mjs'
-import { writeReadmePrograms } from './stranger.mjs'
 
-/** The core packages, and what the first sample of each README prints. */
-const FIRST_OUTPUTS = {
-  '@hearsay/wire': /^{ type: 'ack', seqNo: 42, payload: null }\n$/,
-  '@hearsay/transport': /^3 bytes from 10\.0\.0\.1:7946\necho: hello\n$/,
-  '@hearsay/membership': /\[ 'alice is alive', 'bob is alive' \]/,
-  '@hearsay/kv': /^on\n$/,
-  '@hearsay/ring': /^(worker-\d) \1\ntrue\n$/,
-}
 const RELEASE_LIMIT_MS = 600_000
 
 /**
@@ -65,12 +57,8 @@ await check('a release to a registry on loopback', () =>
       assertVersions(url, shell),
     )
     await check('npm run pack', () => shell('npm run pack'))
-    for (const name of Object.keys(FIRST_OUTPUTS)) {
-      await check(`${name}: the README's samples run from the registry`, () => useFromRegistry(name, env))
-      await check(`${name}: the README's first sample runs from tarballs`, () =>
-        runFirstSample(name, /^npm install .*\.tgz$/m, { ...env, npm_config_offline: 'true' }),
-      )
-    }
+    for (const name of CORE)
+      await check(`@hearsay/${name}: the README's samples run from the registry`, () => useFromRegistry(name, env))
     await check('@hearsay/node, @hearsay/kv and the commands work together', () => useTogether(env))
     if (values.manual) await checkManual(env)
     await rehearseNextRelease(url, shell)
@@ -174,36 +162,17 @@ async function assertVersions(url, shell) {
 }
 
 /**
- * Runs a README's install command and its first sample, uncompiled, in an empty folder. Returns the folder.
- *
- * @param {string} name
- * @param {RegExp} install Finds the command.
- * @param {NodeJS.ProcessEnv} env
- */
-function runFirstSample(name, install, env) {
-  const readme = read(`${name.replace('@hearsay', 'packages')}/README.md`)
-  const project = mkdtempSync(join(work, 'empty-'))
-  run('sh', ['-ec', install.exec(readme)[0].replaceAll('/path/to/hearsay', checkout)], project, env)
-  writeFileSync(join(project, 'main.mjs'), /^```[jt]s\n(.*?)^```$/ms.exec(readme)[1])
-  assert.match(run(process.execPath, ['main.mjs'], project), FIRST_OUTPUTS[name])
-  return project
-}
-
-/**
- * @param {string} name
+ * @param {string} name The name of a package, without the scope.
  * @param {NodeJS.ProcessEnv} env
  */
 function useFromRegistry(name, env) {
-  const project = runFirstSample(name, /^npm install @hearsay.*/m, env)
-  const readme = readFileSync(join(project, 'node_modules', name, 'README.md'), 'utf8')
+  const project = join(work, `readme-${name}`)
+  followPage(join(checkout, 'packages', name, 'README.md'), project, (command) => {
+    if (command.startsWith('npm install @hearsay/')) run('sh', ['-ec', command], project, env)
+  })
+  const readme = readFileSync(join(project, 'node_modules/@hearsay', name, 'README.md'), 'utf8')
   assert.match(readme, /\]\(https:\/\/github\.com\/example\/hearsay\/blob\/[0-9a-f]{40}\/docs\//)
   assert.doesNotMatch(readme, /\]\(\.\.?\//)
-  const programs = writeReadmePrograms(project, [{ name, folder: join(project, 'node_modules', name) }])
-  assert.ok(programs.length > 0, 'the published README has no sample')
-  for (const each of programs.slice(1)) {
-    run('esbuild', [`${each}.mts`, `--outfile=${each}.mjs`, '--target=node20'], project)
-    run(process.execPath, [`${each}.mjs`], project)
-  }
 }
 
 /** @param {NodeJS.ProcessEnv} env */
