@@ -92,10 +92,8 @@ it('finds addresses over TCP when UDP fails', async () => {
   expect((await resolveSeed('a', 1, resolver)).addresses).toEqual(['10.0.0.1:1', '[fd00::1]:1'])
 })
 
-// The child process needs `ulimit`, and runs TypeScript.
-const lacksTools = process.platform === 'win32' || !Reflect.get(process.features, 'typescript')
-
-it.skipIf(lacksTools)('reports EMFILE without free descriptors, and recovers', async () => {
+// The child process needs `ulimit`.
+it.skipIf(process.platform === 'win32')('reports EMFILE without free descriptors, and recovers', async () => {
   const { sources } = await server(() => [
     ['A', '10.0.0.1'],
     ['SRV', 'a:1'],
@@ -109,7 +107,9 @@ it.skipIf(lacksTools)('reports EMFILE without free descriptors, and recovers', a
     for (let free = 0; free < 8; free++, closeSync(held.pop()))
       results.push(await Promise.all([resolver.addresses('a'), resolver.services('a')].map((it) => it.catch((error) => error.code))))
     console.log(JSON.stringify(results))`
-  const node = [process.execPath, '-C', '@hearsay/source', '--input-type=module', '-e', program]
+  // Node.js 20 cannot run TypeScript without these hooks.
+  const hooks = new URL('../../../scripts/vitest/register-hooks.mjs', import.meta.url)
+  const node = [process.execPath, '-C', '@hearsay/source', `--import=${hooks}`, '--input-type=module', '-e', program]
   const results = JSON.parse((await promisify(execFile)('sh', ['-c', 'ulimit -n 128; exec "$0" "$@"', ...node])).stdout)
   expect(results[0]).toEqual(['EMFILE', 'EMFILE'])
   expect(results.at(-1)).toEqual([['10.0.0.1'], [{ host: 'a.', port: 1 }]])
