@@ -3,11 +3,12 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
 import { nodeSystem } from '../../packages/membership/src/index.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { importReleased, RELEASES } from '../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 
-it.each(RELEASES)(
+it.each([...nightlyOnly(...RELEASES.slice(0, -1)), RELEASES.at(-1)!])(
   'a member of %s receives no frame that it cannot read, and is not reported for clock skew',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')

@@ -7,7 +7,8 @@ import { dirname, join } from 'node:path'
 import { checkoutRoot, git, RELEASED_COMMITS, type Release } from '../kit/releases.ts'
 import { CORRECTIONS } from './corrections.ts'
 
-export const folderOf = (release: Release): string => join(import.meta.dirname, '.build', release)
+export const BUILD_FOLDER = join(import.meta.dirname, '.build')
+export const folderOf = (release: Release): string => join(BUILD_FOLDER, release)
 
 /**
  * No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts` and

@@ -8,10 +8,8 @@ import { importReleased } from '../kit/releases.ts'
 const patience = { timeout: 60_000 }
 
 it.each([
-  ['46ded5b', 'NO_HANDLER'],
-  ['addca39', 'NO_HANDLER'],
-  ['ac46a89', 'UNKNOWN_MEMBER'],
-  ['9c2d927', 'UNKNOWN_MEMBER'],
+  ...nightlyOnly(['46ded5b', 'NO_HANDLER'], ['addca39', 'NO_HANDLER']),
+  ...nightlyOnly(['ac46a89', 'UNKNOWN_MEMBER'], ['9c2d927', 'UNKNOWN_MEMBER']),
   ...nightlyOnly(['8a3fc914', 'UNKNOWN_MEMBER'], ['459834f2', 'UNKNOWN_MEMBER']),
   ['c45f64cc', 'UNKNOWN_MEMBER'],
 ] as const)(

@@ -9,7 +9,7 @@ import { importReleased } from '../kit/releases.ts'
 const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()
 
-it.each(['607bccd', '46ded5b'] as const)(
+it.each([...nightlyOnly('607bccd'), '46ded5b'] as const)(
   'presence survives the rollback of a member to %s and its upgrade',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -45,7 +45,7 @@ it.each(['607bccd', '46ded5b'] as const)(
   200_000,
 )
 
-it.each(['addca39', 'ac46a89', '9c2d927', ...nightlyOnly('8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+it.each([...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   "a member of %s and a current member list each other's entries until a member leaves",
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')

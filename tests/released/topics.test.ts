@@ -46,7 +46,7 @@ it.each(['607bccd', '46ded5b'] as const)(
   200_000,
 )
 
-it.each(['addca39', 'ac46a89', '9c2d927', ...nightlyOnly('8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+it.each([...nightlyOnly('addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
   "a member of %s and a current member receive each other's publications in order",
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')

@@ -1,9 +1,12 @@
 // Runs the programs of each released commit against the current packages: the samples of its documents
-// (samples.test.ts), and its own tests of its examples and guides. The other files here put its stores and nodes beside
-// today's.
+// (samples.test.ts and types.sim.test.ts), and its own tests of its examples and guides. The other files here put its
+// stores and nodes beside today's.
+//
+// The project `simulations` has the CPU-bound `.sim` files, and `realtime` the files that wait for real timers. Two
+// runs must not overlap, because each replaces the copies of the releases.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type TestUserConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
 import { nightlyOnly } from '../../vitest.runs.ts'
 import { nativeSources, shared, usual } from '../../vitest.shared.ts'
@@ -51,15 +54,18 @@ const oldTests = RELEASES.flatMap((release) => {
   return tests.flatMap((file) => (release === RELEASES.at(-1) && file.includes('/docs/') ? file : nightlyOnly(file)))
 })
 
-export default defineConfig({
+const project = (test: TestUserConfig) => ({
   ...shared,
+  test: { ...nativeSources, ...usual, hookTimeout: usual.testTimeout, ...test },
+})
+
+export default defineConfig({
   test: {
-    ...nativeSources,
-    ...usual,
-    include: ['*.test.ts', ...oldTests],
-    hookTimeout: usual.testTimeout,
+    projects: [
+      project({ name: 'simulations', include: ['*.sim.test.ts'] }),
+      project({ name: 'realtime', include: ['!(*.sim).test.ts', ...oldTests], maxConcurrency: 6 }),
+    ],
     // Most of the programs wait for timers.
     maxWorkers: 3,
-    maxConcurrency: 6,
   },
 })
