@@ -56,7 +56,7 @@ export async function run(args: readonly string[]): Promise<number> {
 async function many(seeds: SeedBudget, workers: number, maxNodes: number): Promise<number> {
   const counts = new Map<string, number>()
   const evaluations = new Map<string, number>(Object.keys(messagingLaws).map((law) => [law, 0]))
-  const broken: number[] = []
+  let failedCount = 0
   let events = 0
   function* requests(): Generator<SeedRequest<number>, void> {
     for (const seed of seeds) yield { seed, options: maxNodes }
@@ -71,9 +71,9 @@ async function many(seeds: SeedBudget, workers: number, maxNodes: number): Promi
       for (const [name, value] of Object.entries(more)) sums.set(name, (sums.get(name) ?? 0) + value)
     const [first] = result.violations
     if (!first) return
-    broken.push(seed)
-    console.error(`seed ${seed} broke ${first.checker} at ${first.atMs.toFixed(3)} ms, ${first.node}: ${first.what}`)
-    console.error(`  again: npm run simulate -- messaging --seed ${seed} --nodes ${maxNodes}`)
+    failedCount++
+    console.log(`FAIL npm run simulate -- messaging --seed ${seed} --nodes ${maxNodes}`)
+    console.log(`  ${first.checker} at ${first.atMs.toFixed(3)} ms, ${first.node}: ${first.what}`)
   })
   for (const [title, sums] of [
     ['What happened:', counts],
@@ -83,11 +83,13 @@ async function many(seeds: SeedBudget, workers: number, maxNodes: number): Promi
     for (const [name, value] of Array.from(sums).sort(([a], [b]) => a.localeCompare(b)))
       console.log(`  ${name.padEnd(40)} ${String(value).padStart(12)}`)
   }
-  const idle = Array.from(evaluations).filter(([law, value]) => value === 0 && law !== 'no-exception')
-  console.log(
-    `\n${seeds.usedCount} seeds, ${events} events, ${broken.length} broke a law${broken.length > 0 ? `: ${broken}` : ''}`,
+  const isLong = !seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS
+  const unchecked = Array.from(evaluations).flatMap(([law, count]) =>
+    isLong && count === 0 && law !== 'no-exception' ? [law] : [],
   )
-  return broken.length > 0 || (!seeds.isTimed && seeds.usedCount >= ENOUGH_SEEDS && idle.length > 0) ? 1 : 0
+  if (unchecked.length > 0) console.log(`\nInvariants that were never checked: ${unchecked.join(', ')}`)
+  console.log(`\n${events} events\n${seeds.usedCount - failedCount} passed, ${failedCount} failed`)
+  return failedCount > 0 || unchecked.length > 0 ? 1 : 0
 }
 
 /** Replays one case, and prints all of its violations. */
