@@ -304,4 +304,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [399021637],
     reason: 'invariant: lossless ignored that a pause and a slow link together exceed the dial timeout',
   },
+  {
+    command: 'routine --seed SEED',
+    seeds: [2159],
+    reason: 'a crashed member that was listed after the last connection caused a false warning',
+  },
 ]

@@ -1,5 +1,6 @@
 // Goal: replacing a crashed member causes no gap and no warning, while similar real losses are still reported. Method:
 // whole nodes on virtual time.
+import { register } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { Cluster, trio, upTo } from '../../../kit/simulation/cluster.ts'
 import { Sidecar } from '../../../kit/simulation/sidecar.ts'
@@ -70,5 +71,46 @@ describe('HEARSAY_MESSAGES_UNACKNOWLEDGED', () => {
     await cluster.finish(a.node.notify('b', 'work', 1, { retain: true }))
     await cluster.wait(3000)
     expect(a.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
+  })
+})
+
+describe('the last member of a full stop', () => {
+  /** `last` has a connection from every running member before it lists `old`. It never reaches `lost`. */
+  async function warningsAtFullStop(lostJoins: 'first' | 'last') {
+    const cluster = new Cluster()
+    const sidecar = new Sidecar()
+    const old = await cluster.start('old')
+    const last = await cluster.start('last', undefined, { sidecar })
+    const peer = await cluster.start('peer', last)
+    await cluster.finish(peer.node.send('last', 1))
+    const addLost = async () => {
+      cluster.network.cut(cluster.hosts.named('lost').address, last.node.address, 'both')
+      const { process } = await cluster.start('lost', old)
+      process.crash()
+    }
+    if (lostJoins === 'first') await addLost()
+    // Neither gossip nor a push/pull of `peer` may introduce `old`.
+    sidecar.holdPackets()
+    cluster.isolate(last, [peer])
+    await cluster.finish(old.node.join([peer.node.address]))
+    await cluster.finish(old.node.send('last', 1))
+    expect(last.node.member('old')).toBeUndefined()
+    await cluster.finish(last.node.join([old.node.address]))
+    cluster.network.heal()
+    sidecar.start()
+    if (lostJoins === 'last') await addLost()
+    await cluster.until(() => last.node.member('lost')?.status === 'dead', 60_000)
+    await cluster.finish(last.node.kv.update('key', register, (held) => held.set(1)))
+    await cluster.finish(last.node.broadcast(1, { to: 'all' }))
+    for (const { node } of [old, peer, last]) await cluster.finish(node.leave())
+    return last.warnings
+  }
+
+  it('is silent about a crashed member that it listed together with a connected one', async () => {
+    expect(await warningsAtFullStop('first')).toEqual([])
+  })
+
+  it('warns about an unreachable member that joined after every other', async () => {
+    expect(await warningsAtFullStop('last')).toContain('HEARSAY_STORE_NOT_TRANSFERRED')
   })
 })
