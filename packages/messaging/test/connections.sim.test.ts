@@ -187,6 +187,26 @@ describe('multiple connections to one member', () => {
     expect(each.flush()).toMatchObject([{ kind: 'message' }])
   })
 
+  it('agrees to a close once the answer that it waited for has arrived on another connection', () => {
+    const each = new Alone()
+    const open = (connection: number) =>
+      each.do({ kind: 'opened', connection, member: 'b', run: 'run', attempt: undefined, hasSessions: true })
+    const closesInFiveSeconds = () =>
+      Array.from({ length: 5 }).flatMap(() => {
+        each.now += 1000
+        return closes([...each.do({ kind: 'deadline' }), ...each.do({ kind: 'flush' })])
+      })
+    open(1)
+    each.do({ kind: 'send', member: 'b', frame: request(1), call: 'x' })
+    each.flush()
+    each.get(1, { kind: 'close' })
+    each.get(1, { kind: 'taken', count: 1 })
+    expect(closes(each.do({ kind: 'flush' }))).toEqual([])
+    open(2)
+    each.get(2, { kind: 'sequence', count: 1 }, { kind: 'answer', id: 1, format: 0, body: Buffer.from('!') })
+    expect(closesInFiveSeconds()).toEqual([[1, 'idle']])
+  })
+
   it('limits the number of open connections', () => {
     const each = new Alone()
     for (let id = 1; id <= 100; id++) each.open(id)

@@ -309,4 +309,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [2159],
     reason: 'a crashed member that was listed after the last connection caused a false warning',
   },
+  {
+    command: 'messaging --seed SEED --nodes 5',
+    seeds: [350583331],
+    reason: 'a close was not answered after its last request had ended on another connection',
+  },
 ]
