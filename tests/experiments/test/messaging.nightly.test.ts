@@ -33,8 +33,7 @@ describe('messaging', () => {
 })
 
 describe('the messaging invariants', () => {
-  const latencyMs = 10
-  const stage = () => {
+  const stage = (latencyMs = 10) => {
     const world = new World()
     const network = new Network(world, { latencyMs, pieceBytes: 1000 })
     const [a, b] = [new Process(world, 'a', 0), new Process(world, 'b', 0)]
@@ -91,6 +90,23 @@ describe('the messaging invariants', () => {
     if (each.breaks) journal.trouble(['a', 'b'], 1000, false, true)
     world.run(each.afterMs)
     journal.settled(sent, 'CONNECTION_LOST', true)
+    expect(broken()).toEqual(each.violated)
+  })
+
+  it.each([
+    { fault: 'pause', forMs: 7000, sentAtMs: 0, afterMs: 10_000, violated: [] },
+    { fault: 'pause', forMs: 2000, sentAtMs: 0, afterMs: 10_000, violated: ['lossless'] },
+    { fault: 'pause', forMs: 7000, sentAtMs: 0, afterMs: 5000, violated: ['lossless'] },
+    { fault: 'pause', forMs: 7000, sentAtMs: 7000, afterMs: 10_000, violated: ['lossless'] },
+    { fault: 'busy application', forMs: 7000, sentAtMs: 0, afterMs: 10_000, violated: ['lossless'] },
+  ])('allow a failed dial on a link of 2.5 s only if a pause delays it to 10 s: %j', (each) => {
+    const { world, journal, send, broken } = stage(2500)
+    if (each.fault === 'pause') journal.paused('b', each.forMs)
+    else journal.trouble(['b'], each.forMs, false)
+    world.run(each.sentAtMs)
+    const sent = send()
+    world.run(each.afterMs)
+    journal.settled(sent, 'UNREACHABLE', true)
     expect(broken()).toEqual(each.violated)
   })
 

@@ -85,6 +85,12 @@ interface Trouble {
   readonly isDrop: boolean
 }
 
+interface Pause {
+  readonly member: string
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
 export class Journal {
   readonly violations: Violation[] = []
   /** Number of evaluations of each invariant. */
@@ -94,7 +100,7 @@ export class Journal {
   readonly #world: World
   readonly #latencyMs: number
   readonly #troubles: Trouble[] = []
-  readonly #pauses: { readonly member: string; readonly fromMs: number; readonly untilMs: number }[] = []
+  readonly #pauses: Pause[] = []
   readonly #unconfirmedBytes = new Map<string, number>()
   /** Members without sessions. */
   readonly older = new Set<string>()
@@ -322,30 +328,30 @@ export class Journal {
     return delayMs >= HARMLESS_MS || all.some(({ isHard, untilMs }) => isHard && untilMs >= sent.atMs)
   }
 
-  /** Whether the latency and the faults during a dial together may have delayed its handshake beyond the timeout. */
+  /** Whether the call has waited for a whole dial, and pauses have left no time for its handshake. */
   #mayExceedDialTimeout(sent: Sent): boolean {
-    const troubles = this.#of(sent, this.#world.now - DIAL_MS).filter(({ isHard }) => !isHard)
-    // A fault takes the first half of its record, and each direction of a handshake up to 1.5 times the latency.
-    const delayMs = troubles.reduce((sum, { fromMs, untilMs }) => sum + (untilMs - fromMs) / 2, 0)
-    return delayMs + 3 * this.#latencyMs >= DIAL_MS
+    return this.#world.now - sent.atMs >= DIAL_MS - 1 && this.#longestHandshakeMs(sent, sent.atMs) >= DIAL_MS
   }
 
   /** Whether a connection broke, and pauses have left no time for a handshake in the last {@link RESUME_MS}. */
   #couldNotResume(sent: Sent): boolean {
-    const { now } = this.#world
-    const sinceMs = now - RESUME_MS
-    const pauses = this.#pauses.filter(
-      ({ member, untilMs }) => untilMs > sinceMs && [sent.from.member, sent.to].includes(member),
-    )
-    const pausedMs = pauses.reduce(
-      (sum, { fromMs, untilMs }) => sum + Math.min(untilMs, now) - Math.max(fromMs, sinceMs),
-      0,
-    )
-    const wasBroken = pauses.some((pause) =>
+    const sinceMs = this.#world.now - RESUME_MS
+    const wasBroken = this.#pausesOf(sent, sinceMs).some((pause) =>
       this.#of(sent, pause.fromMs).some(({ isDrop, fromMs }) => isDrop && fromMs <= sinceMs),
     )
-    // Each direction of a handshake takes up to 1.5 times the latency.
-    return wasBroken && pausedMs + 3 * this.#latencyMs >= RESUME_MS
+    return wasBroken && this.#longestHandshakeMs(sent, sinceMs) >= RESUME_MS
+  }
+
+  #pausesOf({ from, to }: Sent, sinceMs: number): Pause[] {
+    return this.#pauses.filter(({ member, untilMs }) => untilMs > sinceMs && [from.member, to].includes(member))
+  }
+
+  /** The pauses of both members since `sinceMs`, plus up to 1.5 times the latency in each direction. */
+  #longestHandshakeMs(sent: Sent, sinceMs: number): number {
+    return this.#pausesOf(sent, sinceMs).reduce(
+      (sum, { fromMs, untilMs }) => sum + Math.min(untilMs, this.#world.now) - Math.max(fromMs, sinceMs),
+      3 * this.#latencyMs,
+    )
   }
 
   /**
