@@ -1,7 +1,7 @@
 // Goal: the model of the clock simulation reports histories that break a guarantee, and accepts those that the manual
 // allows.
 import { describe, expect, it } from 'vitest'
-import { HOUR_MS, type Key, keys, type Lifetime } from '../src/clocks/case.ts'
+import { HOUR_MS, type Key, keys, type Lifetime, MINUTE_MS } from '../src/clocks/case.ts'
 import type { Event, Happening } from '../src/clocks/history.ts'
 import { judge } from '../src/clocks/invariants.ts'
 import type { Parts } from '../src/clocks/values.ts'
@@ -29,7 +29,7 @@ function read(first: number, second: number, isFinal = false): Happening {
 }
 
 /** Returns the invariants that the steps violate. A numeric step advances time by that many seconds. */
-function violated(steps: readonly (Happening | number)[]): string[] {
+function violated(steps: readonly (Happening | number)[], hasDataDir = true): string[] {
   const events: Event[] = []
   let atMs = 0
   let epochMs = Date.UTC(2026, 0, 1)
@@ -40,13 +40,28 @@ function violated(steps: readonly (Happening | number)[]): string[] {
       events.push({ ...step, atMs, trueMs: epochMs + atMs })
     }
   }
-  return judge(events, { size: 2, hasDataDir: true }).violations.map(({ checker }) => checker)
+  return judge(events, { size: 2, hasDataDir }).violations.map(({ checker }) => checker)
 }
 
 const ttl = { ttlMs: 100_000 }
 const shared = [write(0, 1), read(1, 1), cut]
 const earlyExpiry = [write(0, 3, ttl), clock(0, 2 * HOUR_MS), read(0, 1), clock(0, 0)]
 const skip: Happening = { kind: 'skip', ms: HOUR_MS }
+/** Member 1 overwrites a write by a clock that is 50 minutes ahead, while its own clock is behind. */
+const overwriteBehind = (behindMs: number) => [
+  ...[clock(0, 50 * MINUTE_MS), write(0, 1), read(1, 1), clock(0, 0)],
+  ...[clock(1, -behindMs), warning(1), write(1, 2), clock(1, 0)],
+]
+const backdated = overwriteBehind(72 * HOUR_MS)
+const restart: Happening[] = [
+  { kind: 'crash', member: 1 },
+  { kind: 'start', member: 1 },
+]
+/** Member 0 overwrites a value while its clock is ahead, and member 1 restarts without its data. */
+const overwriteAhead = (aheadMs: number) => [
+  ...[write(0, 1), read(1, 1), clock(0, aheadMs), warning(0), write(0, 2), clock(0, 0)],
+  ...restart,
+]
 
 describe('the reference model of the store', () => {
   it.each([
@@ -57,6 +72,21 @@ describe('the reference model of the store', () => {
     ['a write that outlives its replacement', [write(0, 1), write(0, 2, ttl), 200, read(1, 0)], 'stays-removed'],
     ['a revived write 12 s after a skip', [...shared, ...earlyExpiry, skip, 12, read(1, 1)], 'stays-removed'],
     ['a revived write after the deadline', [...shared, write(0, 2), ...earlyExpiry, 112, read(1, 1)], 'stays-removed'],
+    [
+      'a write that returns after an overwrite from five minutes behind',
+      [...overwriteBehind(5 * MINUTE_MS), write(1, 3), read(1, 1)],
+      'stays-removed',
+    ],
+    [
+      'a write that returns after a backdated overwrite, although the next edit is later than its timestamp',
+      [...backdated, skip, write(1, 3), read(1, 1)],
+      'stays-removed',
+    ],
+    [
+      'a write that returns after a backdated overwrite, although the next edit has seen it',
+      [...backdated, read(1, 1), { ...write(1, 3), before: { value: 1 } }, read(1, 1)],
+      'stays-removed',
+    ],
     ['an expiry by the clock of another member', [write(0, 1, ttl), clock(1, HOUR_MS), read(0, 0)], 'lasts-its-ttl'],
     ['a late expiry', [write(0, 1, ttl), 101, read(1, 0)], 'expires-on-time'],
     ['a lost write from far ahead without a warning', [clock(0, 2 * HOUR_MS), write(0, 1), read(0, 0)], 'write-stays'],
@@ -83,7 +113,15 @@ describe('the reference model of the store', () => {
     ['a lost write from far ahead with a warning', [clock(0, 2 * HOUR_MS), write(0, 1), warning(0), read(0, 0)]],
     ['a revived write 9 s after a skip', [...shared, ...earlyExpiry, skip, 9, read(1, 1)]],
     ['a revived write before the deadline', [...shared, write(0, 2), ...earlyExpiry, 90, read(1, 1)]],
+    ['a write from the future that returns after a backdated overwrite', [...backdated, write(1, 3), read(1, 1)]],
   ] as const)('accepts %s', (_, steps) => {
     expect(violated(steps)).toEqual([])
+  })
+
+  it('lets a new member lack an entry only while its latest write is more than an hour ahead', () => {
+    const lack = [60, read(2, 0)]
+    expect(violated([...overwriteAhead(2 * HOUR_MS), ...lack], false)).toEqual([])
+    expect(violated([...overwriteAhead(2 * HOUR_MS), skip, ...lack], false)).toEqual(['write-stays'])
+    expect(violated([...overwriteAhead(50 * MINUTE_MS), ...lack], false)).toEqual(['write-stays'])
   })
 })

@@ -201,6 +201,11 @@ function transfer(from: Member, to: Member, { atMs, trueMs }: Moment, fromMs: nu
       // While the writer's clock is still skewed, other members reject the operation, so their writes are concurrent
       // with it.
       if (from.offsetMs !== 0 && operation.datedMs > trueMs + to.offsetMs + PLAUSIBLE_MS) continue
+      if (kind === 'holds' && isReplacedFromFuture(operation, from, trueMs)) continue
       to[kind].set(operation, atMs)
     }
 }
+
+/** Whether a member may have dropped a write for one that correct clocks reject. It can then pass on neither. */
+const isReplacedFromFuture = (write: Operation, { holds }: Member, trueMs: number): boolean =>
+  [...holds.keys()].some((each) => each.isExcused && each.datedMs > trueMs + PLAUSIBLE_MS && each.replaces.has(write))

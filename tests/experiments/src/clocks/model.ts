@@ -165,7 +165,13 @@ export class Model {
     const { value, deadline = permanent, copy } = details
     const member = this.#knowledge.members[event.member]!
     const clockMs = trueMs + member.offsetMs
-    const seen = this.on(key, part).filter((each) => member.knows.has(each) || member.holds.has(each))
+    const received = this.on(key, part).filter((each) => member.knows.has(each) || member.holds.has(each))
+    // A backdated operation erases the timestamp of the write that it replaces, so only the clock orders this one.
+    const isErased = (write: Operation): boolean =>
+      write.datedMs > Math.min(trueMs, clockMs) &&
+      event.before[write.part!] !== write.value &&
+      received.some((each) => each.isBackdated && each.member === event.member && each.replaces.has(write))
+    const seen = received.filter((each) => !isErased(each))
     const dates = [...this.on(key), ...(copy ? this.on(this.#kept.get(copy)!.key) : [])].map((each) => each.datedMs)
     const orderMs = trueMs + this.#knowledge.orderOffsetMs(member)
     const earlier = [...dates, member.latestOrderMs].filter((each) => each <= orderMs + HOUR_MS)

@@ -314,4 +314,14 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [350583331],
     reason: 'a close was not answered after its last request had ended on another connection',
   },
+  {
+    command: clocks,
+    seeds: [1034551018],
+    reason: 'invariant: an edit had to beat a future timestamp that a backdated write had erased',
+  },
+  {
+    command: clocks,
+    seeds: [414464535],
+    reason: 'invariant: a new member had to get a value that a rejected write had replaced everywhere',
+  },
 ]
