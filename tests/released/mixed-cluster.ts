@@ -10,14 +10,20 @@ export class MixedCluster extends Simulation {
   readonly #addresses: string[] = []
   readonly #processes = new Map<string, HostProcess>()
 
-  /** Starts a member, which joins `seed` or the first one. */
-  async start(name: string, version: Version, seed?: today.HearsayNode): Promise<today.HearsayNode> {
+  /** Starts a member, which joins `seed` or the first one. `prepare` may instrument its transport. */
+  async start(
+    name: string,
+    version: Version,
+    seed?: today.HearsayNode,
+    prepare?: (transport: HostProcess['options']['transport']) => void,
+  ): Promise<today.HearsayNode> {
     const { createNode } = version === 'today' ? today : await importReleased<typeof today>(version, 'node')
     const join = seed ? [seed.address] : this.#addresses.slice(0, 1)
     const host = this.hosts.add()
     this.#addresses.push(host.address)
     const process = host.spawn()
     this.#processes.set(name, process)
+    prepare?.(process.options.transport)
     return this.finish(createNode({ name, join, logger: false, ...process.options }))
   }
 
