@@ -13,13 +13,15 @@ export interface Allowance {
 
 /** docs/reference/rings.md, "Requests during failover": a crash affects the requests for that member's keys. */
 export function ringRequestAllowance(caller: Application, key: string, { starting }: Environment): Allowance {
-  let hasLostOwner = false
+  /** The addresses of the key's crashed owners. Only a successor at one of them can get the request while it starts. */
+  const lost = new Set<string>()
   const mayWait = (): boolean => {
-    const isCrashed = caller.undetectedCrashes.includes(caller.node.ring('workers').owner(key)?.instance.id)
-    hasLostOwner ||= isCrashed
-    return isCrashed || (hasLostOwner && starting().some(isBuffering))
+    const name = caller.node.ring('workers').owner(key)?.instance.id
+    const isCrashed = caller.undetectedCrashes.includes(name)
+    if (isCrashed) lost.add(caller.node.member(name!)!.address)
+    return isCrashed || starting().some((each) => isBuffering(each) && lost.has(each.host.address))
   }
-  return { mayWait, mayReject: (code) => hasLostOwner && (code === 'CONNECTION_LOST' || code === 'MEMBER_GONE') }
+  return { mayWait, mayReject: (code) => lost.size > 0 && (code === 'CONNECTION_LOST' || code === 'MEMBER_GONE') }
 }
 
 /**
