@@ -6,7 +6,7 @@ import { Simulation } from '../../../kit/simulation/simulation.ts'
 
 const KEYS = 3000
 
-it('a new member does not queue the whole store for gossip', async () => {
+it('a new member queues none of the fetched store for gossip', async () => {
   const cluster = new Cluster()
   const seed = await cluster.start('seed')
   await cluster.finish(
@@ -15,7 +15,8 @@ it('a new member does not queue the whole store for gossip', async () => {
   const { kv } = (await cluster.start('joiner', seed)).node
   await cluster.finish(kv.idle())
   expect(kv.keys().length).toBeGreaterThanOrEqual(KEYS)
-  expect(kv.metrics().messagesInBroadcastQueue.gossip).toBeLessThan(KEYS / 3)
+  // "Anti-entropy" in docs/reference/protocol.md: the state that a first join fetches is not gossiped.
+  expect(kv.metrics().messagesInBroadcastQueue.gossip).toBe(0)
 })
 
 it('the keys of a joining member survive if it and its seed leave immediately after the join', async () => {

@@ -14,6 +14,8 @@ import { Sidecar } from '../../../kit/simulation/sidecar.ts'
 const KEYS = 160
 const VALUE_BYTES = 10_000
 const TRANSFER_MS = 13_000
+/** The time without progress after which leave() gives up: "Handing over the store" in docs/reference/delivery.md. */
+const STALL_MS = 10_000
 const LOSS = 'HEARSAY_STORE_NOT_TRANSFERRED'
 
 async function setUp(options: NodeOptions = {}) {
@@ -258,7 +260,8 @@ it.each([2, 3, 5].slice(0, runs(3, 2)).flatMap((count) => [0, 8000, 90_000].map(
     cluster.isolate(first, olds.slice(1))
     await cluster.finish(write('late'))
     await cluster.wait(ms)
-    expect(await leave([first])).toBeLessThan(30_000)
+    // The waits before and after the leave message share one timeout. The message itself waits 1.5 s for a peer.
+    expect(await leave([first])).toBeLessThan(STALL_MS + 1500 + 500)
     expect(losses()).toEqual(['old-0'])
   },
 )
@@ -390,7 +393,7 @@ it('a joiner whose host vanishes does not hold up its seed while other members h
   void cluster.spawn('new', first)
   await cluster.wait(300)
   for (const { node } of olds) cluster.network.cut(node.address, '10.0.0.4:7946', 'both')
-  expect(await leave([first])).toBeLessThan(15_000)
+  expect(await leave([first])).toBeLessThan(STALL_MS)
   expect(losses()).toEqual([])
 })
 
