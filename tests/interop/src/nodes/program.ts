@@ -3,6 +3,7 @@
  * per line, and exits when the input closes. It imports only what the release exports, and looks up newer APIs by name.
  */
 import { createInterface } from 'node:readline'
+import { setImmediate } from 'node:timers/promises'
 import { createNode, lastWriterMap, type NodeOptions } from '@hearsay/node'
 
 interface Request {
@@ -70,12 +71,15 @@ async function answer({ command, ...request }: Request): Promise<unknown> {
       return node.keyring[request.change](Buffer.from(key, 'hex'))
     case 'write':
       // Each write is a separate change. They run concurrently, because sequential writes are slow on a busy machine.
-      for (let from = 0; from < request.count; from += 100)
+      for (let from = 0; from < request.count; from += 100) {
+        // Without a turn of the event loop, this loop itself would keep the node from answering probes.
+        await setImmediate()
         await Promise.all(
           Array.from({ length: Math.min(100, request.count - from) }, (_, at) =>
             node.kv.update(key + (from + at), texts, (map) => map.set(name, text)),
           ),
         )
+      }
       return undefined
     case 'written':
       return node.kv.keys().filter((each) => each.startsWith(key) && node.kv.get(each, texts)?.get(name) === text)
