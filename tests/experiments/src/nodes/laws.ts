@@ -2,7 +2,6 @@
  * The invariants of whole nodes. Each check compares the nodes' view with the running processes, and returns the first
  * difference.
  */
-import type { Violation } from '@hearsay/simulator'
 import type { Operation } from './case.ts'
 import type { Ledger } from './ledger.ts'
 import { PUBLISHED_KEYS, type Service } from './service.ts'
@@ -27,11 +26,6 @@ export type Law = (typeof laws)[number]
  * The event that precedes a check. `recovery`: the wait after a violation. `shutdown`: the final idle period and leave.
  */
 export type Trigger = Operation | 'recovery' | 'shutdown'
-
-export interface NodesViolation extends Violation {
-  readonly checker: Law
-  readonly after: Trigger
-}
 
 type Check = (services: readonly Service[], ledger: Ledger) => string | undefined
 

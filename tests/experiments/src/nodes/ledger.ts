@@ -1,6 +1,5 @@
 /** Records the writes, sends and deliveries of the applications in a run, outside the nodes. */
-import { createHash } from 'node:crypto'
-import type { World } from '@hearsay/simulator'
+import { Journal } from '../harness/journal.ts'
 
 /** Time within which a store change must reach all members. */
 const SPREAD_MS = 5000
@@ -8,12 +7,8 @@ const SPREAD_MS = 5000
 /** A numbered message of a process. */
 export type Letter = { readonly from: number; readonly number: number }
 
-export class Ledger {
+export class Ledger extends Journal {
   readonly deleted = new Set<string>()
-  acknowledgedCount = 0
-  writeCount = 0
-  readonly #world: World
-  readonly #hash = createHash('sha256')
   readonly #writes = new Map<string, { readonly writer: number; readonly atMs: number }>()
   /** Received messages, keyed by sending process, message number and receiver name. */
   readonly #received = new Set<string>()
@@ -22,33 +17,20 @@ export class Ledger {
   readonly #lastNumbers = new Map<string, number>()
   #deliveryProblem: string | undefined
 
-  constructor(world: World) {
-    this.#world = world
-  }
-
-  /** Adds an event and its time to the digest. */
-  trace(event: string): void {
-    this.#hash.update(`${this.#world.now} ${event}\n`)
-  }
-
-  digest(): string {
-    return this.#hash.copy().digest('hex').slice(0, 16)
-  }
-
   wrote(writer: number, key: string): void {
-    this.writeCount++
-    this.#writes.set(key, { writer, atMs: this.#world.now })
+    this.count('store writes')
+    this.#writes.set(key, { writer, atMs: this.now })
   }
 
   /** Records a crash, in which the last writes of the process may be lost. */
   crashed(process: number): void {
     for (const [key, { writer, atMs }] of this.#writes)
-      if (writer === process && atMs > this.#world.now - SPREAD_MS) this.#writes.delete(key)
+      if (writer === process && atMs > this.now - SPREAD_MS) this.#writes.delete(key)
   }
 
   /** Keys that every member must have by now. */
   dueWrites(): string[] {
-    return [...this.#writes].filter(([, { atMs }]) => atMs <= this.#world.now - SPREAD_MS).map(([key]) => key)
+    return [...this.#writes].filter(([, { atMs }]) => atMs <= this.now - SPREAD_MS).map(([key]) => key)
   }
 
   removed(key: string): void {
@@ -64,11 +46,11 @@ export class Ledger {
     else if (number < last) this.#deliveryProblem ??= `${id} arrived after message ${last}`
     this.#received.add(id)
     this.#lastNumbers.set(pair, number)
-    this.trace(id)
+    this.trace(id, true)
   }
 
   acknowledged({ from, number }: Letter, name: string): void {
-    this.acknowledgedCount++
+    this.count('acknowledged messages')
     this.#acknowledged.push(`message ${number} of process ${from} to ${name}`)
   }
 

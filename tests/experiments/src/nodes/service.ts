@@ -51,7 +51,7 @@ export class Service extends Workload {
     node.handle('echo', (body) => body)
     node.on('message', ({ data }) => ledger.received(data as Letter, id, node.name))
     node.on('member', ({ type, member }) => ledger.trace(`${node.name} ${type} ${member.name}`))
-    node.kv.on('change', ({ key }) => ledger.trace(`${node.name} ${key}`))
+    node.kv.on('change', ({ key }) => ledger.trace(`${node.name} ${key}`, true))
   }
 
   read(key: string): string | undefined {

@@ -2,11 +2,13 @@
  * One run: performs the operations of a case, checks the invariants after each, and checks for resource leaks at the
  * end.
  */
+
 import { World } from '@hearsay/simulator'
 import { advance, finish } from '../../../kit/simulation/time.ts'
+import type { JournalResult } from '../harness/journal.ts'
 import { type NodesCase, type Step, settleMs } from './case.ts'
 import { Deployment } from './deployment.ts'
-import { type Law, type NodesViolation, settledLaws, type Trigger } from './laws.ts'
+import { type Law, settledLaws, type Trigger } from './laws.ts'
 import { Ledger } from './ledger.ts'
 import { EXPIRING_PREFIX, ITEM_PREFIX, PUBLISHED_KEYS, type Service } from './service.ts'
 
@@ -21,23 +23,13 @@ const AFTERMATH_MS = 5 * MINUTE_MS
 /** A wait longer than the retention of dead members, silent ring instances and deleted keys. */
 const FORGETTING_MS = 17 * MINUTE_MS
 
-export interface NodesResult {
-  /** The first violation of each invariant after each kind of operation. */
-  readonly violations: readonly NodesViolation[]
-  /** Digest of all member events, store changes and messages, with their times. */
-  readonly digest: string
-  readonly counts: Readonly<Record<string, number>>
-}
-
-export const nodesTrial = (each: NodesCase): Promise<NodesResult> => new Trial(each).run()
+export const nodesTrial = (each: NodesCase): Promise<JournalResult> => new Trial(each).run()
 
 class Trial {
   readonly #case: NodesCase
   readonly #world: World
   readonly #ledger: Ledger
   readonly #deployment: Deployment
-  readonly #violations: NodesViolation[] = []
-  readonly #counts: Record<string, number> = {}
   #after: Trigger = 'simultaneous-start'
   #breakCount = 0
   /** The highest timer count of any process in the newly formed cluster. */
@@ -50,27 +42,19 @@ class Trial {
     this.#deployment = new Deployment(this.#world, each, this.#ledger, (what) => this.#note('released', what))
   }
 
-  async run(): Promise<NodesResult> {
-    try {
+  run(): Promise<JournalResult> {
+    return this.#ledger.record(async () => {
       for (const step of this.#case.steps) await this.#step(step)
       await this.#shutDown()
-    } catch (error) {
-      this.#note('no-exception', String(error))
-    }
-    const counts = {
-      ...this.#counts,
-      'acknowledged messages': this.#ledger.acknowledgedCount,
-      'store writes': this.#ledger.writeCount,
-      'virtual minutes': Math.round(this.#world.now / MINUTE_MS),
-      events: this.#world.eventCount,
-    }
-    return { violations: this.#violations, digest: this.#ledger.digest(), counts }
+      this.#ledger.count('virtual minutes', Math.round(this.#world.now / MINUTE_MS))
+      this.#ledger.count('events', this.#world.eventCount)
+    })
   }
 
   async #step(step: Step): Promise<void> {
     const breaksBefore = this.#breakCount
     this.#after = step.operation
-    this.#counts[step.operation] = (this.#counts[step.operation] ?? 0) + 1
+    this.#ledger.count(step.operation)
     await this.#perform(step)
     await this.#check(settleMs[step.operation])
     if (step.operation === 'clock-jump') await this.#watch(AFTERMATH_MS)
@@ -228,7 +212,6 @@ class Trial {
   #note(law: Law, what: string | undefined, after = this.#after): void {
     if (what === undefined) return
     this.#breakCount++
-    if (this.#violations.some((known) => known.checker === law && known.after === after)) return
-    this.#violations.push({ checker: law, after, atMs: this.#world.now, node: undefined, what })
+    this.#ledger.violate(law, `after ${after}, ${what}`)
   }
 }
