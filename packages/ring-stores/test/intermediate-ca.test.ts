@@ -26,7 +26,9 @@ describe.each(Object.entries(clients))('the %s client with only an intermediate 
     let isRequested = false
     const server = createSecureServer({ ...certificate, allowHTTP1: true }, (_, response) => {
       isRequested = true
-      response.writeHead(403, { 'content-type': 'application/grpc', 'grpc-status': '7' }).end()
+      // The etcd client retries a read until its timeout unless the refusal is one of etcd's own.
+      response.addTrailers({ 'grpc-status': '7', 'grpc-message': 'etcdserver: permission denied' })
+      response.writeHead(403, { 'content-type': 'application/grpc' }).end()
     })
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     onTestFinished(() => void server.close())
