@@ -46,6 +46,7 @@ describe('an invalid command line', () => {
     ['mutants', '--of', 'x'],
     ['mutants', '--of', 'toString'],
     ['mutants', '--only', 'nobody is called so'],
+    ['sample', '--explore', 'x'],
     ['sample', '--only', 'no such simulation'],
     ['epidemics', '--share', '0'],
     ['epidemics', '--share', 'Infinity'],
@@ -82,6 +83,26 @@ describe('the sample of simulations', () => {
       expect.stringContaining('FAIL npm run simulate -- crash\n  Error: broken'),
       expect.stringMatching(/^ok {3}exit 0 .*$/),
       '\n1 passed, 2 failed',
+    ])
+  })
+
+  it('names each failing seed of a range by the command that replays it', async () => {
+    const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+    const nodes = async () => {
+      for (const text of [
+        'FAIL nodes --seed 4\n  lost',
+        'ok   nodes --seed 5',
+        'FAIL nodes --seed 6',
+        '1 passed, 2 failed',
+      ])
+        console.log(text)
+      return 1
+    }
+    await runAll([{ line: 'nodes --from 4 --seeds 3' }], { nodes })
+    expect(log.mock.calls.flat()).toEqual([
+      expect.stringMatching(/^FAIL nodes --seed 4\s+lost\s*$/),
+      'FAIL nodes --seed 6',
+      '\n0 passed, 2 failed',
     ])
   })
 })

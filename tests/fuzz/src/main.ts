@@ -123,9 +123,9 @@ async function linesOf(
 }
 
 function report({ kind, message, evidence, cause }: Finding, seed: number, stage: Stage, folder: string): void {
-  say(`FOUND ${kind}: ${message}`)
+  say(`FAIL npm run fuzz -- --seed ${seed} --only ${stage}`)
+  say(`  ${kind}: ${message}`)
   if (cause instanceof Error) say(`  ${cause.stack}`)
-  say(`  again: npm run fuzz -- --seed ${seed} --only ${stage}`)
   if (!evidence) return
   const hex = toHex(evidence.input)
   // `--replay` supports only traffic between members.

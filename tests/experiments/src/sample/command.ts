@@ -3,6 +3,7 @@ import { format, parseArgs } from 'node:util'
 import { run as clocks } from '../clocks/command.ts'
 import { Tally } from '../command-line/tally.ts'
 import { UsageError } from '../command-line/usage-error.ts'
+import { wholeNumber } from '../command-line/values.ts'
 import { run as delivery } from '../delivery/command.ts'
 import { run as durability } from '../durability/command.ts'
 import { run as leases } from '../leases/command.ts'
@@ -17,9 +18,14 @@ import { run as swarm } from '../swarm/command.ts'
 import { run as ticks } from '../ticks/command.ts'
 import { run as zones } from '../zones/command.ts'
 import { failedSeeds } from './failed-seeds.ts'
+import { simulations } from './simulations.ts'
 
 const usage = `npm run simulate -- sample [options]
+  --nightly     instead: the seeds of the nightly stage
+  --explore S   instead: seeds from S, for some seconds of each simulation
   --only TEXT   the runs whose command line contains this`
+
+const EXPLORED_MINUTES = 0.4
 
 const commands = {
   clocks,
@@ -37,24 +43,6 @@ const commands = {
   zones,
 }
 
-/**
- * The seed ranges avoid the failed seeds, which run anyway, and are the whole sample of `nodes` and `delivery`.
- */
-const samples = [
-  'swarm --from 9 --seeds 1 --nodes 20 --shrink 0 --workers 1',
-  'messaging --seeds 4 --workers 1',
-  'leases --seeds 3000 --workers 1',
-  'ticks --from 5 --seeds 1',
-  'outages --from 40 --seeds 6',
-  'routine --seeds 12',
-  'routine --composed --from 6 --seeds 5',
-  // A bulk job without messaging, whose writes only the handover saves.
-  'routine --composed --seed 16',
-  'sharding --seeds 2',
-  'durability --seeds 3',
-  'clocks --from 8 --seeds 2',
-]
-
 interface Run {
   /** The arguments of `npm run simulate`. */
   readonly line: string
@@ -65,18 +53,33 @@ interface Run {
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
-    options: { only: { type: 'string', default: '' }, help: { type: 'boolean', default: false } },
+    options: {
+      nightly: { type: 'boolean', default: false },
+      explore: { type: 'string' },
+      only: { type: 'string', default: '' },
+      help: { type: 'boolean', default: false },
+    },
   })
   if (values.help) {
     console.log(usage)
     return 0
   }
+  const runs = runsOf(values.nightly, values.explore).filter(({ line }) => line.includes(values.only))
+  if (runs.length === 0) throw new UsageError(`--only: no command line contains "${values.only}"`)
+  return runAll(runs, commands)
+}
+
+function runsOf(isNightly: boolean, firstExplored: string | undefined): Run[] {
+  if (firstExplored !== undefined) {
+    const seeds = `--from ${wholeNumber('explore', firstExplored, 0)} --minutes ${EXPLORED_MINUTES}`
+    return simulations.map(({ line }) => ({ line: `${line} ${seeds}` }))
+  }
+  if (isNightly)
+    return simulations.map(({ line, gate, nightly }) => ({ line: `${line} --from ${gate + 1} --seeds ${nightly}` }))
   const regressions = failedSeeds.flatMap(({ command, seeds, reason }) =>
     seeds.map((seed) => ({ line: command.replace('SEED', `${seed}`), earlierFailure: reason })),
   )
-  const runs = [...regressions, ...samples.map((line) => ({ line }))].filter(({ line }) => line.includes(values.only))
-  if (runs.length === 0) throw new UsageError(`--only: no command line contains "${values.only}"`)
-  return runAll(runs, commands)
+  return [...regressions, ...simulations.map(({ line, gate }) => ({ line: `${line} --seeds ${gate}` }))]
 }
 
 /** Runs the commands in this process, where they share compiled code, and prints the output of those that fail. */
@@ -88,9 +91,19 @@ export async function runAll(runs: readonly Run[], known: Readonly<Record<string
     const { status, output } = await captured(() => known[name!]!(args))
     if (earlierFailure) output.push(`earlier failure of this seed: ${earlierFailure}`)
     if (status === 0) tally.pass(`${line} (${((performance.now() - startedAtMs) / 1000).toFixed(1)} s)`)
-    else tally.fail(`npm run simulate -- ${line}`, ...output)
+    else for (const [title, ...details] of failuresIn(output, line)) tally.fail(title!, ...details)
   }
   return tally.finish()
+}
+
+/** Splits a command's output into the failures that it names. If it names none, the whole run is one. */
+function failuresIn(output: readonly string[], line: string): string[][] {
+  const lines = output.flatMap((text) => text.split('\n')).filter((text) => !/^(ok |\d+ passed, )/.test(text))
+  const named = lines
+    .join('\n')
+    .split(/^FAIL /m)
+    .slice(1)
+  return named.length > 0 ? named.map((text) => text.split('\n')) : [[`npm run simulate -- ${line}`, ...lines]]
 }
 
 async function captured(command: () => Promise<number>): Promise<{ status: number; output: string[] }> {
