@@ -1,11 +1,12 @@
 // Runs a stage of the project's checks, which gate/suites.mjs lists.
 //
-//   node scripts/gate.mjs            the gate: check and interop
-//   node scripts/gate.mjs check      lint, types, and the tests that need only Node.js
-//   node scripts/gate.mjs interop    the tests with real Go peers, servers, browsers and installed packages
-//   node scripts/gate.mjs nightly    the long suites
+//   node scripts/gate.mjs            the gate, which decides whether a change can land
+//   node scripts/gate.mjs nightly    everything else, with fixed seeds
+//   node scripts/gate.mjs explore    random seeds
+//   node scripts/gate.mjs check      the part of the gate that needs only Node.js
 //
-// The output ends with the slowest suites, the names of flaky and failed tests, and one line with the totals.
+// The output ends with the slowest suites, the commands that replay failures, the names of flaky and failed tests, and
+// one line with the totals.
 
 import { Checkout } from './gate/checkout.mjs'
 import { execute } from './gate/execute.mjs'
@@ -23,9 +24,10 @@ const checkout = new Checkout(root)
 const runner = new SuiteRunner({ node: DEFAULT_NODE })
 // In the gate, npm test installs what is missing, as it does for a newcomer.
 if (stage !== 'gate') await execute('node scripts/run.mjs install')
-await runInLanes(stages[stage], (suite) => runner.run(suite), stage)
+await runInLanes(stages[stage], (suite) => runner.run(suite))
 await runner.retry()
 runner.printSlowest()
+runner.printReplays()
 runner.record('test file did not run', checkout.missedTestFiles(stage, runner.executedFiles))
 runner.record('tracked file changed', checkout.changedFiles())
 console.log(`\n${(performance.now() / 60_000).toFixed(1)} minutes`)

@@ -1,11 +1,13 @@
-# The long suites in full, with random seeds for the property tests, the simulations and the fuzzer.
+# The nightly stage, and exploration with random seeds. A finding of exploration fails its own job, and blocks nothing.
 name: Nightly
 on:
   schedule: [{ cron: "17 2 * * *" }]
   workflow_dispatch:
 permissions: { contents: read }
 jobs:
-  nightly:
+  run:
+    strategy: { fail-fast: false, matrix: { stage: [nightly, explore] } }
+    name: ${{ matrix.stage }}
     if: github.event_name == 'workflow_dispatch' || !github.event.repository.fork
     runs-on: ubuntu-latest
     container:
@@ -31,4 +33,4 @@ jobs:
         with: { go-version: stable, cache: false }
       - uses: mamba-org/setup-micromamba@v2
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false }
-      - run: bash .ci/run nightly
+      - run: bash .ci/run ${{ matrix.stage }}

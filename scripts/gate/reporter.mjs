@@ -9,7 +9,6 @@ import { join } from 'node:path'
  * @property {string} title
  * @property {string} [file] Absolute path of the test file. Absent for an error outside any test file.
  * @property {{ name?: string, message?: string }[]} errors
- * @property {boolean} [isSkipped]
  *
  * @typedef {object} Report
  * @property {Failure[]} failures
@@ -51,9 +50,7 @@ function failuresOf(task, module, hasHookFailed = false) {
   const failure = (errors) => ({ title, file: module.moduleId, errors: errors.map(summarize) })
   if (task.type === 'test') {
     const { state, errors = [] } = task.result()
-    return state === 'passed' || (state === 'skipped' && hasHookFailed)
-      ? []
-      : [{ ...failure(errors), isSkipped: state === 'skipped' }]
+    return state === 'passed' || (state === 'skipped' && hasHookFailed) ? [] : [failure(errors)]
   }
   const errors = task.errors()
   const below = [...task.children].flatMap((child) => failuresOf(child, module, hasHookFailed || errors.length > 0))

@@ -1,13 +1,12 @@
 // Runs the suites of the gate, retries what retry-policy.mjs allows, and adds up the results.
 
+import { basename } from 'node:path'
 import { root } from '../lock.mjs'
 import { execute } from './execute.mjs'
 import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
 
 /** Lines of a suite that are printed when it has passed. */
 const LINES_SHOWN = 12
-/** Suites in these lanes start real programs or download packages. The others have no reason to fail by chance. */
-const RETRIED_LANES = ['setup', 'waiting', 'etcd']
 /** Rows in the table of the slowest suites. */
 const SLOWEST_SHOWN = 15
 
@@ -39,7 +38,7 @@ export class SuiteRunner {
   async retry() {
     for (const result of this.#results) {
       const { suite, failed, titles, files, mayRetry } = result
-      if (failed === 0 || !mayRetry || !RETRIED_LANES.includes(suite.lane)) continue
+      if (failed === 0 || !mayRetry) continue
       const isPartial = files.length > 0 && suite.run.includes('npm ')
       const command = isPartial ? withFiles(suite.run, files) : suite.run
       const second = await this.#attempt(suite, `${suite.name}, retried`, command)
@@ -48,6 +47,7 @@ export class SuiteRunner {
       result.seconds += second.seconds
       result.failed = second.failed
       result.titles = second.titles
+      result.files = second.files
       // A title may stand for a file or a hook, whose tests then failed under their own titles.
       const hasFailedAgain = (title) => second.titles.some((each) => each.startsWith(title) || title.startsWith(each))
       result.flaky =
@@ -58,7 +58,7 @@ export class SuiteRunner {
   /** Records a check of the whole stage. Each of the `titles` counts as a failure. */
   record(name, titles) {
     const counts = { passed: titles.length === 0 ? 1 : 0, failed: titles.length }
-    this.#results.push({ suite: { name }, ...counts, seconds: 0, titles, flaky: [] })
+    this.#results.push({ suite: { name }, ...counts, seconds: 0, titles, files: [], flaky: [] })
   }
 
   /** Prints the wall time of the slowest suites, including retries. */
@@ -66,6 +66,12 @@ export class SuiteRunner {
     this.#print('\nSlowest suites\nseconds  lane       suite')
     for (const { seconds, suite } of this.#results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN))
       this.#print(`${String(seconds).padStart(7)}  ${suite.lane.padEnd(9)}  ${suite.name}`)
+  }
+
+  /** Prints the commands that replay the failures. */
+  printReplays() {
+    const commands = this.#results.flatMap((result) => this.#replaysOf(result))
+    if (commands.length > 0) this.#print(['\nReplay with', ...commands].join('\n  '))
   }
 
   /** Prints the names of flaky and failed tests, then the totals. Returns whether the gate has passed. */
@@ -80,35 +86,44 @@ export class SuiteRunner {
     return sum('failed') === 0
   }
 
-  async #attempt({ shown = LINES_SHOWN, run, node = this.#node, maySkip = false }, heading, command) {
+  /** Simulations and the fuzzer name a failure by the command that replays it. */
+  #replaysOf({ suite: { run }, failed, titles, files }) {
+    if (failed === 0 || run === undefined) return []
+    if (titles.every((title) => title.startsWith('npm run '))) return titles
+    if (files.length === 0 || run.startsWith('node ')) return [run]
+    // Vitest takes a path relative to its own root, or a part of one.
+    return files.map((file) => withFiles(run, [basename(file)]))
+  }
+
+  async #attempt({ shown = LINES_SHOWN, run, lane, node = this.#node }, heading, command) {
     const started = Date.now()
     const { status, output, reports } = await execute(command, { cwd: this.#cwd, node })
     for (const file of reports.flatMap(({ files }) => files)) this.executedFiles.add(file)
-    const { passed, failed } = countsOf(output, status, maySkip)
+    const { passed, failed } = countsOf(output, status)
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
     this.#print(`\n=== ${heading}: ${command} (Node.js ${node})`)
     this.#print(lines.slice(failed === 0 ? -shown : 0).join('\n'))
     this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
     if (failed === 0) return { passed, failed, seconds, titles: [], files: [], mayRetry: false }
-    const { titles, ...rest } =
-      reports.length > 0 ? failuresOfVitest(reports, maySkip) : failuresOfScript(output, failed)
+    const { titles, ...rest } = reports.length > 0 ? failuresOfVitest(reports, lane) : failuresOfScript(output, failed)
     return { passed, failed, seconds, titles: titles.length > 0 ? [...new Set(titles)] : [run], ...rest }
   }
 }
 
 /**
  * @param {import('./reporter.mjs').Report[]} reports
- * @param {boolean} maySkip
+ * @param {string} lane
  */
-function failuresOfVitest(reports, maySkip) {
-  const failures = reports.flatMap((report) => report.failures).filter(({ isSkipped }) => !(maySkip && isSkipped))
+function failuresOfVitest(reports, lane) {
+  const failures = reports.flatMap((report) => report.failures)
   // The global set-up installs and builds programs. When it fails, no assertion has run yet.
   const hasSetupFailed = reports.some((report) => report.files.length === 0)
   return {
     titles: failures.map(({ title }) => title),
     files: hasSetupFailed ? [] : [...new Set(failures.flatMap(({ file }) => file ?? []))],
-    mayRetry: (hasSetupFailed || failures.length > 0) && failures.every(isRetryable),
+    // Only real programs have a reason to fail by chance.
+    mayRetry: lane === 'realtime' && (hasSetupFailed || failures.length > 0) && failures.every(isRetryable),
   }
 }
 
@@ -118,15 +133,19 @@ function failuresOfScript(output, failedCount) {
 }
 
 const withFiles = (command, files) =>
-  [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
+  [
+    command,
+    ...(command.includes('npm ') && !command.includes(' -- ') ? ['--'] : []),
+    ...files.map((file) => JSON.stringify(file)),
+  ].join(' ')
 
-function countsOf(output, status, maySkip) {
+function countsOf(output, status) {
   const total = { passed: 0, failed: 0 }
   for (const [, line] of output.matchAll(/^\s*Tests\s+(.*)$/gm)) {
     total.passed += Number(/(\d+) passed/.exec(line)?.[1] ?? 0)
     total.failed += Number(/(\d+) failed/.exec(line)?.[1] ?? 0)
     // A skipped test verifies nothing, so it counts as failed.
-    if (!maySkip) total.failed += Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
+    total.failed += Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
   }
   for (const [, passed, failed] of output.matchAll(/^(\d+) passed, (\d+) failed$/gm)) {
     total.passed += Number(passed)

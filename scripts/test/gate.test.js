@@ -27,7 +27,10 @@ const PRELUDE = `
 `
 
 /** Runs the gate on one suite of these files. Resolves with the summary and with how often the suite ran. */
-async function gate(files, { lane = 'waiting', globalSetup = [], maySkip } = {}) {
+async function gate(
+  files,
+  { lane = 'realtime', globalSetup = [], run = 'npm test', report = (runner) => runner.summarize() } = {},
+) {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-gate-test-'))
   try {
     symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'), 'junction')
@@ -42,15 +45,17 @@ async function gate(files, { lane = 'waiting', globalSetup = [], maySkip } = {})
       writeFileSync(join(cwd, name), name.endsWith('.test.js') ? PRELUDE + code : code)
     const lines = []
     const runner = new SuiteRunner({ cwd, print: (line) => lines.push(line) })
-    await runner.run({ name: 'suite', run: 'npm test', lane, maySkip })
+    await runner.run({ name: 'suite', run, lane })
     await runner.retry()
     lines.length = 0
-    const hasPassed = runner.summarize()
+    const hasPassed = report(runner)
     return { hasPassed, runs: readFileSync(join(cwd, 'runs'), 'utf8').length, lines }
   } finally {
     rmSync(cwd, { recursive: true, force: true })
   }
 }
+
+const printReplays = (runner) => runner.printReplays()
 
 const twoHolders = `it('has one holder', () => { expect(isFirstRun ? 2 : 1, 'two holders').toBe(1) })`
 const slowServer = `
@@ -137,54 +142,54 @@ describe.concurrent('the gate', () => {
     expect(lines.at(-1)).toMatch(/^0 passed, [1-9] failed$/)
   })
 
-  it('neither counts nor names a skipped test of a suite that may skip', async () => {
-    const { lines } = await gate({ 'a.test.js': `it.skip('a', () => {}); ${twoHolders}` }, { maySkip: true })
-    expect(lines).toEqual(['0 flaky', 'failed: suite: a.test.js > has one holder', '0 passed, 1 failed'])
+  it('does not retry the tests of a suite that only computes', async () => {
+    expect(await gate({ 'a.test.js': slowServer }, { lane: 'cpu' })).toMatchObject({ hasPassed: false, runs: 1 })
   })
 
-  it('does not retry suites in the computing lane', async () => {
-    expect(await gate({ 'a.test.js': slowServer }, { lane: 'computing' })).toMatchObject({ hasPassed: false, runs: 1 })
+  it('prints a command with the seed for each test file that failed', async () => {
+    const files = { 'a.test.js': `it('passes', () => {})`, 'b.test.js': twoHolders }
+    const { lines } = await gate(files, { run: 'HEARSAY_TEST_SEED=7 npm test', report: printReplays })
+    expect(lines).toEqual(['\nReplay with\n  HEARSAY_TEST_SEED=7 npm test -- "b.test.js"'])
+  })
+
+  it('prints the command with which a simulation names its failure', async () => {
+    const script = `console.log('FAIL npm run simulate -- nodes --seed 7\\n  lost a key\\n9 passed, 1 failed')`
+    const { lines } = await gate({ runs: '', 'simulate.js': script }, { run: 'node simulate.js', report: printReplays })
+    expect(lines).toEqual(['\nReplay with\n  npm run simulate -- nodes --seed 7'])
   })
 })
 
 describe('the schedule', () => {
-  it('runs npm test first and alone, then every other suite once, and one computing suite at a time', async () => {
+  /** Returns each suite of a stage as it starts, with the suites that are running then. */
+  async function startsOf(stage) {
     const running = new Set()
     const starts = []
-    await runInLanes(stages.gate, async (suite) => {
-      starts.push({ suite, beside: [...running].map(({ lane }) => lane) })
+    await runInLanes(stages[stage], async (suite) => {
+      starts.push({ suite, beside: [...running] })
       running.add(suite)
       await setImmediate()
       running.delete(suite)
     })
-    expect([starts[0].suite.run, starts[1].beside]).toEqual(['npm test', []])
-    expect(starts.map(({ suite }) => suite.run).sort()).toEqual(stages.gate.map(({ run }) => run).sort())
-    const parallel = starts.filter(({ suite, beside }) => beside.includes(suite.lane))
-    expect(new Set(parallel.map(({ suite }) => suite.lane))).toEqual(new Set(['setup', 'waiting']))
+    return starts
+  }
+
+  it('starts the gate with npm test, alone', async () => {
+    const [first, second] = await startsOf('gate')
+    expect([first.suite.run, second.beside]).toEqual(['npm test', []])
   })
 
-  it.each(['gate', 'nightly'])('runs the tests of etcd alone in the stage %s', async (stage) => {
-    const running = new Set()
-    const overlaps = []
-    await runInLanes(stages[stage], async ({ run }) => {
-      overlaps.push([...running.add(run)])
-      await setImmediate()
-      running.delete(run)
-    })
-    const withLeases = overlaps.filter((runs) => runs.some((run) => run.includes('npm run leases')))
-    expect(withLeases.map((runs) => runs.length)).toEqual([1])
+  it.each(Object.keys(stages))('runs each suite of %s once, and only beside suites of its lane', async (stage) => {
+    const starts = await startsOf(stage)
+    expect(starts.map(({ suite }) => suite.name).sort()).toEqual(stages[stage].map(({ name }) => name).sort())
+    expect(starts.filter(({ suite, beside }) => beside.some(({ lane }) => lane !== suite.lane))).toEqual([])
   })
 
-  it('runs at most two busy suites at a time in the nightly stage', async () => {
-    let [running, most] = [0, 0]
-    const run = async ({ lane }) => {
-      if (lane === 'sleeping') return
-      most = Math.max(most, ++running)
-      await setImmediate()
-      running--
-    }
-    await runInLanes(stages.nightly, run, 'nightly')
-    expect(most).toBe(2)
+  it('draws random seeds only for exploration', async () => {
+    const again = await import('../gate/suites.mjs?again')
+    expect({ ...again.stages, explore: [] }).toEqual({ ...stages, explore: [] })
+    expect(again.stages.explore).not.toEqual(stages.explore)
+    const timed = [...stages.gate, ...stages.nightly].filter(({ run }) => /random|(simulate|fuzz).*--minutes/.test(run))
+    expect(timed).toEqual([])
   })
 
   it('rejects a suite with an unknown lane instead of skipping it', async () => {
