@@ -1,12 +1,14 @@
 /** The processes, network and database of one run. */
+
 import { World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { Hosts, hostAddress } from '../../../kit/simulation/hosts.ts'
 import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
+import { pick } from '../harness/pick.ts'
 import { Database } from './database.ts'
 import { Ledger } from './ledger.ts'
 import { type Environment, Service } from './service.ts'
-import { type Level, pick, randomSetup, type Setup } from './setup.ts'
+import { type Level, randomSetup, type Setup } from './setup.ts'
 import { type Shape, shapes } from './shapes.ts'
 
 const SHARD_COUNT = 1024

@@ -1,8 +1,10 @@
 /** `npm run simulate -- durability`: checks which acknowledged calls a sharded state loses, at each level. */
+
 import { parseArgs } from 'node:util'
 import { oneOf } from '../command-line/values.ts'
+import type { JournalResult } from '../harness/journal.ts'
 import { commandOptions, runSeeds, type Simulation } from '../harness/run-seeds.ts'
-import type { TrialResult } from '../sharding/journal.ts'
+import { lineText } from '../harness/trace.ts'
 import { LEVELS, type Level } from './setup.ts'
 import { durabilityTrial } from './trial.ts'
 
@@ -15,8 +17,8 @@ export async function run(args: readonly string[]): Promise<number> {
   return runSeeds({ name: 'durability', usage, values }, ...levels.map(simulationAt))
 }
 
-const simulationAt = (level: Level): Simulation<TrialResult> => ({
+const simulationAt = (level: Level): Simulation<JournalResult> => ({
   command: `durability --level ${level}`,
   trial: (seed) => durabilityTrial(level, seed),
-  details: ({ trace }) => [`Level: ${level}`, ...trace],
+  details: ({ lines }) => [`Level: ${level}`, ...lines.map(lineText)],
 })

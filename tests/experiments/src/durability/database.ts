@@ -46,7 +46,7 @@ export class Database {
   fail(fault: DatabaseFault, durationMs: number): void {
     this.#fault = fault
     this.#recoversAtMs = this.#world.now + durationMs
-    this.#ledger.note(`database: ${fault} for ${durationMs} ms`)
+    this.#ledger.trace(`database: ${fault} for ${durationMs} ms`)
     this.#ledger.count(`database: ${fault}`)
     this.#ledger.outage(durationMs)
   }

@@ -64,7 +64,7 @@ async function restartSeed(cluster: Cluster): Promise<void> {
 
 async function pause(cluster: Cluster, victim: Service = cluster.pick(cluster.running)): Promise<void> {
   const durationMs = beginAbsence(cluster, [victim])
-  cluster.ledger.note(`${victim.label} is paused for ${durationMs} ms`)
+  cluster.ledger.trace(`${victim.label} is paused for ${durationMs} ms`)
   cluster.ledger.outage(durationMs, victim)
   victim.process.pause(durationMs)
   await awaitReturn(cluster, durationMs)
@@ -77,7 +77,7 @@ async function partition(cluster: Cluster, victim?: Service): Promise<void> {
   const reachesDatabase = cluster.setup.level === 'memory' || cluster.random() < 0.5
   const durationMs = beginAbsence(cluster, isolated)
   for (const service of isolated) {
-    ledger.note(
+    ledger.trace(
       `${service.label} is isolated for ${durationMs} ms ${reachesDatabase ? 'with' : 'without'} the database`,
     )
     service.reachesDatabase = reachesDatabase
@@ -120,7 +120,7 @@ function beginAbsence(cluster: Cluster, absent: readonly Service[]): number {
   const inside = cluster.pick(['writes', 'writes', 'reads', 'reads', 'none'])
   const outside = cluster.pick(['writes', 'writes', 'writes', 'reads'])
   for (const service of cluster.running) service.traffic = absent.includes(service) ? inside : outside
-  cluster.ledger.note(`traffic of the absent side: ${inside}, of the others: ${outside}`)
+  cluster.ledger.trace(`traffic of the absent side: ${inside}, of the others: ${outside}`)
   cluster.ledger.split(absent)
   return cluster.pick([3000, 12_000, 25_000, 45_000])
 }
@@ -133,6 +133,6 @@ async function awaitReturn(cluster: Cluster, durationMs: number): Promise<void> 
   for (const { service } of before) service.traffic = 'none'
   await cluster.advance(quietMs)
   for (const { service, traffic } of before) service.traffic = traffic
-  cluster.ledger.note('the absence ends')
+  cluster.ledger.trace('the absence ends')
   cluster.ledger.healed()
 }

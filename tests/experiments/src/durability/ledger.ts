@@ -1,6 +1,6 @@
 /** The record of every call, kept outside the members, and the invariants of the three levels of durability. */
 import type { World } from '@hearsay/simulator'
-import { Journal } from '../sharding/journal.ts'
+import { Journal } from '../harness/journal.ts'
 import { SETTING_KEY, type Setup } from './setup.ts'
 
 const DEFAULT_SAVE_INTERVAL_MS = 5000
@@ -106,7 +106,7 @@ export class Ledger extends Journal {
 
   /** Begins an episode. The partition or full stop of an earlier one no longer permits a loss. */
   beginEpisode(name: string): void {
-    this.note(`episode: ${name}`)
+    this.trace(`episode: ${name}`)
     this.count(`episodes: ${name}`)
     this.#isolated.clear()
     this.#seedless = undefined
@@ -136,7 +136,7 @@ export class Ledger extends Journal {
   }
 
   crashed({ label }: Process): void {
-    this.note(`${label} crashes`)
+    this.trace(`${label} crashes`)
     this.#hadFault = true
   }
 
@@ -162,7 +162,7 @@ export class Ledger extends Journal {
   }
 
   ran(key: string, id: number, predecessors: readonly number[], on: Process): void {
-    this.note(`${on.label} appends ${id} to ${key} ${summary(predecessors)}`)
+    this.trace(`${on.label} appends ${id} to ${key} ${summary(predecessors)}`)
     this.require(!this.#ran.has(id), 'at-most-once', () => `operation ${id} of ${key} ran twice`)
     this.#ran.add(id)
     this.#ops.set(id, {
@@ -188,7 +188,7 @@ export class Ledger extends Journal {
   }
 
   ranSet(id: number, value: number, held: number, on: Process): void {
-    this.note(`${on.label} sets ${held} to ${value} in call ${id}`)
+    this.trace(`${on.label} sets ${held} to ${value} in call ${id}`)
     this.count(value === held ? 'sets of the value held' : 'sets of a new value')
     this.#sets.push({ id, value, on })
   }
@@ -218,7 +218,7 @@ export class Ledger extends Journal {
     const ops = this.#opsOf(key).filter(({ holders }) => holders.has(from))
     for (const op of ops) hold(op, to)
     return (isAcknowledged) => {
-      this.note(`${from.label} ${isAcknowledged ? 'has moved' : 'failed to move'} ${key} to ${to.label}`)
+      this.trace(`${from.label} ${isAcknowledged ? 'has moved' : 'failed to move'} ${key} to ${to.label}`)
       for (const { holders } of ops) holders.delete(isAcknowledged ? from : to)
       if (!isAcknowledged && from.isStopping && to.crashedAtMs !== undefined)
         for (const op of ops) op.undeliveredAtMs = this.now
@@ -245,7 +245,7 @@ export class Ledger extends Journal {
   }
 
   committed(write: Write, previous: readonly number[]): void {
-    this.note(`database commits ${write.key} ${summary(write.ops)} of ${write.by.label}`)
+    this.trace(`database commits ${write.key} ${summary(write.ops)} of ${write.by.label}`)
     if (write.key === SETTING_KEY) this.#settings.push(write.setting)
     this.#committed.add(`${write.ops}`)
     for (const op of this.#known(previous)) op.overwrittenBy = write
@@ -279,7 +279,7 @@ export class Ledger extends Journal {
 
   rejected(key: string, id: number, code: string): void {
     const what = `call ${id} of ${key} rejected with ${code}`
-    this.note(what)
+    this.trace(what)
     this.count(`rejected: ${code}`)
     this.#rejections.set(id, code)
     this.require(this.#hadFault, 'no-failure', () => what)
@@ -287,7 +287,7 @@ export class Ledger extends Journal {
 
   /** Compares the state of a key with the ledger, once all faults have healed and all calls have settled. */
   audit(key: string, state: readonly number[]): void {
-    this.note(`audit of ${key} ${summary(state)}`)
+    this.trace(`audit of ${key} ${summary(state)}`)
     const present = new Set(state)
     this.require(present.size === state.length, 'at-most-once', () => `${key} has duplicates: ${state}`)
     const ops = this.#opsOf(key)

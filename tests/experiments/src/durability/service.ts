@@ -1,11 +1,13 @@
 /** The application that every process runs: rooms that record operations, and a client that reads and appends. */
+
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { type ShardedState, type ShardingError, shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
+import { pick } from '../harness/pick.ts'
 import { overriding } from '../sharding/confused-ring.ts'
 import type { Database, Row } from './database.ts'
 import { type Ledger, type Process, summary } from './ledger.ts'
-import { KEYS, pick, SETTING_KEY, type Setup, WRITTEN_KEYS } from './setup.ts'
+import { KEYS, SETTING_KEY, type Setup, WRITTEN_KEYS } from './setup.ts'
 import type { Data, Shape } from './shapes.ts'
 
 /** Mean interval between the bursts of calls in the whole cluster. */
@@ -78,11 +80,11 @@ export class Service implements Process {
       room.data = shape.encode(key, [...ops, op])
       room.messages?.push({ op })
     }
-    ledger.note(`${this.label} starts`)
+    ledger.trace(`${this.label} starts`)
     this.node = await createNode({ ...this.process.options, name: this.name, join, logger: false })
     const dead = new Set<string>()
     this.node.on('member', ({ type, member }) => {
-      ledger.note(`${this.label} sees ${type} of ${member.name}`)
+      ledger.trace(`${this.label} sees ${type} of ${member.name}`)
       if (type === 'fail') dead.add(member.name)
       if (type === 'join') ledger.met()
       if (type === 'join' && dead.delete(member.name)) ledger.reunited(this)
@@ -131,9 +133,9 @@ export class Service implements Process {
     const { ledger } = this.#environment
     this.isStopping = true
     await this.drain()
-    ledger.note(`${this.label} begins to leave`)
+    ledger.trace(`${this.label} begins to leave`)
     await this.node.leave()
-    ledger.note(`${this.label} has left`)
+    ledger.trace(`${this.label} has left`)
     const { discardedKeys } = this.rooms.metrics()
     const what = (): string => `${this.label} logged ${this.#loggedDiscards} discards, and counted ${discardedKeys}`
     ledger.require(discardedKeys >= this.#loggedDiscards, 'loss-reported', what)
@@ -194,7 +196,7 @@ export class Service implements Process {
     const row = this.reachesDatabase ? await database.read(key) : 'error'
     // The response passes through the event loop of this process, which may be paused or have crashed.
     await this.#sleep(MAX_RESPONSE_MS)
-    ledger.note(`${this.label} loads ${key} ${row === 'error' ? row : `${summary(row.ops)} v${row.version}`}`)
+    ledger.trace(`${this.label} loads ${key} ${row === 'error' ? row : `${summary(row.ops)} v${row.version}`}`)
     if (row === 'error') throw new Error('database error')
     this.#stored.set(key, row.ops)
     return {
@@ -216,12 +218,12 @@ export class Service implements Process {
       stored: this.#stored.get(key),
     }
     const version = setup.versioning === 'none' ? undefined : room.version
-    ledger.note(`${this.label} saves ${key} ${summary(write.ops)} v${room.version}`)
+    ledger.trace(`${this.label} saves ${key} ${summary(write.ops)} v${room.version}`)
     ledger.saving(write)
     if (setup.versioning === 'before the write') room.version++
     const outcome = this.reachesDatabase ? await database.write(write, version) : 'error'
     await this.#sleep(MAX_RESPONSE_MS)
-    ledger.note(`${this.label} ends its save of ${key}: ${outcome}`)
+    ledger.trace(`${this.label} ends its save of ${key}: ${outcome}`)
     ledger.count(`saves: ${outcome}`)
     if (outcome === 'error' && setup.onError === 'throw') throw new Error('database error')
     if (outcome !== 'committed') return false
@@ -236,7 +238,7 @@ export class Service implements Process {
     const keptOps = shape.decode(key, kept.data)
     const discardedOps = shape.decode(key, discarded.data)
     const missing = discardedOps.filter((op) => !keptOps.includes(op))
-    ledger.note(`${this.label} merges ${key} ${summary(discardedOps)} into ${summary(keptOps)}`)
+    ledger.trace(`${this.label} merges ${key} ${summary(discardedOps)} into ${summary(keptOps)}`)
     ledger.count('merges')
     ledger.merged(missing, this)
     kept.data = shape.encode(key, [...keptOps, ...missing])
@@ -245,7 +247,7 @@ export class Service implements Process {
 
   #warn(message: string, { code, key }: Readonly<Record<string, unknown>> = {}): void {
     const { ledger } = this.#environment
-    ledger.note(`${this.label} logs ${code} for ${key}: ${message}`)
+    ledger.trace(`${this.label} logs ${code} for ${key}: ${message}`)
     if (code !== 'HEARSAY_SHARDING_CONFLICT' && code !== 'HEARSAY_SHARDING_STATE_LOST') return
     this.#loggedDiscards++
     ledger.reported(key as string | undefined)

@@ -1,4 +1,5 @@
 /** The application and deployment of one run, which its seed determines. */
+import { pick } from '../harness/pick.ts'
 import type { shapes } from './shapes.ts'
 
 export const LEVELS = ['memory', 'saved', 'durable'] as const
@@ -28,9 +29,6 @@ export interface Setup {
   /** A limit that the rooms soon outgrow, or the default. */
   readonly maxSnapshotBytes: number | undefined
 }
-
-export const pick = <const Item>(random: () => number, items: readonly Item[]): Item =>
-  items[Math.floor(random() * items.length)]!
 
 /** `rowRandom` is a separate sequence, so that recorded seeds keep their episodes. */
 export function randomSetup(level: Level, random: () => number, rowRandom: () => number): Setup {

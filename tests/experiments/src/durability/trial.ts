@@ -1,5 +1,5 @@
 /** One run: one or two episodes and a full stop, each followed by an audit of every key. */
-import type { TrialResult } from '../sharding/journal.ts'
+import type { JournalResult } from '../harness/journal.ts'
 import { Cluster } from './cluster.ts'
 import { disturbDatabase, episodes } from './episodes.ts'
 import { KEYS, type Level, WRITTEN_KEYS } from './setup.ts'
@@ -8,11 +8,11 @@ import { KEYS, type Level, WRITTEN_KEYS } from './setup.ts'
 const EPISODE_NAMES = [...Object.keys(episodes), 'partition']
 
 /** Runs one seed. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
-export function durabilityTrial(level: Level, seed: number): Promise<TrialResult> {
+export function durabilityTrial(level: Level, seed: number): Promise<JournalResult> {
   const cluster = new Cluster(level, seed)
   const { ledger, setup } = cluster
   return ledger.record(async () => {
-    ledger.note(JSON.stringify(setup))
+    ledger.trace(JSON.stringify(setup))
     await cluster.finish('the start', Promise.all(Array.from({ length: setup.hostCount }, () => cluster.start())))
     await cluster.converge()
     for (let count = cluster.pick([1, 1, 2]); count > 0; count--) await runEpisode(cluster, cluster.pick(EPISODE_NAMES))

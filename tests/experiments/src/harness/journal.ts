@@ -14,7 +14,7 @@ export interface JournalResult {
 }
 
 export class Journal<Checker extends string = string> {
-  readonly #violations: Violation[] = []
+  readonly violations: Violation[] = []
   readonly #lines: TraceLine[] = []
   readonly #counts: Record<string, number> = {}
   readonly #world: World
@@ -38,8 +38,12 @@ export class Journal<Checker extends string = string> {
   /** Traces every violation, and reports the first of each invariant. */
   violate(checker: Checker | 'no-exception', what: string, atMs = this.now): void {
     this.#lines.push({ atMs, text: `VIOLATED ${checker}: ${what}` })
-    if (!this.#violations.some((each) => each.checker === checker))
-      this.#violations.push({ checker, atMs, node: undefined, what })
+    if (!this.violations.some((each) => each.checker === checker))
+      this.violations.push({ checker, atMs, node: undefined, what })
+  }
+
+  require(isTrue: boolean, checker: Checker, what: () => string): void {
+    if (!isTrue) this.violate(checker, what())
   }
 
   /**
@@ -55,6 +59,6 @@ export class Journal<Checker extends string = string> {
     const lines = this.#lines.toSorted((a, b) => a.atMs - b.atMs)
     const counts = this.#counts
     const hash = createHash('sha256').update(JSON.stringify([lines, counts]))
-    return { violations: this.#violations, lines, counts, digest: hash.digest('hex').slice(0, 16) }
+    return { violations: this.violations, lines, counts, digest: hash.digest('hex').slice(0, 16) }
   }
 }

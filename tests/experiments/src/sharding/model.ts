@@ -1,6 +1,6 @@
 /** The invariants of each key, checked from outside the members at every method call. */
 import type { World } from '@hearsay/simulator'
-import { Journal } from './journal.ts'
+import { Journal } from '../harness/journal.ts'
 
 export interface Room {
   readonly ops: number[]

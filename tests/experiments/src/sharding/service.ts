@@ -61,14 +61,14 @@ export class Service implements Replica {
   async start(seeds: () => string[], isHost: boolean): Promise<void> {
     const { model, database, minMembers } = this.#environment
     const warn = (message: string, fields?: Readonly<Record<string, unknown>>): void => {
-      model.note(`${this.label} logs ${fields?.code}`)
+      model.trace(`${this.label} logs ${fields?.code}`)
       const isOwn = String(fields?.code).startsWith('HEARSAY_SHARDING')
       model.require(!isOwn || model.mode !== 'deploys', 'no-warning', () => `${message}: ${fields?.error}`)
     }
     const logger = { debug() {}, info() {}, warn, error: warn }
-    model.note(`${this.label} starts${isHost ? '' : ' without hosting'}`)
+    model.trace(`${this.label} starts${isHost ? '' : ' without hosting'}`)
     this.node = await createNode({ ...this.process.options, name: this.name, join: [seeds], logger })
-    this.node.on('member', ({ type, member }) => model.note(`${this.label} sees ${type} of ${member.name}`))
+    this.node.on('member', ({ type, member }) => model.trace(`${this.label} sees ${type} of ${member.name}`))
     // Waits, so that the first hosts claim their shards at the same time.
     await this.sleep(Math.max(0, FIRST_START_MS - model.now))
     const save = async (key: string, { ops }: Room): Promise<void> => {
@@ -82,7 +82,7 @@ export class Service implements Replica {
       ...(database && { save, idleMs: 700 }),
       load: async (key): Promise<Room> => {
         const ops = [...(database?.get(key) ?? [])]
-        model.note(`${this.label} loads ${key}`)
+        model.trace(`${this.label} loads ${key}`)
         await this.sleep(this.#random() * 30)
         return { ops }
       },
@@ -93,7 +93,7 @@ export class Service implements Replica {
       },
       methods: { ...this.#methods() },
     })
-    model.note(`${this.label} is ready`)
+    model.trace(`${this.label} is ready`)
   }
 
   /** Makes bursts of calls until {@link stopCalling}. */
@@ -121,14 +121,14 @@ export class Service implements Replica {
     const { model } = this.#environment
     this.isStopping = true
     await this.stopCalling()
-    model.note(`${this.label} begins to leave`)
+    model.trace(`${this.label} begins to leave`)
     await this.node.leave()
-    model.note(`${this.label} has left`)
+    model.trace(`${this.label} has left`)
     this.process.crash()
   }
 
   crash(): void {
-    this.#environment.model.note(`${this.label} crashes`)
+    this.#environment.model.trace(`${this.label} crashes`)
     this.hasCrashed = this.isStopping = true
     this.process.crash()
   }

@@ -4,7 +4,7 @@
 import { World } from '@hearsay/simulator'
 import { Hosts, hostAddress } from '../../../kit/simulation/hosts.ts'
 import { advance, finish, runUntil } from '../../../kit/simulation/time.ts'
-import type { TrialResult } from './journal.ts'
+import type { JournalResult } from '../harness/journal.ts'
 import { type Mode, Model } from './model.ts'
 import { type Environment, KEYS, Service } from './service.ts'
 
@@ -20,7 +20,7 @@ const DETECTION_MS = 40_000
 const MAX_LEAVE_MS = 15_000
 
 /** Runs one seed. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
-export const shardingTrial = (seed: number): Promise<TrialResult> => new Trial(seed).run()
+export const shardingTrial = (seed: number): Promise<JournalResult> => new Trial(seed).run()
 
 class Trial {
   readonly #world: World
@@ -53,7 +53,7 @@ class Trial {
     }
   }
 
-  run(): Promise<TrialResult> {
+  run(): Promise<JournalResult> {
     const model = this.#model
     return model.record(async () => {
       model.count(`runs with ${model.mode}`)
@@ -126,7 +126,7 @@ class Trial {
     const minority = this.#shuffled(this.#shardHosts).slice(0, 1 + this.#below(2))
     const isPause = this.#random() < 0.4
     const before = (): number[] => minority.map(({ servedAtMs }) => servedAtMs)
-    this.#model.note(`${isPause ? 'pause' : 'partition'} of ${minority.map(({ label }) => label)}`)
+    this.#model.trace(`${isPause ? 'pause' : 'partition'} of ${minority.map(({ label }) => label)}`)
     for (const service of this.#services) service.call(QUIET_MS)
     for (const service of minority)
       if (isPause) service.process.pause(SPLIT_MS)
@@ -139,7 +139,7 @@ class Trial {
     const isStopped = isPause || this.#environment.minMembers === 1 || before().join() === served
     this.#model.require(isStopped, 'minority-stops', () => 'the minority still runs methods')
     this.#hosts.network.heal()
-    this.#model.note('healed')
+    this.#model.trace('healed')
   }
 
   /** Waits until the members agree, and each shard has one holder. */
