@@ -2,7 +2,7 @@
 // time. The old replica's store takes 13 s to cross its link, which is longer than every default timeout.
 import { randomBytes } from 'node:crypto'
 import { KvStore } from '@hearsay/kv'
-import { Memberlist } from '@hearsay/membership'
+import { lan, Memberlist } from '@hearsay/membership'
 import { lastWriterMap, type NodeOptions, register } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { MAX_COMPARED_KEYS } from '../../../../packages/kv/src/peers/anti-entropy.ts'
@@ -154,7 +154,8 @@ it.each([
   void cluster.spawn('new', old)
   await cluster.wait(2000)
   sidecar.stop(fault.streams, fault.passesPackets)
-  expect(await leave()).toBeLessThan(25_000)
+  // The push/pull in flight times out first. Announcing the leave then takes up to a second.
+  expect(await leave()).toBeLessThan(lan.streamTimeoutMs + STALL_MS + 1000)
   expect(old.warnings).toContain(LOSS)
 })
 
