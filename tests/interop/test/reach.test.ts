@@ -146,20 +146,34 @@ describe.concurrent('between two members whose packets are lost', () => {
     expect(go.logged(/Suspect ts-1|Marking ts-1/)).toEqual([])
   })
 
-  it('each declares the other dead when stream pings are off', async () => {
+  // Only one of the two probes. Otherwise hearsay might reach its verdict first, reconnect by stream, and so refute
+  // Go's suspicion, again and again.
+  it.each(['Go', 'hearsay'])('%s declares the other dead when stream pings are off', async (prober) => {
     const tap = tapped()
-    const slowExchange = { pushPullIntervalMs: 600_000 }
-    await using go = await MemberlistPeer.start({ name: 'go-1', ...times, ...slowExchange, disableTcpPings: true })
+    const isGo = prober === 'Go'
+    await using go = await MemberlistPeer.start({
+      name: 'go-1',
+      ...times,
+      ...(!isGo && { probeIntervalMs: 600_000 }),
+      pushPullIntervalMs: 600_000,
+      disableTcpPings: true,
+    })
     await using node = await ourNode('ts-1', {
       ...common,
-      tuning: { ...tuning, probe: { ...tuning.probe, streamFallback: false }, pushPull: { intervalMs: 0 } },
+      tuning: {
+        ...tuning,
+        probe: isGo ? { intervalMs: 0 } : { ...probe, streamFallback: false },
+        pushPull: { intervalMs: 0 },
+      },
       transport: tap,
       join: [go.address],
     })
+    const heard = hearing(node)
     await waitFor('Go lists us', async () => (await go.members()).length === 2)
     tap.mute(go.address)
-    await waitFor('we find Go dead', () => statusOf(node, 'go-1') === 'dead', detection)
-    await waitFor('Go finds us dead', () => go.heard('leave', 'ts-1'), detection)
+    const hasVerdict = (): boolean =>
+      isGo ? go.heard('leave', 'ts-1') : heard.events.some(({ type }) => type === 'fail')
+    await waitFor('the verdict', hasVerdict, detection)
   })
 
   it.each([
