@@ -24,6 +24,7 @@ const summaries: Readonly<Record<string, string>> = {
   durability: 'what sharded state loses at each level of durability, with a database that fails and commits late',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
+  digests: 'a digest of all traffic and events of each seed, which a refactoring must keep',
   replay: 'one run of the swarm again, from what it printed',
   mutants: 'injected bugs, which show that the invariants can fail',
   'simulator-speed': 'rate of the simulator, determinism, scale',
