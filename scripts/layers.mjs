@@ -1,6 +1,6 @@
-// Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle at run time,
-// only system and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the
-// apps only compose.
+// Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle, only system
+// and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the apps only
+// compose.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -130,8 +130,20 @@ const composingApps = ['apps/node', 'apps/daemon']
 /** What an app would need for a timer, a retry or a random choice of its own. */
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
+/** The places where imports of types may form no cycle either. Elsewhere, only imports at run time count. */
+const withoutTypeCycles = [
+  'packages/wire',
+  'packages/transport',
+  'packages/membership',
+  'packages/kv',
+  'packages/ring',
+  'packages/messaging',
+  'apps/node',
+  'apps/daemon',
+]
+
 const problems = []
-/** For each source file, the files of its package that it loads at run time. In the daemon, types count too. */
+/** For each source file, the files of its package that it imports and that count towards a cycle. */
 const loads = new Map()
 for (const place of composingApps) {
   for (const path of sources(join(root, place, 'src'))) {
@@ -158,7 +170,7 @@ function check(place, allowed, path) {
   for (const { module, typeOnly, names } of imports(text)) {
     if (/^\.\.?\//.test(module)) {
       const target = join(file, '..', module)
-      if (!typeOnly || place === 'apps/daemon') loads.get(file).push(target)
+      if (!typeOnly || withoutTypeCycles.includes(place)) loads.get(file).push(target)
       checkFolders(place, file, target)
     }
     const ours = /^@hearsay\/([a-z-]+)/.exec(module)?.[1]
