@@ -1,5 +1,4 @@
 import { brandError, isAccessDenied, permissionRemedy } from '@hearsay/runtime/internal'
-import type { Address } from './transport.ts'
 
 /** Stable codes of {@link TransportError}. */
 export type TransportErrorCode =
@@ -57,9 +56,9 @@ export class TransportError extends Error {
   }
 
   readonly code: TransportErrorCode
-  readonly address: Address | undefined
+  readonly address: string | undefined
 
-  constructor(code: TransportErrorCode, message: string, address?: Address, options?: ErrorOptions) {
+  constructor(code: TransportErrorCode, message: string, address?: string, options?: ErrorOptions) {
     super(message, options)
     this.name = 'TransportError'
     this.code = code
@@ -67,26 +66,26 @@ export class TransportError extends Error {
   }
 }
 
-export const invalidAddress = (to: Address): TransportError =>
+export const invalidAddress = (to: string): TransportError =>
   new TransportError('INVALID_ADDRESS', `${JSON.stringify(to)} is not an IP address with a port.`, to)
 
-export const notOpen = (to?: Address): TransportError => new TransportError('CLOSED', 'The transport is not open.', to)
+export const notOpen = (to?: string): TransportError => new TransportError('CLOSED', 'The transport is not open.', to)
 
-export const dialAborted = (to: Address, signal: AbortSignal): TransportError =>
+export const dialAborted = (to: string, signal: AbortSignal): TransportError =>
   new TransportError('ABORTED', `Dialling ${to} was aborted.`, to, { cause: signal.reason })
 
 const openPort = 'start that member, or open its port for TCP'
 
-export const dialTimedOut = (to: Address, timeoutMs: number): TransportError =>
+export const dialTimedOut = (to: string, timeoutMs: number): TransportError =>
   new TransportError('DIAL_TIMEOUT', `${to} did not answer within ${timeoutMs} ms; ${openPort}`, to)
 
-export function dialRefused(to: Address, cause?: unknown): TransportError {
+export function dialRefused(to: string, cause?: unknown): TransportError {
   const message = `${to} refused the connection: nothing is listening there; start that member, or correct the port${bindHint(to)}`
   return new TransportError('DIAL_REFUSED', message, to, { cause })
 }
 
 /** Returns a hint for the case that the peer is running but is not listening on this address. */
-function bindHint(to: Address): string {
+function bindHint(to: string): string {
   if (to.startsWith('127.') || to.startsWith('[::1]')) return ''
   // By default, a dual-stack member listens only on IPv4.
   const [what, value] = to.startsWith('[') ? ['IPv6, too', '::'] : ['this address', '0.0.0.0']
@@ -94,7 +93,7 @@ function bindHint(to: Address): string {
 }
 
 /** Converts a system error from a dial to a {@link TransportError}. */
-export function dialFailed(to: Address, cause: unknown): TransportError {
+export function dialFailed(to: string, cause: unknown): TransportError {
   const code = systemCode(cause)
   if (code === 'ECONNREFUSED') return dialRefused(to, cause)
   if (code === 'ETIMEDOUT')
@@ -112,14 +111,14 @@ export function dialFailed(to: Address, cause: unknown): TransportError {
   return new TransportError('DIAL_FAILED', `${to} cannot be reached: ${code}`, to, { cause })
 }
 
-export const alreadyReceiving = (remote: Address): TransportError =>
+export const alreadyReceiving = (remote: string): TransportError =>
   new TransportError('ALREADY_STARTED', `receive was already called on the stream with ${remote}.`)
 
-export const closedEarly = (remote: Address): TransportError =>
+export const closedEarly = (remote: string): TransportError =>
   new TransportError('CLOSED', `The stream with ${remote} was closed before both ends finished.`, remote)
 
 /** Converts a system error from binding `address` to a {@link TransportError}. */
-export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Address): TransportError {
+export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: string): TransportError {
   const error = (code: TransportErrorCode, message: string) => new TransportError(code, message, address, { cause })
   if (isAccessDenied(cause))
     return error('PERMISSION_DENIED', `${kind} address ${address} cannot be bound: ${permissionRemedy('--allow-net')}.`)
@@ -151,7 +150,7 @@ export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Addre
   }
 }
 
-function denialRemedy(address: Address): string {
+function denialRemedy(address: string): string {
   const port = Number(address.slice(address.lastIndexOf(':') + 1))
   if (port === 0) return 'grant this process the permission'
   if (port < 1024) return 'set a bindPort of 1024 or higher, or grant this process the permission'

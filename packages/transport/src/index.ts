@@ -11,6 +11,7 @@ export {
   type WireOptions,
 } from './memory-network.ts'
 export * from './node/advertised-address.ts'
+export { type BindOptions, defaultPort } from './node/bind-options.ts'
 export {
   decodePacketFrame,
   encodePacketFrame,
@@ -21,7 +22,6 @@ export {
 export { type TcpOptions, tcpTransport } from './node/dskit-tcp.ts'
 export type { InterfaceAddress, InterfaceTable } from './node/interface-address.ts'
 export { MAX_PORT_RANGE_SIZE, portRangeProblems } from './node/port-range.ts'
-export { type BindOptions, defaultPort } from './node/socket-transport.ts'
 export {
   type TlsOptions,
   type TlsProblem,

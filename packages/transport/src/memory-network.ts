@@ -152,7 +152,7 @@ function warnOfInvalidLink(call: string, from: unknown, to: unknown, directions 
 const linkKey = (from: Address, to: Address) => `${from}>${to}`
 
 /** The links and open transports of a memory network. Links are unidirectional. */
-export class Network {
+class Network {
   readonly transports = new Map<Address, MemoryTransport>()
   readonly stats = { sent: 0, delivered: 0, lost: 0, duplicated: 0, reordered: 0, cut: 0, unclaimed: 0 }
   /** Per-link option overrides, keyed by {@link linkKey}. */

@@ -1,6 +1,6 @@
 import { Fifo } from '@hearsay/runtime'
 import { alreadyReceiving, closedEarly, TransportError } from './errors.ts'
-import type { Network } from './memory-network.ts'
+import type { Schedule } from './system.ts'
 import {
   type Address,
   assertBytes,
@@ -9,6 +9,14 @@ import {
   type StreamHandler,
   type TransportStream,
 } from './transport.ts'
+
+/** The links of a memory network, as a stream uses them. */
+interface Links {
+  readonly schedule: Schedule
+  later(from: Address, to: Address, run: () => void): void
+  passes(from: Address, to: Address, sizeBytes: number): boolean
+  onceHealed(from: Address, to: Address, run: () => void): void
+}
 
 /** An item sent on a stream. A reset is delivered after all earlier items. */
 type Item = { readonly kind: 'data'; readonly bytes: Uint8Array } | { readonly kind: 'end' | 'reset' }
@@ -20,7 +28,7 @@ type Item = { readonly kind: 'data'; readonly bytes: Uint8Array } | { readonly k
  */
 export class MemoryStream implements TransportStream {
   readonly remote: Address
-  readonly #network: Network
+  readonly #network: Links
   readonly #counters: Counters
   readonly #onClosed: () => void
   #peer: MemoryStream | undefined
@@ -38,7 +46,7 @@ export class MemoryStream implements TransportStream {
   #closed = false
   #error: Error | undefined
 
-  constructor(remote: Address, network: Network, counters: Counters, onClosed: () => void) {
+  constructor(remote: Address, network: Links, counters: Counters, onClosed: () => void) {
     this.remote = remote
     this.#network = network
     this.#counters = counters

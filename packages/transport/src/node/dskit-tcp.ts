@@ -18,8 +18,9 @@ import {
   type TransportStats,
   type TransportStream,
 } from '../transport.ts'
+import { type BindOptions, bindChecks } from './bind-options.ts'
 import { encodePacketFrame, PacketReader, type PacketReaderEvents, streamConnection } from './dskit-packets.ts'
-import { type BindOptions, bindChecks, SocketTransport } from './socket-transport.ts'
+import { SocketTransport } from './socket-transport.ts'
 import { dialTcp, SocketStream } from './tcp.ts'
 import { acceptTls, afterDialError, isCertificateRejected, TlsIdentity } from './tls.ts'
 import type { TlsOptions } from './tls-options.ts'

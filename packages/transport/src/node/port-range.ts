@@ -2,7 +2,7 @@
 import { type OptionProblem, shown } from '@hearsay/runtime'
 import { isPortDenied, isPortInUse, TransportError } from '../errors.ts'
 import type { PortRange } from '../transport.ts'
-import type { BindOptions } from './socket-transport.ts'
+import type { BindOptions } from './bind-options.ts'
 
 /** Maximum number of ports in `bindPortRange`. A starting member contacts each of them. */
 export const MAX_PORT_RANGE_SIZE = 256

@@ -2,15 +2,7 @@
 import { randomInt } from 'node:crypto'
 import { isIPv4, type Socket } from 'node:net'
 import { shown } from '@hearsay/runtime'
-import {
-  type Checks,
-  callable,
-  checkedLater,
-  count,
-  each,
-  isAccessDenied,
-  permissionRemedy,
-} from '@hearsay/runtime/internal'
+import { type Checks, isAccessDenied, permissionRemedy } from '@hearsay/runtime/internal'
 import { isPortDenied, isPortInUse, notOpen, TransportError } from '../errors.ts'
 import { realSchedule } from '../system.ts'
 import {
@@ -23,7 +15,6 @@ import {
   formatAddress,
   type Lane,
   type Listening,
-  type PortRange,
   type Transport,
   type TransportHandler,
   type TransportStats,
@@ -38,63 +29,12 @@ import {
   ipProblem,
   isWildcard,
 } from './advertised-address.ts'
+import { type BindOptions, defaultPort } from './bind-options.ts'
 import { InboundConnections } from './inbound-connections.ts'
 import { bindFirstFree, portRangeProblems } from './port-range.ts'
-import { dialTcp, SocketStream } from './tcp.ts'
+import { Connections, dialTcp, SocketStream } from './tcp.ts'
 import { TcpListener } from './tcp-listener.ts'
 import type { TlsIdentity } from './tls.ts'
-
-/** Options common to all socket-based transports. */
-export interface BindOptions {
-  /**
-   * IP addresses to listen on, all with the same port. `::` means all interfaces of both families, or only IPv6 if an
-   * IPv4 address is also listed. Default: `0.0.0.0` (all IPv4 interfaces), or `::` if the advertised address is IPv6 or
-   * the host has only IPv6.
-   */
-  readonly bindAddress?: string | readonly string[] | undefined
-  /** Port to listen on. Default 7946; 0 picks a free one. */
-  readonly bindPort?: number | undefined
-  /**
-   * Replaces `bindPort` when several processes share a host. The member listens on the first free port of the range (at
-   * most 256 ports), and joins the members on all ports of the range, on its own host and on its seeds' hosts. Default:
-   * none.
-   */
-  readonly bindPortRange?: PortRange | undefined
-  /**
-   * IP address that peers should use. An interface name (`eth1`) or a network (`10.0.1.0/24`, `fd00::/64`) selects the
-   * one address that this host has there; of an interface with both IP versions, the IPv4 address. Default: the first
-   * bound address, the source address of the route to the seeds, or an interface address.
-   */
-  readonly advertiseAddress?: string | undefined
-  /** Port that peers should use. Default: the bound port, which 0 also selects. */
-  readonly advertisePort?: number | undefined
-  /**
-   * Maximum number of inbound connections. Above it, the oldest connection of the host with the most connections is
-   * closed and counted as `too-many-connections`. Persistent connections between hearsay members have a separate limit
-   * of 8192. Default 1024.
-   */
-  readonly maxInboundConnections?: number | undefined
-  /**
-   * Returns whether to accept packets and connections from an IP address, given in canonical form without a zone.
-   * Rejected traffic is dropped and counted as `not-allowed`. Must not throw. Default: all are accepted.
-   */
-  readonly allows?: ((ip: string) => boolean) | undefined
-  /**
-   * Returns the IP addresses of the seeds. Called only when the advertised address must be chosen automatically.
-   * Default: none.
-   */
-  readonly seedIps?: (() => Promise<readonly string[]>) | undefined
-}
-
-export const bindChecks: Checks<BindOptions> = {
-  ...each(['bindAddress', 'bindPort', 'bindPortRange', 'advertiseAddress', 'advertisePort'], checkedLater),
-  maxInboundConnections: count(1),
-  allows: callable,
-  seedIps: callable,
-}
-
-/** memberlist's default port. */
-export const defaultPort = 7946
 
 /** Maximum number of seeds whose route is looked up to choose the advertised address. */
 export const MAX_SEED_ROUTES = 16
@@ -435,45 +375,5 @@ export async function bindSharedPort<Socket extends BoundSocket>(
       // Windows reserves ports in blocks and assigns them in sequence, so its next choice would be denied too.
       if (wanted !== 0 || isPortDenied(error)) wanted = randomDynamicPort()
     }
-  }
-}
-
-/** The open TCP connections of one transport. */
-export class Connections {
-  readonly #open = new Set<Socket>()
-  #closedBytesRead = 0
-  #closedBytesWritten = 0
-  #whenEmpty: (() => void)[] = []
-
-  /** Tracks `socket` until it closes. */
-  track(socket: Socket): void {
-    this.#open.add(socket)
-    socket.once('close', () => {
-      this.#open.delete(socket)
-      this.#closedBytesRead += socket.bytesRead
-      this.#closedBytesWritten += socket.bytesWritten
-      if (this.#open.size === 0) for (const resolve of this.#whenEmpty.splice(0)) resolve()
-    })
-  }
-
-  get size(): number {
-    return this.#open.size
-  }
-
-  /** Bytes received on all connections since the start. */
-  get bytesRead(): number {
-    return [...this.#open].reduce((sum, socket) => sum + socket.bytesRead, this.#closedBytesRead)
-  }
-
-  /** Bytes sent on all connections since the start. */
-  get bytesWritten(): number {
-    return [...this.#open].reduce((sum, socket) => sum + socket.bytesWritten, this.#closedBytesWritten)
-  }
-
-  /** Destroys all connections, and resolves when they have closed. */
-  destroyAll(): Promise<void> {
-    for (const socket of this.#open) socket.destroy()
-    if (this.#open.size === 0) return Promise.resolve()
-    return new Promise((resolve) => this.#whenEmpty.push(resolve))
   }
 }

@@ -10,7 +10,6 @@ import { cpuWaitMs, realSchedule } from '../system.ts'
 import { formatAddress } from '../transport.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
 import { duplicateHandles, type ListeningHandle } from './duplicate-handles.ts'
-import type { BoundSocket } from './socket-transport.ts'
 
 export interface TcpListenerOptions {
   readonly ip: string
@@ -39,7 +38,7 @@ const LISTEN_BACKLOG = 65_535
 /** On Windows, libuv keeps this many accepts pending on one handle. Elsewhere, a handle accepts once per turn. */
 const WINDOWS_ACCEPTS_PER_TURN = 32
 
-export class TcpListener implements BoundSocket {
+export class TcpListener {
   readonly #options: TcpListenerOptions
   /** One server per listening handle. The first one bound the socket. */
   readonly #servers: Server[] = []

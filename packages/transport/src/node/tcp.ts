@@ -1,4 +1,4 @@
-/** Dials TCP connections and wraps sockets as streams. */
+/** Dials and tracks TCP connections, and wraps sockets as streams. */
 import { connect, type Socket } from 'node:net'
 import { untraced } from '@hearsay/runtime/internal'
 import {
@@ -22,7 +22,6 @@ import {
   type StreamHandler,
   type TransportStream,
 } from '../transport.ts'
-import type { Connections } from './socket-transport.ts'
 import { connectTls, dialTlsError, type TlsIdentity } from './tls.ts'
 
 /**
@@ -200,5 +199,45 @@ export class SocketStream implements TransportStream {
     if (this.#error !== undefined) return this.#error
     if (this.#sawEnd && this.#socket.writableFinished) return undefined
     return closedEarly(this.remote)
+  }
+}
+
+/** The open TCP connections of one transport. */
+export class Connections {
+  readonly #open = new Set<Socket>()
+  #closedBytesRead = 0
+  #closedBytesWritten = 0
+  #whenEmpty: (() => void)[] = []
+
+  /** Tracks `socket` until it closes. */
+  track(socket: Socket): void {
+    this.#open.add(socket)
+    socket.once('close', () => {
+      this.#open.delete(socket)
+      this.#closedBytesRead += socket.bytesRead
+      this.#closedBytesWritten += socket.bytesWritten
+      if (this.#open.size === 0) for (const resolve of this.#whenEmpty.splice(0)) resolve()
+    })
+  }
+
+  get size(): number {
+    return this.#open.size
+  }
+
+  /** Bytes received on all connections since the start. */
+  get bytesRead(): number {
+    return [...this.#open].reduce((sum, socket) => sum + socket.bytesRead, this.#closedBytesRead)
+  }
+
+  /** Bytes sent on all connections since the start. */
+  get bytesWritten(): number {
+    return [...this.#open].reduce((sum, socket) => sum + socket.bytesWritten, this.#closedBytesWritten)
+  }
+
+  /** Destroys all connections, and resolves when they have closed. */
+  destroyAll(): Promise<void> {
+    for (const socket of this.#open) socket.destroy()
+    if (this.#open.size === 0) return Promise.resolve()
+    return new Promise((resolve) => this.#whenEmpty.push(resolve))
   }
 }

@@ -14,7 +14,8 @@ import {
   type Transport,
   type TransportStats,
 } from '../transport.ts'
-import { type BindOptions, type BindSocket, type BoundSocket, bindChecks, SocketTransport } from './socket-transport.ts'
+import { type BindOptions, bindChecks } from './bind-options.ts'
+import { type BindSocket, type BoundSocket, SocketTransport } from './socket-transport.ts'
 
 /** Options of {@link udpTcpTransport}. */
 export interface UdpTcpOptions extends BindOptions {
