@@ -166,15 +166,9 @@ export {
 export type { MemberTags } from '@hearsay/wire'
 export { cidrProblem, KEY_LENGTHS_BYTES, Keyring, KeyringError, keyFingerprint, MAX_KEYS } from '@hearsay/wire'
 export { createNode } from './create-node.ts'
+export type { Diagnostics } from './diagnostics.ts'
 export { NodeError, type NodeErrorCode } from './errors.ts'
-export {
-  type Diagnostics,
-  type GapEvent,
-  MAX_WAITING_MESSAGES,
-  type NodeEvents,
-  type NodeMessage,
-  type RejoinEvent,
-} from './events.ts'
+export { type GapEvent, MAX_WAITING_MESSAGES, type NodeEvents, type NodeMessage, type RejoinEvent } from './events.ts'
 export type {
   BroadcastResult,
   HearsayNode,
@@ -196,6 +190,6 @@ export {
   type Profile,
   profiles,
   type TransportSource,
+  tlsOptionProblems,
 } from './options.ts'
 export { type SeedFileOptions, seedFile } from './seed-file.ts'
-export { tlsOptionProblems } from './transport.ts'

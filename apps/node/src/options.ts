@@ -57,9 +57,9 @@ import {
   type TcpOptions,
   type TlsOptions,
   type Transport,
+  tlsProblems,
 } from '@hearsay/transport'
 import { type NodeError, throwIfInvalid } from './errors.ts'
-import { tlsOptionProblems } from './transport.ts'
 
 /** A preset that selects the transport and the defaults for timing and limits. */
 export type Profile = 'lan' | 'wan' | 'local' | 'mimir' | 'serf' | 'alertmanager'
@@ -413,6 +413,25 @@ export function resolveOptions(options: NodeOptions): Settings {
     ...memberlistProblems(withoutInvalid(settings, problems)),
   ])
   return settings
+}
+
+/** Validates the `tls` option and the files it names. `transport` is the one selected by the options or the profile. */
+export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transport']): readonly OptionProblem[] {
+  if (tls === undefined) return []
+  if (typeof tls !== 'object' || tls === null) return [{ path: 'tls', message: 'must be an object of TLS options' }]
+  const problems = tlsProblems(tls).map(({ path, message }) => ({ path: `tls.${path}`, message }))
+  const { cert, certPath, key, keyPath }: TlsOptions = tls
+  // dskit also refuses to start without a certificate. If only a key is set, the missing certificate is already
+  // reported.
+  if (!(cert || certPath || key || keyPath))
+    problems.push({
+      path: 'tls.certPath',
+      message: 'is missing: other members verify this certificate when they connect',
+    })
+  if (transport === 'tcp') return problems
+  const message =
+    'requires the tcp transport, which sends all packets and streams over TLS; with udp, use encryption keys instead'
+  return [{ path: 'tls', message }, ...problems]
 }
 
 /** Validates the options of `node.leave`. Throws `CONFIG_INVALID` if any is invalid. */

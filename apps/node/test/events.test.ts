@@ -6,7 +6,8 @@ import { counter } from '@hearsay/kv'
 import { Memberlist, type Message } from '@hearsay/membership'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { type Diagnostics, MAX_WAITING_MESSAGES } from '../src/events.ts'
+import type { Diagnostics } from '../src/diagnostics.ts'
+import { MAX_WAITING_MESSAGES } from '../src/events.ts'
 import { cluster, soon, start } from './nodes.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
