@@ -5,7 +5,7 @@
 
 import * as internal from './internal.ts'
 import type { LifecyclerMetrics } from './lifecycler/registration.ts'
-import type { InstanceView } from './lookup/ring-view.ts'
+import type { InstanceView } from './lookup/instance-view.ts'
 import type { Ring } from './node/ring.ts'
 
 /** @deprecated Import it from `@hearsay/ring/internal`. */

@@ -45,6 +45,7 @@ export type {
   LifecyclerMetrics,
   ShutdownStep,
 } from './lifecycler/registration.ts'
+export { InstanceView } from './lookup/instance-view.ts'
 /** Snapshots of a ring. */
 export {
   type KeyRange,
@@ -53,17 +54,8 @@ export {
   rangesInclude,
   type TokenRanges,
 } from './lookup/key-ranges.ts'
-export {
-  ignoreUnhealthyReplication,
-  makeOperation,
-  type Operation,
-  type OperationName,
-  operations,
-  quorumReplication,
-  type ReplicationSet,
-  type ReplicationStrategy,
-  takesWork,
-} from './lookup/replicas.ts'
+export { makeOperation, type Operation, type OperationName, operations, takesWork } from './lookup/operations.ts'
+export type { ReplicationSet } from './lookup/replicas.ts'
 export {
   type DeathWatch,
   Readiness,
@@ -75,16 +67,15 @@ export {
   whenInState,
   whenStable,
 } from './lookup/ring-changes.ts'
-export {
-  fnv1a32,
-  type GetOptions,
-  InstanceView,
-  RingView,
-  type RingViewOptions,
-  type ShardOptions,
-} from './lookup/ring-view.ts'
+export { fnv1a32, type GetOptions, RingView, type ShardOptions } from './lookup/ring-view.ts'
 export { GoRandom, shardSeed } from './lookup/shuffle-shards.ts'
 export type { InstanceCounts } from './lookup/topology.ts'
+export {
+  ignoreUnhealthyReplication,
+  quorumReplication,
+  type ReplicationStrategy,
+  type RingViewOptions,
+} from './lookup/view-options.ts'
 /** Failure detection for rings. */
 export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
 export { MemberRings, type MemberRingsOptions } from './node/member-rings.ts'

@@ -7,12 +7,12 @@ export { dropTombstones, MAX_SKEW_MS, mergeRings, tombstone } from './instances/
 export { dskitCodecIds, MAX_BEACONS_BYTES, MAX_REPLICA_BYTES } from './instances/other-dskit-values.ts'
 export { removalDate } from './instances/removal-date.ts'
 export { movedRanges } from './lookup/key-ranges.ts'
-export { extendsIn, servesIn } from './lookup/replicas.ts'
+export { extendsIn, servesIn } from './lookup/operations.ts'
 export { endable } from './lookup/ring-changes.ts'
 export { reduceSeed } from './lookup/shuffle-shards.ts'
 export type { NamedInstance } from './lookup/topology.ts'
 export { type DelayMetrics, DelayTracker, type DelayTrackerOptions, delayTrackerChecks } from './node/delay-tracker.ts'
-export type { RingOptions as NodeRingOptions } from './options/node-ring-options.ts'
+export type { NodeRingOptions } from './options/ring-options.ts'
 export { mergePartitionRings } from './partitions/merge-and-tombstones.ts'
 export {
   isDeletedOwner,

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { rangesInclude } from '../src/lookup/key-ranges.ts'
-import { operations } from '../src/lookup/replicas.ts'
+import { operations } from '../src/lookup/operations.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
 import { GoRandom, shardSeed } from '../src/lookup/shuffle-shards.ts'
 import {

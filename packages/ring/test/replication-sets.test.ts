@@ -2,8 +2,9 @@
 import { describe, expect, it } from 'vitest'
 import type { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
-import { operations } from '../src/lookup/replicas.ts'
-import { RingView, type RingViewOptions } from '../src/lookup/ring-view.ts'
+import { operations } from '../src/lookup/operations.ts'
+import { RingView } from '../src/lookup/ring-view.ts'
+import type { RingViewOptions } from '../src/lookup/view-options.ts'
 import { at, I, ring } from './rings.ts'
 
 const now = at(1000)

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingDesc } from '../src/instances/ring-desc.ts'
-import { operations } from '../src/lookup/replicas.ts'
+import { operations } from '../src/lookup/operations.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
 import { anyRing, at, I, NOW, ring } from './rings.ts'
 

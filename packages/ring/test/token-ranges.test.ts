@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import { rangesInclude } from '../src/lookup/key-ranges.ts'
-import { operations } from '../src/lookup/replicas.ts'
+import { operations } from '../src/lookup/operations.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
 import { anyRing, at, I, NOW, ring } from './rings.ts'
 

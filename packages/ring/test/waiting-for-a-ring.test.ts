@@ -1,7 +1,7 @@
 // Checks that a wait resolves when its condition holds, and not earlier. The clock advances only while the test waits.
 import { describe, expect, it } from 'vitest'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
-import { operations } from '../src/lookup/replicas.ts'
+import { operations } from '../src/lookup/operations.ts'
 import { whenInState, whenStable } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
 import { at, I, ring } from './rings.ts'

@@ -10,7 +10,7 @@ import { InstanceDesc, InstanceState, sameTokens } from '../instances/instance-d
 import { type ClusterView, isOfHearsay, markIn, markOfMember, randomIdMarkIn } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
-import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/ring-view.ts'
+import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { DEFAULT_TOKENS, type JoinOptions, type RingOptions } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { liveEntry, someTokens } from './own-entry.ts'

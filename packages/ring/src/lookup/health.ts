@@ -3,7 +3,7 @@ import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { markIn } from '../instances/marks.ts'
 import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
-import type { ViewRules } from './ring-view.ts'
+import type { ViewRules } from './view-options.ts'
 
 /**
  * Time within which the failure detector suspects an unresponsive process, helped by `LateHeartbeats` after a mass

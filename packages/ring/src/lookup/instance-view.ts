@@ -1,7 +1,7 @@
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
 import { markIn, withMark } from '../instances/marks.ts'
 import { serializeAs } from '../printing.ts'
-import { type Operation, servesIn } from './replicas.ts'
+import { type Operation, servesIn } from './operations.ts'
 
 /** A snapshot of one instance in a ring. */
 export class InstanceView {

@@ -5,9 +5,10 @@
 
 import { warnOfIgnored } from '@hearsay/runtime/internal'
 import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
-import { takesWork } from './replicas.ts'
-import type { InstanceView, ViewRules } from './ring-view.ts'
+import type { InstanceView } from './instance-view.ts'
+import { takesWork } from './operations.ts'
 import type { Topology } from './topology.ts'
+import type { ViewRules } from './view-options.ts'
 
 export const RING_SIZE = 2 ** 32
 const LAST_KEY = RING_SIZE - 1

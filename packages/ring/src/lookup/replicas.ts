@@ -1,85 +1,12 @@
-/** Replica lookup for one key or all keys: operations, replication strategies, and the walk through the tokens. */
-import { shown } from '@hearsay/runtime'
-import { warnOfIgnored } from '@hearsay/runtime/internal'
+/** Replica lookup for one key or all keys, and the walk through the tokens. */
 import { emptyRing, RingError } from '../errors.ts'
 import type { TokenIndex } from '../instances/token-index.ts'
-import type { InstanceView, ViewRules } from './ring-view.ts'
+import type { InstanceView } from './instance-view.ts'
+import { type LookupPlan, Role, type SharedPlan } from './lookup-plan.ts'
+import { extendsIn, type Operation, servesIn, takesWork } from './operations.ts'
 import type { Roster } from './roster.ts'
 import type { Topology } from './topology.ts'
-
-/**
- * The purpose of a lookup, as a 32-bit mask. Bit s (0-15) is set if an instance in state s can serve the operation. Bit
- * 16 + s is set if such an instance extends the replica set by one more instance.
- */
-export type Operation = number
-
-/** dskit's operations, by their names in the HTTP API. */
-export const operations = {
-  /** ACTIVE instances serve. An instance in any other state extends the replica set. */
-  write: 0x001e0001,
-  /** ACTIVE instances serve, and the replica set is never extended. Suits zone-by-zone rolling restarts. */
-  'write-no-extend': 0x00000001,
-  /** ACTIVE, PENDING and LEAVING instances serve. PENDING, JOINING and LEFT instances extend the replica set. */
-  read: 0x001c0007,
-  /** Instances in any state serve. */
-  reporting: 0x0000ffff,
-} as const satisfies Record<string, Operation>
-
-/** The operation for assigning work: it selects ACTIVE instances with a recent heartbeat and skips all others. */
-export const takesWork: Operation = operations['write-no-extend']
-
-/** The name of a predefined operation. */
-export type OperationName = keyof typeof operations
-
-/**
- * Creates an operation from the states that can serve it and a predicate for which of the states 0 to 4 extend the
- * replica set.
- */
-export function makeOperation(
-  healthyStates: readonly number[],
-  extendsOn: (state: number) => boolean = () => false,
-): Operation {
-  let mask = 0
-  for (const state of healthyStates) mask |= 1 << state
-  for (let state = 0; state <= 4; state++) if (extendsOn(state)) mask |= 1 << (16 + state)
-  return mask >>> 0
-}
-
-/** The names of the predefined operations, for messages. */
-export const OPERATION_NAMES: string = Object.keys(operations).join(', ')
-
-/** Resolves the names that `Ring.replicas` takes. As a mask, a name would select no instance. */
-function maskOf(operation: Operation): Operation {
-  if (typeof operation === 'number') return operation
-  const named = operations[operation as OperationName]
-  if (named === undefined)
-    warnOfIgnored(
-      undefined,
-      'A ring lookup',
-      `does not know the operation ${shown(operation)}: use operations.read or another of ${OPERATION_NAMES}`,
-    )
-  return named ?? operation
-}
-
-/** Whether an instance in this state can serve; never in a state beyond 15. */
-export function servesIn(operation: Operation, state: number): boolean {
-  return state >= 0 && state < 16 && ((maskOf(operation) >>> state) & 1) === 1
-}
-
-/** Whether an instance in this state extends the replica set. */
-export function extendsIn(operation: Operation, state: number): boolean {
-  return state >= 0 && state < 16 && ((maskOf(operation) >>> (16 + state)) & 1) === 1
-}
-
-/** Bit flags for an instance's role in a lookup. */
-export const Role = {
-  /** The instance's state and heartbeat allow it to serve. */
-  SERVES: 1,
-  /** The instance is selected but not counted, so the replica set is extended by one. */
-  EXTENDS: 2,
-  /** The instance is skipped. */
-  ABSENT: 4,
-} as const
+import type { ViewRules } from './view-options.ts'
 
 /** Returns the {@link Role} flags of each instance. */
 export function rolesFor(roster: Roster, operation: Operation): Uint8Array {
@@ -100,31 +27,6 @@ export interface ReplicationSet {
   readonly maxErrors: number
   /** How many zones may have failures. `undefined` if failures are counted by instance. */
   readonly maxUnavailableZones?: number
-}
-
-/** Determines how many of a key's replicas must be healthy. */
-export interface ReplicationStrategy {
-  /** Whether a lookup may ask for more replicas than the ring's own factor. */
-  readonly supportsExpansion: boolean
-  /**
-   * Returns the number of healthy replicas required, given the replication factor and the number of instances found.
-   */
-  needed(replicationFactor: number, candidates: number): number
-}
-
-/**
- * Requires a majority of healthy replicas. Instances that extend the replica set also raise the quorum;
- * `write-no-extend` avoids that during rolling restarts.
- */
-export const quorumReplication: ReplicationStrategy = {
-  supportsExpansion: false,
-  needed: (replicationFactor, candidates) => Math.floor(Math.max(replicationFactor, candidates) / 2) + 1,
-}
-
-/** One healthy replica is enough. */
-export const ignoreUnhealthyReplication: ReplicationStrategy = {
-  supportsExpansion: true,
-  needed: () => 1,
 }
 
 /**
@@ -200,12 +102,6 @@ interface KnownPlan<Found> {
   readonly plan: LookupPlan
   /** Cached results by position of the first token, or `undefined` if the ring is too large to cache. */
   readonly found: (Found | undefined)[] | undefined
-}
-
-/** A lookup plan shared by all views whose instances have the same tokens, states and health. */
-export interface SharedPlan {
-  readonly purpose: Operation | 'preferred'
-  readonly plan: LookupPlan
 }
 
 /** Maximum number of tokens for which a small subring builds its own token index. */
@@ -290,7 +186,8 @@ export class ReplicaLookup {
 
   /** Returns the lazily created {@link ReplicaSearch}, or `undefined` if there are no tokens. */
   #ringSearch(): ReplicaSearch | undefined {
-    if (this.#search === undefined && !this.#isEmpty) this.#search = this.#topology.search(this.#rules.zoneAwareness)
+    if (this.#search === undefined && !this.#isEmpty)
+      this.#search = this.#topology.cached(this.#rules.zoneAwareness ? zoneAwareSearch : zonelessSearch)
     return this.#search
   }
 
@@ -352,6 +249,9 @@ export class ReplicaLookup {
   }
 }
 
+const zoneAwareSearch = (topology: Topology) => new ReplicaSearch(topology, true)
+const zonelessSearch = (topology: Topology) => new ReplicaSearch(topology, false)
+
 function knownPlan<Found>(
   known: readonly KnownPlan<Found>[],
   operation: Operation,
@@ -368,27 +268,6 @@ function remember<Plan>(known: Plan[], made: Plan): Plan {
   if (known.length === MAX_PLANS) known.shift()
   known.push(made)
   return made
-}
-
-/** The key-independent inputs of a lookup. */
-interface LookupPlan {
-  /** The {@link Role} flags of each instance. */
-  readonly roles: Uint8Array
-  /** Number of replicas to find. */
-  readonly wanted: number
-  /** Maximum number of replicas per zone. It does not apply to the group `ReplicaSearch.unlimited`. */
-  readonly perGroup: number
-  /** Number of eligible instances in each replica group (zone). The search skips groups with 0. */
-  readonly holders: Uint32Array
-  /** Number of replica groups (zones) that the search visits. */
-  readonly openGroups: number
-  /**
-   * Number of candidate replicas in the zones that the search skips. They are the same for every key, and none of them
-   * can serve.
-   */
-  readonly certainCandidates: number
-  /** Bitmask of the zones when the lookup needs one instance per zone, otherwise 0. */
-  readonly firstOfEach: number
 }
 
 /** The requirements from which a {@link LookupPlan} is built. */
@@ -447,7 +326,7 @@ const UNLIMITED = 2 ** 32 - 1
  * another from the same zone. Instances without a zone have no limit. A search allocates nothing: scratch arrays are
  * reused, and their entries are tagged with the search number.
  */
-export class ReplicaSearch {
+class ReplicaSearch {
   /** The group of each instance: its zone, or one group for all instances if the ring is not zone-aware. */
   readonly groupOf: Uint32Array
   readonly groupCount: number

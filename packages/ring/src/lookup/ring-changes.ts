@@ -7,9 +7,10 @@ import { RingDesc } from '../instances/ring-desc.ts'
 import { firstWhere } from '../instances/token-index.ts'
 import { printAs } from '../printing.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
+import type { InstanceView } from './instance-view.ts'
 import { type MovedRange, movedRanges } from './key-ranges.ts'
-import { type Operation, operations, servesIn } from './replicas.ts'
-import { type InstanceView, RingView, tokenOf } from './ring-view.ts'
+import { type Operation, operations, servesIn } from './operations.ts'
+import { RingView, tokenOf } from './ring-view.ts'
 
 /** Differences between ring snapshots, and streams of such changes. */
 

@@ -1,34 +1,21 @@
+/** A read-only snapshot of a ring: instances, owners, replicas and shards. */
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
-import { type Given, shown } from '@hearsay/runtime'
-import { assertOptions, count, must, mustWithoutValue, required, warnOfIgnored } from '@hearsay/runtime/internal'
-import { assertCompatible, emptyRing, invalidOptions, RingError } from '../errors.ts'
-import type { MemberMarks } from '../instances/marks.ts'
+import { shown } from '@hearsay/runtime'
+import { must, mustWithoutValue, required, warnOfIgnored } from '@hearsay/runtime/internal'
+import { assertCompatible, emptyRing, RingError } from '../errors.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import { warnOfInvalid } from '../lenient-checks.ts'
 import { printAs } from '../printing.ts'
 import type { InstanceView } from './instance-view.ts'
-import { type OwnershipShare, replicaRanges, type TokenRanges } from './key-ranges.ts'
-import {
-  type Operation,
-  operations,
-  quorumReplication,
-  ReplicaLookup,
-  type ReplicationSet,
-  type ReplicationStrategy,
-  rolesFor,
-  servesIn,
-  servingInstances,
-  wholeRingSet,
-} from './replicas.ts'
+import { type OwnershipShare, ownershipShares, replicaRanges, type TokenRanges } from './key-ranges.ts'
+import { type Operation, operations, servesIn } from './operations.ts'
+import { ReplicaLookup, type ReplicationSet, rolesFor, servingInstances, wholeRingSet } from './replicas.ts'
 import { Roster } from './roster.ts'
 import { drawShard, ShardCache } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
-
-export { InstanceView } from './instance-view.ts'
-
-/** A read-only snapshot of a ring: instances, owners, replicas and shards. */
+import { type ViewOptions, type ViewRules, viewRules } from './view-options.ts'
 
 /** Options of one lookup. */
 export interface GetOptions {
@@ -191,7 +178,8 @@ export class RingView {
     return this.#shards.get(identifier, size, window, () => {
       warnOfShardArguments(identifier, size, since)
       const isZoneAware = this.#rules.zoneAwareness
-      const topology = this.#topology.shards(isZoneAware).get(identifier, size, window, () => {
+      const shards = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
+      const topology = shards.get(identifier, size, window, () => {
         const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS })
         return positions && this.#topology.part(positions)
       })
@@ -211,7 +199,7 @@ export class RingView {
 
   /** Returns the fraction of the key space that each instance owns, by id. */
   ownership(): ReadonlyMap<string, OwnershipShare> {
-    return this.#topology.ownership()
+    return this.#topology.cached(ownershipShares)
   }
 
   /** A fingerprint of ids, addresses, zones, states and tokens, the same in every process; see `ringHash`. */
@@ -245,6 +233,10 @@ export class RingView {
   }
 }
 
+// A topology has a shard cache for each kind of reader. A cached `undefined` means that the shard is the whole ring.
+const zoneAwareShards = () => new ShardCache<Topology | undefined>()
+const zonelessShards = () => new ShardCache<Topology | undefined>()
+
 /**
  * Returns a key's position in the ring: a number unchanged, or a string's hash. Throws OPTION_INVALID for anything
  * else.
@@ -273,68 +265,6 @@ function invalidKey(key: unknown): RingError {
   const remedy = typeof key === 'bigint' || typeof key === 'number' ? '. Pass an id as String(id).' : ''
   return new RingError('OPTION_INVALID', `key: must be a string or an unsigned 32-bit integer, not ${given}${remedy}`)
 }
-
-/**
- * Options for reading a ring. All readers must use the same `replicationFactor` and `zoneAwareness`, or they will place
- * keys differently.
- */
-export interface RingViewOptions {
-  /** Number of replicas per key, at least 1. Default 3. */
-  readonly replicationFactor?: number | undefined
-  /** Place a key's replicas in different zones. Default false. */
-  readonly zoneAwareness?: boolean | undefined
-  /** An instance whose last heartbeat is older than this is unhealthy. Default 60,000 milliseconds. */
-  readonly heartbeatTimeoutMs?: number | undefined
-  /** Zones whose instances are ignored. Default none. */
-  readonly excludedZones?: readonly string[] | undefined
-  /** Determines how many replicas must be healthy. Default {@link quorumReplication}. */
-  readonly strategy?: ReplicationStrategy | undefined
-}
-
-export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000
-
-/** Options for creating a {@link RingView}. */
-export interface ViewOptions extends RingViewOptions {
-  /** The ring's key in the store, which errors name. Default: none. */
-  readonly key?: string | undefined
-  /**
-   * Reports instances whose process is dead, which are treated as having no recent heartbeat. Default: only heartbeats
-   * are used.
-   */
-  readonly deaths?: { isDead(instance: InstanceView): boolean } | undefined
-  /**
-   * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
-   */
-  readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
-  /**
-   * Called with the key of each lookup by number. A `Ring` uses it to warn of ids that are not hashed. Default: none.
-   */
-  readonly onNumericKey?: ((key: number) => void) | undefined
-}
-
-/** The view options with defaults applied. */
-export type ViewRules = Required<Given<RingViewOptions>> &
-  Pick<ViewOptions, 'key' | 'deaths' | 'marks' | 'onNumericKey'>
-
-/** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
-export function viewRules(options: ViewOptions): ViewRules {
-  const { replicationFactor, heartbeatTimeoutMs } = options
-  assertOptions({ replicationFactor, heartbeatTimeoutMs }, viewChecks, invalidOptions())
-  return {
-    replicationFactor: options.replicationFactor ?? 3,
-    zoneAwareness: options.zoneAwareness ?? false,
-    heartbeatTimeoutMs: options.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS,
-    excludedZones: options.excludedZones ?? [],
-    strategy: options.strategy ?? quorumReplication,
-    key: options.key,
-    deaths: options.deaths,
-    marks: options.marks,
-    onNumericKey: options.onNumericKey,
-  }
-}
-
-export const aboveZero = must('above 0', (value) => (value as number) > 0)
-export const viewChecks = { replicationFactor: count(1), heartbeatTimeoutMs: aboveZero }
 
 const OFFSET_BASIS = 0x811c9dc5
 const PRIME = 0x01000193

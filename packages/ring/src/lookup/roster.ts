@@ -4,9 +4,9 @@ import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { countExpiry, type Expiry, excusingMark, healthChangesAt, isRecent, noExpiry } from './health.ts'
 import { InstanceView } from './instance-view.ts'
-import type { SharedPlan } from './replicas.ts'
-import type { ViewRules } from './ring-view.ts'
+import type { SharedPlan } from './lookup-plan.ts'
 import { formerPositions, type NamedInstance, type Topology, topologyOf } from './topology.ts'
+import type { ViewRules } from './view-options.ts'
 
 /** The data that determines key placement. Ring snapshots that differ only by heartbeats share one object. */
 interface Routing {

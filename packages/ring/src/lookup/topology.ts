@@ -14,9 +14,6 @@ import {
   type TokenIndex,
   tokenCount,
 } from '../instances/token-index.ts'
-import { type OwnershipShare, ownershipShares } from './key-ranges.ts'
-import { ReplicaSearch } from './replicas.ts'
-import { ShardCache } from './shuffle-shards.ts'
 
 /** An instance with its entry's name, which serves as its id because older writers leave the `id` field empty. */
 export type NamedInstance = readonly [name: string, entry: InstanceDesc]
@@ -61,12 +58,10 @@ export class Topology implements OwnedTokens {
   readonly #own: () => OwnedTokens
   #owned: OwnedTokens | undefined
   #index: TokenIndex | undefined
-  readonly #searches: [ReplicaSearch?, ReplicaSearch?] = []
-  readonly #shards: [ShardCache<Topology | undefined>?, ShardCache<Topology | undefined>?] = []
   readonly #counts = new Map<string | undefined, InstanceCounts>()
   #holdingCount: number | undefined
   #changeTimes: Float64Array | undefined
-  #shares: ReadonlyMap<string, OwnershipShare> | undefined
+  #derived: Map<unknown, unknown> | undefined
 
   /** `own` computes the tokens of all instances, and is called on first use. */
   constructor(columns: Columns, own: () => OwnedTokens, whole?: Topology, places: readonly number[] = []) {
@@ -108,21 +103,11 @@ export class Topology implements OwnedTokens {
     if (former.#index !== undefined) this.#index = reindexTokens(this.tokens, former.#index, change)
   }
 
-  /** Returns the cached replica search, with or without zone awareness. */
-  search(isZoneAware: boolean): ReplicaSearch {
-    const which = isZoneAware ? 1 : 0
-    this.#searches[which] ??= new ReplicaSearch(this, isZoneAware)
-    return this.#searches[which]
-  }
-
-  /**
-   * Returns the shard cache, with or without zone awareness. A cached `undefined` means that the shard is the whole
-   * ring.
-   */
-  shards(isZoneAware: boolean): ShardCache<Topology | undefined> {
-    const which = isZoneAware ? 1 : 0
-    this.#shards[which] ??= new ShardCache()
-    return this.#shards[which]
+  /** Returns `derive(this)`, computed once. The function is the key of the cache, so it must be a constant. */
+  cached<Value>(derive: (topology: Topology) => Value): Value {
+    this.#derived ??= new Map()
+    if (!this.#derived.has(derive)) this.#derived.set(derive, derive(this))
+    return this.#derived.get(derive) as Value
   }
 
   /** Returns the position of an instance, or -1 if it is not in the ring. */
@@ -160,12 +145,6 @@ export class Topology implements OwnedTokens {
     this.#changeTimes ??= changeTimesOf(this)
     const times = this.#changeTimes
     return times.length - firstWhere(times.length, (at) => times[at]! >= momentS)
-  }
-
-  /** See {@link ownershipShares}. */
-  ownership(): ReadonlyMap<string, OwnershipShare> {
-    this.#shares ??= ownershipShares(this)
-    return this.#shares
   }
 
   /** Returns the subring of the instances at `positions`, which must be sorted. */

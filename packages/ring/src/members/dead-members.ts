@@ -1,7 +1,7 @@
 /** Maps ring instances to the members that run them, and tracks whether those members are dead. */
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { type ClusterView, ENDED_MARK, markOfMember } from '../instances/marks.ts'
-import type { InstanceView } from '../lookup/ring-view.ts'
+import type { InstanceView } from '../lookup/instance-view.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 
 /** The fields of a membership event that rings use. */

@@ -1,7 +1,9 @@
 /** Decides whether a member owns the key of a request that it has received. */
 import type { UnixMs } from '@hearsay/kv/contract'
+import type { InstanceView } from '../lookup/instance-view.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
-import { DEFAULT_HEARTBEAT_TIMEOUT_MS, fnv1a32, type InstanceView, type RingViewOptions } from '../lookup/ring-view.ts'
+import { fnv1a32 } from '../lookup/ring-view.ts'
+import { DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions } from '../lookup/view-options.ts'
 import { nodeSystem } from '../system.ts'
 import type { Ring } from './ring.ts'
 

@@ -25,15 +25,10 @@ import {
   Registration,
   type ShutdownStep,
 } from '../lifecycler/registration.ts'
+import type { InstanceView } from '../lookup/instance-view.ts'
 import { NumericKeys } from '../lookup/numeric-keys.ts'
-import {
-  OPERATION_NAMES,
-  type Operation,
-  type OperationName,
-  operations,
-  type ReplicationSet,
-  takesWork,
-} from '../lookup/replicas.ts'
+import { OPERATION_NAMES, type Operation, type OperationName, operations, takesWork } from '../lookup/operations.ts'
+import type { ReplicationSet } from '../lookup/replicas.ts'
 import {
   changeBetween,
   changeStream,
@@ -42,14 +37,8 @@ import {
   type RingChange,
   type RingMoment,
 } from '../lookup/ring-changes.ts'
-import {
-  DEFAULT_HEARTBEAT_TIMEOUT_MS,
-  type InstanceView,
-  RingView,
-  type RingViewOptions,
-  tokenOf,
-  type ViewOptions,
-} from '../lookup/ring-view.ts'
+import { RingView, tokenOf } from '../lookup/ring-view.ts'
+import { DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, type ViewOptions } from '../lookup/view-options.ts'
 import {
   checkJoinOptions,
   checkRingOptions,

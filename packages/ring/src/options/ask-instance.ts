@@ -1,5 +1,5 @@
 /** The transport through which a ring sends requests to its instances. */
-import type { InstanceView } from '../lookup/ring-view.ts'
+import type { InstanceView } from '../lookup/instance-view.ts'
 
 /** The timeout, abort signal and headers of a request. */
 export interface RequestTime {

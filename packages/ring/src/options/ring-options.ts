@@ -25,11 +25,10 @@ import {
 import { invalidOptions } from '../errors.ts'
 import { warnOfInvalid } from '../lenient-checks.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
-import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/ring-view.ts'
+import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/view-options.ts'
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
 import type { AskInstance } from './ask-instance.ts'
-import { nodeRingOptionNames } from './node-ring-options.ts'
 
 /** The store interface that a ring requires. `KvStore` from `@hearsay/kv` implements it. */
 export interface RingStore {
@@ -169,6 +168,57 @@ const ringChecks: Checks<RingOptions> = {
   sharesRing: internal(checkedLater),
   handles: internal(checkedLater),
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
+}
+
+/**
+ * Options of `node.ring`. Readers that differ in replication factor, zone awareness or excluded zones place keys
+ * differently.
+ */
+export interface NodeRingOptions
+  extends Pick<
+    RingOptions,
+    'replicationFactor' | 'zoneAwareness' | 'excludedZones' | 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'
+  > {
+  /**
+   * The instance, as passed to `new Ring`. `instanceId`, `address` and `zone` override its fields. Default: this node.
+   */
+  readonly instance?: RingInstanceOptions | undefined
+  /** The instance id in the ring. Default: the node's name. */
+  readonly instanceId?: string | undefined
+  /** The `host:port` advertised in the ring. Default: the node's address. */
+  readonly address?: string | undefined
+  /** The availability zone. A zone-aware ring places replicas in different zones. Default: none. */
+  readonly zone?: string | undefined
+  /**
+   * While this node is in the ring, remove instances whose last heartbeat is older than this; `Infinity` disables
+   * removal. If set, it also applies to the instances of other programs. Default ten times the heartbeat timeout, for
+   * hearsay's instances only; never with the `mimir` profile.
+   */
+  readonly autoForgetAfterMs?: number | undefined
+  /**
+   * The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if
+   * that is set.
+   */
+  readonly tokensFile?: string | undefined
+  /** @internal Whether `instanceId` is a computed default, which must not take over another program's entry. */
+  readonly hasDefaultId?: boolean | undefined
+  /** @internal Whether `instanceId` defaults to the host name, which is new in every container. */
+  readonly hasHostId?: boolean | undefined
+}
+
+/** The names that an error suggests in place of an unknown option of `node.ring`. */
+const nodeRingOptionNames: Readonly<Record<Exclude<keyof NodeRingOptions, 'hasDefaultId' | 'hasHostId'>, true>> = {
+  instanceId: true,
+  address: true,
+  zone: true,
+  replicationFactor: true,
+  zoneAwareness: true,
+  excludedZones: true,
+  heartbeatPeriodMs: true,
+  heartbeatTimeoutMs: true,
+  autoForgetAfterMs: true,
+  tokensFile: true,
+  instance: true,
 }
 
 /** Reports problems under the names of `node.ring`, which builds `instance` from `instanceId`, `address` and `zone`. */

@@ -2,7 +2,7 @@
 import { whenAborted } from '@hearsay/runtime'
 import { cancellable, guarded, warnOfCallback, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import { emptyRing, RingError } from '../errors.ts'
-import { type Operation, operations } from '../lookup/replicas.ts'
+import { type Operation, operations } from '../lookup/operations.ts'
 import type { Replicas } from './quorum.ts'
 
 /** Finds the replicas of keys: a `RingView`, or the result of `activePartitionBatchRing`. */

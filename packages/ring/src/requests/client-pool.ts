@@ -14,7 +14,7 @@ import {
   stringOf,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
-import { operations } from '../lookup/replicas.ts'
+import { operations } from '../lookup/operations.ts'
 import type { RingView } from '../lookup/ring-view.ts'
 import { type RingLogger, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'

@@ -3,7 +3,7 @@
 import { droppableIf, whenAborted } from '@hearsay/runtime'
 import { assertOptions, type Checks, checkedLater, codeOf, must } from '@hearsay/runtime/internal'
 import { emptyRing, invalidOptions } from '../errors.ts'
-import type { InstanceView } from '../lookup/ring-view.ts'
+import type { InstanceView } from '../lookup/instance-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
 import type { RingSystem } from '../system.ts'
 

@@ -3,12 +3,10 @@
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
 import { indexTokens } from '../../../../packages/ring/src/instances/token-index.ts'
-import {
-  ignoreUnhealthyReplication,
-  operations,
-  quorumReplication,
-} from '../../../../packages/ring/src/lookup/replicas.ts'
-import { RingView, type RingViewOptions } from '../../../../packages/ring/src/lookup/ring-view.ts'
+import { operations } from '../../../../packages/ring/src/lookup/operations.ts'
+import { RingView } from '../../../../packages/ring/src/lookup/ring-view.ts'
+import type { RingViewOptions } from '../../../../packages/ring/src/lookup/view-options.ts'
+import { ignoreUnhealthyReplication, quorumReplication } from '../../../../packages/ring/src/lookup/view-options.ts'
 import { randomBytes } from '../inputs.ts'
 import type { Item } from '../item.ts'
 import { lazily, whenDone } from '../membership/member.ts'

@@ -3,7 +3,7 @@
 import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
-import { operations } from '../../../../packages/ring/src/lookup/replicas.ts'
+import { operations } from '../../../../packages/ring/src/lookup/operations.ts'
 import { RingView } from '../../../../packages/ring/src/lookup/ring-view.ts'
 import { partitionRingDesc } from '../../../../packages/ring/src/partitions/merge-and-tombstones.ts'
 import {

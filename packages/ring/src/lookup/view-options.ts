@@ -1,0 +1,93 @@
+/** The options for reading a ring, including the replication strategies, and their defaults. */
+import type { Given } from '@hearsay/runtime'
+import { assertOptions, count, must } from '@hearsay/runtime/internal'
+import { invalidOptions } from '../errors.ts'
+import type { MemberMarks } from '../instances/marks.ts'
+import type { InstanceView } from './instance-view.ts'
+
+/** Determines how many of a key's replicas must be healthy. */
+export interface ReplicationStrategy {
+  /** Whether a lookup may ask for more replicas than the ring's own factor. */
+  readonly supportsExpansion: boolean
+  /**
+   * Returns the number of healthy replicas required, given the replication factor and the number of instances found.
+   */
+  needed(replicationFactor: number, candidates: number): number
+}
+
+/**
+ * Requires a majority of healthy replicas. Instances that extend the replica set also raise the quorum;
+ * `write-no-extend` avoids that during rolling restarts.
+ */
+export const quorumReplication: ReplicationStrategy = {
+  supportsExpansion: false,
+  needed: (replicationFactor, candidates) => Math.floor(Math.max(replicationFactor, candidates) / 2) + 1,
+}
+
+/** One healthy replica is enough. */
+export const ignoreUnhealthyReplication: ReplicationStrategy = {
+  supportsExpansion: true,
+  needed: () => 1,
+}
+
+/**
+ * Options for reading a ring. All readers must use the same `replicationFactor` and `zoneAwareness`, or they will place
+ * keys differently.
+ */
+export interface RingViewOptions {
+  /** Number of replicas per key, at least 1. Default 3. */
+  readonly replicationFactor?: number | undefined
+  /** Place a key's replicas in different zones. Default false. */
+  readonly zoneAwareness?: boolean | undefined
+  /** An instance whose last heartbeat is older than this is unhealthy. Default 60,000 milliseconds. */
+  readonly heartbeatTimeoutMs?: number | undefined
+  /** Zones whose instances are ignored. Default none. */
+  readonly excludedZones?: readonly string[] | undefined
+  /** Determines how many replicas must be healthy. Default {@link quorumReplication}. */
+  readonly strategy?: ReplicationStrategy | undefined
+}
+
+export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000
+
+/** Options for creating a {@link RingView}. */
+export interface ViewOptions extends RingViewOptions {
+  /** The ring's key in the store, which errors name. Default: none. */
+  readonly key?: string | undefined
+  /**
+   * Reports instances whose process is dead, which are treated as having no recent heartbeat. Default: only heartbeats
+   * are used.
+   */
+  readonly deaths?: { isDead(instance: InstanceView): boolean } | undefined
+  /**
+   * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
+   */
+  readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
+  /**
+   * Called with the key of each lookup by number. A `Ring` uses it to warn of ids that are not hashed. Default: none.
+   */
+  readonly onNumericKey?: ((key: number) => void) | undefined
+}
+
+/** The view options with defaults applied. */
+export type ViewRules = Required<Given<RingViewOptions>> &
+  Pick<ViewOptions, 'key' | 'deaths' | 'marks' | 'onNumericKey'>
+
+/** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
+export function viewRules(options: ViewOptions): ViewRules {
+  const { replicationFactor, heartbeatTimeoutMs } = options
+  assertOptions({ replicationFactor, heartbeatTimeoutMs }, viewChecks, invalidOptions())
+  return {
+    replicationFactor: options.replicationFactor ?? 3,
+    zoneAwareness: options.zoneAwareness ?? false,
+    heartbeatTimeoutMs: options.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS,
+    excludedZones: options.excludedZones ?? [],
+    strategy: options.strategy ?? quorumReplication,
+    key: options.key,
+    deaths: options.deaths,
+    marks: options.marks,
+    onNumericKey: options.onNumericKey,
+  }
+}
+
+export const aboveZero = must('above 0', (value) => (value as number) > 0)
+export const viewChecks = { replicationFactor: count(1), heartbeatTimeoutMs: aboveZero }
