@@ -103,6 +103,7 @@ const folders = {
     'peers',
     'store',
     'clients',
+    'handover',
     'node',
   ],
   'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],

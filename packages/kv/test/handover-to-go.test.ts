@@ -1,8 +1,11 @@
 // The handover to a Go member, which confirms only by push/pull. The store and the members are stand-ins.
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import { expect, it, vi } from 'vitest'
+import { asUnixMs } from '../src/contract/system.ts'
+import { StoreHandover } from '../src/handover/store-handover.ts'
 import type { KvStore } from '../src/index.ts'
-import { StoreHandover } from '../src/node/store-handover.ts'
+import type { HandoverObserver } from '../src/peers/direct-replicator.ts'
+import { encodeFullState, encodePair } from '../src/replication/codec.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
 it.each([
@@ -15,17 +18,21 @@ it.each([
 ])('the handover to $peer', async (row) => {
   const { incarnation = 1, lateEdits = 0, answers = true, hasCodec = true, rejecting = [] } = row
   const [done, none, codecs] = [async () => {}, () => [], () => ['ringDesc']]
+  const timers = new VirtualSystem()
+  const pair = { key: 'ring', value: new Uint8Array(), codecId: 'ringDesc', deleted: false, updateTimeMs: asUnixMs(0) }
   const replicator = {
     bulkBytes: 0,
+    options: { system: timers, host: { memberNames: () => ['peer', ...rejecting] } },
+    links: { overlay: { has: (name: string) => name !== 'peer', peerNames: none }, find: () => undefined },
     dissemination: { editCount: 0 },
-    departures: { missing: none },
-    beginHandover: done,
-    requireTypes: done,
-    confirmLatestEdits: done,
+    departures: { missing: none, isLeaving: () => false },
+    holders: none,
+    hadStore: () => false,
     compareNow: done,
-    haveTypes: () => false,
-    hasShownTypes: () => hasCodec,
-    copies: () => ({ staying: ['peer'], gossipOnly: ['peer'], holders: [], lacking: [], trailing: [], rejecting }),
+    beginHandover(observer: HandoverObserver) {
+      observer.pushPullAnswered('peer', encodeFullState(hasCodec ? [encodePair(pair)] : []))
+      for (const member of rejecting) observer.observe(member, 'deletion-rejected')
+    },
   }
   const store = {
     replicator,
@@ -47,7 +54,6 @@ it.each([
     exchangeAfterLeave: after,
     member: () => ({ status: 'alive', incarnation }),
   }
-  const timers = new VirtualSystem()
   const limit = { timers, atMost: (ms: number) => ms, allows: done } as unknown as TimeLimit
   const handover = StoreHandover.begin(store, members, limit)!
   await Promise.all([handover.wait(), timers.advance(100)])

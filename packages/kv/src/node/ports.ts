@@ -1,8 +1,8 @@
 /** The parts of membership and messaging that `replicate` uses. This package depends on neither. */
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
+import type { HandoverMembers } from '../handover/store-handover.ts'
 import type { ClusterClock } from '../replication/store-clock.ts'
-import type { HandoverMembers } from './store-handover.ts'
 
 interface Member {
   readonly name: string

@@ -3,11 +3,11 @@ import { abortSignal, assertOptions, type Checks, must, pause, startedAtMs, Time
 import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
 import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
+import { StoreHandover } from '../handover/store-handover.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { MemberEvent, MembershipPort, MessagingPort, StoreConnections } from './ports.ts'
 import { ProbedMembers } from './probed-members.ts'
 import { isStorePair } from './shared-channel.ts'
-import { StoreHandover } from './store-handover.ts'
 
 /** How long a leaving member looks for a seed that can take over its store. */
 const LAST_JOIN_TIMEOUT_MS = 1000

@@ -90,6 +90,24 @@ export interface ComparedStore {
   freeKeys(): number
 }
 
+/** What a leaving member's comparisons have covered. `handover/coverage.ts` implements it. */
+export interface HandoverCoverage {
+  /**
+   * The types for which a leaving member deliberately sends mismatching totals. A reply omits both equal and undeclared
+   * types, so only a reported difference proves that the member has declared a type.
+   */
+  readonly probedCodecs: readonly number[]
+  has(member: string, bucket: string): boolean
+  add(member: string, buckets: readonly string[]): void
+  /** Makes the next comparison with the member start from the first bucket. */
+  clear(member: string): void
+  /** Records that the member has rejected a value, or that one could not be sent. */
+  markIncomplete(member: string): void
+  endPass(member: string): 'in-sync' | 'incomplete'
+  /** Forgets all other members. */
+  retain(members: ReadonlySet<string>): void
+}
+
 type ComparisonMessage = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
 
 export type ComparisonInput =
@@ -105,8 +123,10 @@ export type ComparisonInput =
   | { readonly kind: 'rejected' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
-  /** This member is leaving, and needs to compare with all of `members` now, and learn which of `codecs` they have. */
-  | { readonly kind: 'urgent'; readonly members: readonly string[]; readonly codecs: readonly number[] }
+  /** This member is leaving. From now on, comparisons skip no difference, and repairs need a receipt. */
+  | { readonly kind: 'handover'; readonly coverage: HandoverCoverage }
+  /** The handover needs to compare with all of `members` now. */
+  | { readonly kind: 'urgent'; readonly members: readonly string[] }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
   | { readonly kind: 'receipt'; readonly member: string; readonly message: ReceiptMessage }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
@@ -184,15 +204,8 @@ export class AntiEntropy {
   #round: Round | undefined
   /** The comparisons of a leaving member, which run concurrently. */
   readonly #urgentRounds = new Map<string, Round>()
-  /** The buckets that consecutive rounds with each member have compared. Set once this member is leaving. */
-  #covered: Map<string, Set<string>> | undefined
-  /**
-   * The types for which a leaving member deliberately sends mismatching totals. A reply omits both equal and undeclared
-   * types, so only a reported difference proves that the member has declared a type.
-   */
-  #probedCodecs: readonly number[] = []
-  /** The members that lack a value despite the repairs of the current pass over the store. */
-  readonly #incomplete = new Set<string>()
+  /** Set once this member is leaving. */
+  #handover: HandoverCoverage | undefined
   #nextReceipt: number
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
@@ -251,11 +264,12 @@ export class AntiEntropy {
       case 'clock-stepped':
         this.#startOver()
         break
-      case 'urgent':
+      case 'handover':
         // A round from before the leave may have skipped differences, so its repairs cannot confirm the handover.
-        if (this.#covered === undefined) for (const repair of this.#repairs.values()) repair.isLast = false
-        this.#covered ??= new Map()
-        this.#probedCodecs = input.codecs
+        for (const repair of this.#repairs.values()) repair.isLast = false
+        this.#handover = input.coverage
+        break
+      case 'urgent':
         for (const member of input.members) this.#compareNow(member)
         break
       case 'message':
@@ -297,10 +311,9 @@ export class AntiEntropy {
     const before = new Set(this.#names)
     const now = new Set(names)
     this.#names = names
-    for (const gone of [this.#due, this.#lossy, this.#incomplete])
-      for (const name of gone) if (!now.has(name)) gone.delete(name)
-    for (const gone of [this.#repairs, this.#urgentRounds, this.#covered ?? new Map()])
-      for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
+    for (const table of [this.#due, this.#lossy, this.#repairs, this.#urgentRounds])
+      for (const name of table.keys()) if (!now.has(name)) table.delete(name)
+    this.#handover?.retain(now)
     for (const name of before) if (!now.has(name)) this.#forgetDifferences(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
@@ -429,9 +442,9 @@ export class AntiEntropy {
     const { isCut } = round
     this.#urgentRounds.delete(member)
     this.#effects.push({ kind: 'compared', member, differences })
-    if (isCut) this.#covered?.set(member, new Set([...(this.#covered.get(member) ?? []), ...(round.asked ?? [])]))
-    else this.#covered?.delete(member)
-    if (!isCut || (differences < FEW_DIFFERENCES && this.#covered === undefined)) {
+    if (isCut) this.#handover?.add(member, round.asked ?? [])
+    else this.#handover?.clear(member)
+    if (!isCut || (differences < FEW_DIFFERENCES && this.#handover === undefined)) {
       const repair = this.#repairs.get(member)
       if (repair) repair.isLast = true
       else this.#endPass(member)
@@ -464,13 +477,13 @@ export class AntiEntropy {
   #merged(member: string, { receipt, refused }: ReceiptMessage): void {
     const repair = this.#repairs.get(member)
     if (repair?.receipt !== receipt) return
-    if (refused.length > 0) this.#incomplete.add(member)
+    if (refused.length > 0) this.#handover?.markIncomplete(member)
     this.#continueRepair(member, repair)
   }
 
   #failRepair(member: string): void {
     this.#repairs.delete(member)
-    this.#covered?.delete(member)
+    this.#handover?.clear(member)
     // The member may have counted attempts for values that were never delivered.
     this.#lossy.add(member)
     this.#due.add(member)
@@ -478,9 +491,7 @@ export class AntiEntropy {
   }
 
   #endPass(member: string): void {
-    // Types beyond the limit of one comparison have not been checked.
-    const isIncomplete = this.#incomplete.delete(member) || this.#probedCodecs.length >= MAX_COMPARED_TYPES
-    this.#effects.push({ kind: isIncomplete ? 'incomplete' : 'in-sync', member })
+    this.#effects.push({ kind: this.#handover?.endPass(member) ?? 'in-sync', member })
   }
 
   #doWork(): void {
@@ -501,7 +512,7 @@ export class AntiEntropy {
         this.#effects.push({ kind: 'started', member })
         const totals = new Map<number, number>()
         for (const [codec, sums] of this.#nextTypes(yield* this.#sums()))
-          totals.set(codec, addDigests(totalOf(sums), this.#probedCodecs.includes(codec) ? 1 : 0))
+          totals.set(codec, addDigests(totalOf(sums), this.#handover?.probedCodecs.includes(codec) ? 1 : 0))
         if (this.#store.log) totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
       }
@@ -523,7 +534,7 @@ export class AntiEntropy {
         const selected = yield* selectEntries(this.#store.entries(), (_, place) => request.places.has(place))
         this.#repair(member, this.#sendable(selected))
         // A reply to a request from before the leave omits the keys that have changed recently.
-        if (this.#covered && this.#roundWith(member)?.asked === undefined) return
+        if (this.#handover && this.#roundWith(member)?.asked === undefined) return
         return this.#compared(member, request.places.size)
       }
     }
@@ -543,7 +554,7 @@ export class AntiEntropy {
     const all = [...sums]
     if (all.length <= count) return all
     const first = (count * this.#typeTurn++) % all.length
-    const rank = (codec: number): number => (this.#probedCodecs.includes(codec) ? 0 : 1)
+    const rank = (codec: number): number => (this.#handover?.probedCodecs.includes(codec) ? 0 : 1)
     return [...all.slice(first), ...all.slice(0, first)].sort(([a], [b]) => rank(a) - rank(b)).slice(0, count)
   }
 
@@ -556,7 +567,7 @@ export class AntiEntropy {
     const wanted: (BucketKeys & { readonly digests: Map<number, number> })[] = []
     for (const [codec, theirs] of types)
       for (const [bucket, sum] of (own.get(codec) ?? []).entries())
-        if (sum !== theirs[bucket] && !this.#covered?.get(member)?.has(`${codec} ${bucket}`))
+        if (sum !== theirs[bucket] && !this.#handover?.has(member, `${codec} ${bucket}`))
           wanted.push({ codec, bucket, digests: new Map() })
     if (wanted.length === 0) return this.#compared(member, 0)
     const bucketFor = this.#bucketFinder(wanted)
@@ -573,7 +584,7 @@ export class AntiEntropy {
     const buckets: BucketKeys[] = []
     let keyCount = 0
     // Start at a random bucket, so that the key limit does not always exclude the same ones.
-    const first = this.#covered ? 0 : randomBelow(wanted.length, this.#random)
+    const first = this.#handover ? 0 : randomBelow(wanted.length, this.#random)
     for (const each of [...wanted.slice(first), ...wanted.slice(0, first)]) {
       if (buckets.length > 0 && keyCount + each.digests.size > MAX_COMPARED_KEYS) break
       keyCount += each.digests.size
@@ -581,8 +592,8 @@ export class AntiEntropy {
     }
     const round = this.#roundWith(member)
     if (round) round.isCut = buckets.length < wanted.length
-    if (round && this.#covered) round.asked = buckets.map(({ codec, bucket }) => `${codec} ${bucket}`)
-    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member) || this.#covered !== undefined, buckets })
+    if (round && this.#handover) round.asked = buckets.map(({ codec, bucket }) => `${codec} ${bucket}`)
+    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member) || this.#handover !== undefined, buckets })
   }
 
   *#answerKeys(member: string, { isLossy, buckets }: KeysMessage): Generator<void, void> {
@@ -699,13 +710,13 @@ export class AntiEntropy {
       }
     }
     repair.entries.splice(0, count)
-    if (this.#covered && pairs.length < count) this.#incomplete.add(member)
+    if (pairs.length < count) this.#handover?.markIncomplete(member)
     if (pairs.length === 0) {
       if (repair.entries.length > 0) return this.#continueRepair(member, repair)
       if (repair.isLast) this.#endPass(member)
       return void this.#repairs.delete(member)
     }
-    repair.receipt = this.#covered ? this.#nextReceipt++ : 0
+    repair.receipt = this.#handover ? this.#nextReceipt++ : 0
     repair.receiptDueAt = undefined
     repair.payload = encodeBatch(encodeFullState(pairs), { isWhole: true, isRouted: false, receipt: repair.receipt })
     this.#effects.push({ kind: 'repaired', member, count: pairs.length })

@@ -4,13 +4,11 @@
  */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
-import type { DirectReplicator, StoreCopies } from '../peers/direct-replicator.ts'
+import type { DirectReplicator } from '../peers/direct-replicator.ts'
 import type { KvStore } from '../store/kv-store.ts'
+import { Confirmations, type StoreCopies } from './confirmations.ts'
+import { judgeLoss, judgeStore, judgeWait, QUIET_MS, STALL_MS } from './decisions.ts'
 
-/** Time without progress after which the handover is abandoned. */
-const STALL_MS = 10_000
-/** Idle timeout for data in flight that the handover does not depend on. */
-const QUIET_MS = 2000
 /** Limit on the bytes that count as progress, as a multiple of the store's size. */
 const MAX_STATE_COPIES = 4
 const POLL_MS = 10
@@ -78,6 +76,7 @@ const isBuiltIn = (codecId: string): boolean => codecId.startsWith('hearsay.')
 export class StoreHandover {
   readonly #store: KvStore
   readonly #replicator: DirectReplicator
+  readonly #confirmations: Confirmations
   readonly #members: HandoverMembers
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
@@ -104,7 +103,7 @@ export class StoreHandover {
     this.#members = members
     this.#limit = limit
     this.#startedAtMs = limit.timers.now()
-    this.#replicator.beginHandover(store.replicatedCodecIds())
+    this.#confirmations = new Confirmations(this.#replicator, store.replicatedCodecIds())
   }
 
   /** Waits until a member that stays has the store, and the writes so far have been sent. */
@@ -118,7 +117,7 @@ export class StoreHandover {
       this.#requestComparisons(wait, status)
       if (this.#needsPushPull(wait, status)) this.#exchange(status.copies.gossipOnly)
       this.#trackConfirmation(status)
-      if (this.#isOver(wait, status)) return
+      if (!this.#judgeWait(wait, status).startsWith('await')) return
       await pause(timers, this.#limit.atMost(POLL_MS), signal)
     }
   }
@@ -135,7 +134,7 @@ export class StoreHandover {
   /** Warns if the remaining members may lack some of this store's data. Not called for a member with a `dataDir`. */
   reportLoss(logger: Pick<ProblemLogger, 'warn'>, isReplaced: (member: string) => boolean): void {
     if (this.#store.closing.aborted) return
-    const copies = this.#replicator.copies()
+    const copies = this.#confirmations.copies()
     const peers = [...copies.staying, ...this.#replicator.departures.missing()].filter(
       (name) => copies.gossipOnly.includes(name) || !isReplaced(name),
     )
@@ -145,9 +144,15 @@ export class StoreHandover {
         'this member is leaving with values of types that it does not replicate, so they are lost; set allowForeignCodecs, or use dataDir',
         { key: unsent[0], keys: unsent.length, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
       )
-    if (this.#isFullStop(copies)) return
+    const outcome = judgeLoss({
+      isHeld: this.#isHeld(copies),
+      mayHaveSurvivor: peers.length > 0,
+      hadKeeper: this.#earlierKeeper !== undefined,
+      haveAllFailed: copies.staying.length > 0 && copies.staying.every((name) => this.#hasFailedPushPulls(name)),
+      isRejected: copies.rejecting.length > 0,
+    })
     // mutant: report-store
-    if (this.#isHeld(copies) || peers.length === 0) return
+    if (outcome !== 'lost') return
     const keys = this.#store.keys().length
     logger.warn(
       'this member is leaving before its store has been transferred, so keys and deletions that only it has are lost; allow leave() more time, check the link and the clocks, limits, value types and kvTraffic of the peers, or use dataDir',
@@ -162,9 +167,8 @@ export class StoreHandover {
     this.#codecIds = [...new Set(store.codecIdsOfData())]
     this.#exchanges = this.#exchanges.filter(({ editCount }) => editCount === replicator.dissemination.editCount)
     if (this.#isFinal) this.#earlierKeeper = this.#keeper
-    replicator.requireTypes(store.replicatedCodecIds())
-    replicator.confirmLatestEdits()
-    const flushed = (replicator.copies().gossipOnly.length > 0 ? store : replicator).flushed()
+    this.#confirmations.renew(store.replicatedCodecIds())
+    const flushed = (this.#confirmations.copies().gossipOnly.length > 0 ? store : replicator).flushed()
     const sinceMs = this.#limit.timers.now()
     const wait: Wait = {
       sinceMs,
@@ -180,7 +184,7 @@ export class StoreHandover {
 
   #readStatus({ sinceMs }: Wait): Status {
     const now = this.#limit.timers.now()
-    const copies = this.#replicator.copies()
+    const copies = this.#confirmations.copies()
     if (this.#isFinal) this.#discardUnreliable(copies)
     const isHeld = this.#isHeld(copies)
     const unconfirmed = isHeld ? [] : [...copies.lacking, ...copies.trailing]
@@ -199,7 +203,7 @@ export class StoreHandover {
     if (now === this.#progressAtMs) wait.comparedAtMs = now
     if (now - wait.comparedAtMs < COMPARE_EVERY_MS) return
     wait.comparedAtMs = now
-    this.#replicator.compareNow(unconfirmed)
+    this.#confirmations.request(unconfirmed)
   }
 
   /** A member that refuses connections has probably crashed, unless a transfer has just been interrupted. */
@@ -220,40 +224,40 @@ export class StoreHandover {
     else this.#awaitedSinceMs = undefined
   }
 
-  /** Whether nothing is outstanding, or the outstanding work has timed out. */
-  #isOver(wait: Wait, status: Status): boolean {
-    if (status.isTransferring) return false
-    const quietMs = status.now - Math.max(this.#awaitedSinceMs ?? this.#startedAtMs, this.#progressAtMs)
-    if (this.#awaitedSinceMs !== undefined) return quietMs >= STALL_MS
-    // A member that has answered a push/pull gossips the rest itself.
-    return !this.#hasDataInFlight(wait, status) || quietMs >= (this.#keeper ? QUIET_MS / 2 : QUIET_MS)
-  }
-
-  #hasDataInFlight({ isFlushed }: Wait, { isHeld, copies }: Status): boolean {
-    if (this.#isExchanging) return true
-    if (isHeld) return !isFlushed && copies.staying.length > 0
-    // The only member that could take over the store may have connected without having sent its request yet.
-    return this.#members.mayBeJoined
+  #judgeWait({ isFlushed }: Wait, { now, copies, isHeld, isTransferring }: Status): ReturnType<typeof judgeWait> {
+    return judgeWait({
+      isTransferring,
+      isConfirmationDue: this.#awaitedSinceMs !== undefined,
+      quietMs: now - Math.max(this.#awaitedSinceMs ?? this.#startedAtMs, this.#progressAtMs),
+      isExchanging: this.#isExchanging,
+      isHeld,
+      hasUnsentWrites: !isFlushed && copies.staying.length > 0,
+      mayBeJoined: this.#members.mayBeJoined,
+      hasKeeper: Boolean(this.#keeper),
+    })
   }
 
   get #isExchanging(): boolean {
     return this.#exchanges.some(({ isAnswered }) => isAnswered === undefined)
   }
 
-  /** Whether this member can leave without losing data, because other members have all of it. */
-  #isHeld({ isDelivered, holders, trailing, gossipOnly, rejecting }: StoreCopies): boolean {
-    if (this.#codecIds.length === 0 && isDelivered) return true
-    // While writes continue, a member may never catch up, so one that lacks only the latest writes counts too.
-    const having = this.#isFinal ? holders : [...holders, ...trailing]
-    if (this.#replicator.haveTypes(having)) return true
-    // A Go member does not report what it rejects, so it cannot vouch for a value that another member has rejected.
-    return rejecting.length === 0 && gossipOnly.length > 0 && this.#keeper !== undefined
+  #isHeld({ current, trailing, gossipOnly, rejecting }: StoreCopies): boolean {
+    const { dissemination } = this.#replicator
+    const outcome = judgeStore({
+      isEmpty: this.#codecIds.length === 0 && dissemination.hasDelivered(dissemination.localCount),
+      isFinal: this.#isFinal,
+      isCurrentEnough: this.#confirmations.haveTypes(current),
+      isTrailingEnough: this.#confirmations.haveTypes([...current, ...trailing]),
+      isRejected: rejecting.length > 0,
+      hasKeeper: gossipOnly.length > 0 && this.#keeper !== undefined,
+    })
+    return outcome !== 'not-held'
   }
 
   /** A member that has answered a push/pull and has the codecs. Go members discard values of other codecs. */
   get #keeper(): string | undefined {
     return this.#exchanges.find(
-      ({ member, isAnswered }) => isAnswered && this.#replicator.hasShownTypes(member, this.#codecIds),
+      ({ member, isAnswered }) => isAnswered && this.#confirmations.hasShownTypes(member, this.#codecIds),
     )?.member
   }
 
@@ -290,14 +294,10 @@ export class StoreHandover {
     )
   }
 
-  /**
-   * Whether a member received the store, and the remaining ones have since failed every push/pull. They have then
-   * stopped too, which a member that has left is not always told.
-   */
-  #isFullStop({ staying, rejecting }: StoreCopies): boolean {
-    const hasFailed = (name: string): boolean =>
+  #hasFailedPushPulls(name: string): boolean {
+    return (
       this.#exchanges.filter(({ member, isAnswered }) => member === name && isAnswered === false).length >= ATTEMPTS
-    return this.#earlierKeeper !== undefined && rejecting.length === 0 && staying.length > 0 && staying.every(hasFailed)
+    )
   }
 
   /** Ignores transfers that began long after `sinceMs`, so that a steady stream of them cannot prolong the wait. */

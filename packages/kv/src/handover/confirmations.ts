@@ -1,0 +1,162 @@
+/** Asks the other members to confirm the store of a leaving member, and records what is known about their copies. */
+import type { DirectReplicator, HandoverEvent, HandoverObserver } from '../peers/direct-replicator.ts'
+import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
+import { digestOf } from '../replication/digests.ts'
+import { Coverage } from './coverage.ts'
+import { judgeCopy, judgeRoute } from './decisions.ts'
+
+/** Number of replies after which a member is known to lack a type. The first may answer an earlier comparison. */
+const REPLIES_WITHOUT_TYPE = 3
+
+/** What a member has done during the leave. {@link judgeCopy} describes the fields that it reads. */
+class MemberRecord {
+  confirmedEdits: number | undefined
+  incompleteRepairs = 0
+  hasRejectedDeletion = false
+  /** Whether the latest message could not be sent to it. */
+  isRefusing = false
+  /** The number of transfers of the deletion log that it has not acknowledged in full. */
+  logTransfers = 0
+  /** The number of comparisons that it has answered since the latest new type came into use. */
+  replies = 0
+  /** The codec ids in its latest answer to a push/pull. */
+  readonly shownCodecIds = new Set<string>()
+}
+
+/** The members that stay. A peer is one that the store has selected, can compare with, and that is not rejecting. */
+export interface StoreCopies {
+  /** The alive or suspect members that have sent no leave notice. */
+  readonly staying: readonly string[]
+  readonly current: readonly string[]
+  readonly rejecting: readonly string[]
+  /** The members that can confirm only by a push/pull, such as Go members. */
+  readonly gossipOnly: readonly string[]
+  /** The peers whose copy is unconfirmed, or whose types are not known yet. */
+  readonly lacking: readonly string[]
+  /** The other peers whose copy is trailing. */
+  readonly trailing: readonly string[]
+  /** The peers whose connection has failed. */
+  readonly refusing: readonly string[]
+}
+
+export class Confirmations implements HandoverObserver {
+  readonly #replicator: DirectReplicator
+  readonly #coverage = new Coverage()
+  readonly #records = new Map<string, MemberRecord>()
+  /** The members that have received the whole store, and will be asked to confirm it once their backlog has drained. */
+  readonly #unasked: Set<string>
+  /** The digests of the codec ids in use. */
+  #codecs: readonly number[]
+
+  /** Asks the members that had the store to confirm it, because they may have crashed, or missed others' changes. */
+  constructor(replicator: DirectReplicator, codecIds: readonly string[]) {
+    this.#replicator = replicator
+    this.#codecs = codecIds.map(digestOf)
+    this.#coverage.probedCodecs = this.#codecs
+    this.#unasked = new Set(replicator.holders())
+    replicator.beginHandover(this, this.#coverage)
+    this.progressed()
+  }
+
+  /** Sets the types in use, and asks the trailing peers again, because they may have rejected the latest edits. */
+  renew(codecIds: readonly string[]): void {
+    const codecs = codecIds.map(digestOf)
+    if (codecs.some((codec) => !this.#codecs.includes(codec)))
+      for (const each of this.#records.values()) each.replies = 0
+    this.#codecs = codecs
+    for (const member of this.copies().trailing) this.#unasked.add(member)
+    this.progressed()
+  }
+
+  /** Starts comparisons, which repair the other stores and show that they are complete. */
+  request(members: readonly string[]): void {
+    this.#coverage.probedCodecs = this.#codecs
+    // A comparison would send the deletion log a second time.
+    this.#replicator.compareNow(members.filter((name) => this.#recordOf(name).logTransfers === 0))
+  }
+
+  progressed(): void {
+    // A comparison would send a backlog a second time.
+    const ready = [...this.#unasked].filter((name) => !this.#replicator.isSendingTo(name))
+    for (const name of ready) this.#unasked.delete(name)
+    if (ready.length > 0) this.request(ready)
+  }
+
+  observe(member: string, event: HandoverEvent): void {
+    const record = this.#recordOf(member)
+    if (event === 'acknowledged' || event === 'refused') record.isRefusing = event === 'refused'
+    else if (event === 'replied') record.replies++
+    else if (event === 'log-started') record.logTransfers++
+    else if (event === 'log-ended') record.logTransfers--
+    else if (event === 'deletion-rejected') record.hasRejectedDeletion = true
+    else record.confirmedEdits = undefined
+  }
+
+  compared(member: string, confirmedEdits: number | undefined): void {
+    const record = this.#recordOf(member)
+    const isInSync = confirmedEdits !== undefined
+    record.confirmedEdits = isInSync ? Math.max(confirmedEdits, record.confirmedEdits ?? -1) : undefined
+    record.incompleteRepairs = isInSync ? 0 : record.incompleteRepairs + 1
+  }
+
+  pushPullAnswered(member: string, state: Uint8Array): void {
+    const { shownCodecIds } = this.#recordOf(member)
+    shownCodecIds.clear()
+    const reader = new FullStateReader(state, MAX_STATE_PAIRS)
+    for (let pair = reader.next(); pair; pair = reader.next()) shownCodecIds.add(pair.codecId)
+  }
+
+  /** Whether a member has answered a push/pull during the leave with a value of each of these types. */
+  hasShownTypes(member: string, codecIds: readonly string[]): boolean {
+    return codecIds.every((codecId) => this.#recordOf(member).shownCodecIds.has(codecId))
+  }
+
+  /** Whether each type in use is known to be declared by one of these members. */
+  haveTypes(members: readonly string[]): boolean {
+    const { links } = this.#replicator
+    const isDeclared = (codec: number) => members.some((name) => links.find(name)?.codecs.includes(codec))
+    return members.length > 0 && this.#codecs.every(isDeclared)
+  }
+
+  copies(): StoreCopies {
+    const { links, departures, options } = this.#replicator
+    const { overlay, hasGossipOnlyMember } = links
+    const now = options.system.now()
+    const routeTo = (name: string) =>
+      judgeRoute({ isInOverlay: overlay.has(name), link: links.find(name), hasGossipOnlyMember, now })
+    const areTypesKnown = (name: string): boolean =>
+      this.haveTypes([name]) || this.#recordOf(name).replies >= REPLIES_WITHOUT_TYPE
+    const staying = (options.host.memberNames?.() ?? overlay.members).filter((name) => !departures.isLeaving(name))
+    const peers = overlay
+      .peerNames()
+      .filter(
+        (name) => !departures.isLeaving(name) && routeTo(name) === 'comparison' && this.#copyOf(name) !== 'rejecting',
+      )
+    return {
+      staying,
+      current: staying.filter((name) => this.#copyOf(name) === 'current'),
+      rejecting: staying.filter((name) => this.#copyOf(name) === 'rejecting'),
+      gossipOnly: staying.filter((name) => routeTo(name) === 'push-pull'),
+      lacking: peers.filter((name) => this.#copyOf(name) === 'unconfirmed' || !areTypesKnown(name)),
+      trailing: peers.filter((name) => this.#copyOf(name) === 'trailing' && areTypesKnown(name)),
+      refusing: peers.filter((name) => links.find(name)?.status === 'down' || this.#recordOf(name).isRefusing),
+    }
+  }
+
+  #copyOf(member: string): ReturnType<typeof judgeCopy> {
+    const { hasRejectedDeletion, incompleteRepairs, confirmedEdits, logTransfers } = this.#recordOf(member)
+    return judgeCopy({
+      hasRejectedDeletion,
+      incompleteRepairs,
+      hadStore: this.#replicator.hadStore(member),
+      isReceivingLog: logTransfers > 0,
+      confirmedEdits,
+      editCount: this.#replicator.dissemination.editCount,
+    })
+  }
+
+  #recordOf(member: string): MemberRecord {
+    if (!this.#records.has(member)) this.#records.set(member, new MemberRecord())
+    return this.#records.get(member)!
+  }
+}
