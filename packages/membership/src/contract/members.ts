@@ -1,4 +1,5 @@
 /** Types that describe members, and the interface of the table that holds one record per name. */
+import { runsHearsay } from '@hearsay/runtime/internal'
 import { type Alive, formatAddress, type NodeState, type NodeStates, PackedStates, type Versions } from '@hearsay/wire'
 import { mixed } from './integer-hash.ts'
 
@@ -208,6 +209,13 @@ export const hostOf = (endpoint: string): string => endpoint.slice(0, endpoint.l
 /** The indices of all records, in order. */
 export function* indices(table: PeerTable): Generator<PeerIndex, void> {
   for (let index = 0; index < table.capacity; index++) if (table.has(index)) yield index
+}
+
+/** Whether `isIncluded` selects a Go member. Always false if the local member's incarnation is not clock-based. */
+export function hasGoMember(table: PeerTable, isIncluded: typeof isLive): boolean {
+  if (!runsHearsay(table.incarnation(table.selfIndex))) return false
+  for (const peer of indices(table)) if (isIncluded(table, peer) && !runsHearsay(table.incarnation(peer))) return true
+  return false
 }
 
 /** Encodes all records immediately, to avoid retaining thousands of objects until the state is written. */

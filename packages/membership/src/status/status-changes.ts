@@ -9,6 +9,7 @@ import {
   type CompleteAlive,
   type Evidence,
   type FailedProbe,
+  hasGoMember,
   indices,
   isAlivePeer,
   isLive,
@@ -31,6 +32,7 @@ import { deadMessageOf, type Reaper } from './reaping.ts'
 import { Reminders } from './reminders.ts'
 import { lacksConfirmers } from './suspect-checks.ts'
 import { hasIgnoredProbe, type Suspicion, suspicionTimetable } from './suspicion.ts'
+import { type VerdictFacts, verdictScope } from './verdict-scope.ts'
 
 type Source = Evidence['source']
 
@@ -193,7 +195,7 @@ export class StatusChanges {
     // mutant: extend-if-heard
     if (suspicion && !left && suspicions.extendIfHeard(suspicion, now)) return
     // mutant: keep-verdict-local
-    const isLocal = source === 'suspicion-timeout' && this.#isUnproven(suspicion!, now)
+    const isLocal = source === 'suspicion-timeout' && verdictScope(this.#verdictFacts(suspicion!, now)) !== 'cluster'
     suspicions.end(peer)
     if (!isLocal) queue.control(peer, new Part(message)) // mutant: pass-on-verdict
     if (isLocal) this.#shareConfirmations(message, suspicion!) // mutant: share-confirmations
@@ -208,37 +210,20 @@ export class StatusChanges {
     out.event(left ? 'leave' : 'fail', peer, evidence)
   }
 
-  /**
-   * Whether a member may only seem dead because the local network failed. Such a death is not gossiped, since Go
-   * members and older releases accept it unchecked.
-   */
-  #isUnproven(suspicion: Suspicion, now: number): boolean {
+  #verdictFacts(suspicion: Suspicion, now: number): VerdictFacts {
     const { suspicions, policy, table, tuning } = this.#context
-    if (suspicions.isShortened(suspicion, now)) return true
-    if (!policy.verifiedDeaths) return false
-    // A Go member, perhaps a new one, may be beyond a partition together with the suspect. The death of a single
-    // suspect is harmless only if a Go member on this side would gossip it too.
-    if (this.#isAmongGoMembers() && (suspicions.peakSize > 1 || !this.#isAmongGoMembers(isAlivePeer))) return true
-    // With two members, the dead message can reach only the suspect itself, so it is harmless.
-    if (table.size <= 2) return false
-    // Members that are cut off together answer and confirm each other.
-    if (this.#isOutnumbered() || this.#mayBePartitioned()) return true
-    return suspicions.wasIsolated(suspicion, now, tuning)
-  }
-
-  /** Whether several suspects may be beyond one partition, where each could accept the death of another. */
-  #mayBePartitioned(): boolean {
-    const { table, suspicions } = this.#context
-    return suspicions.peakSize > 1 && 4 * suspicions.peakSize >= table.size
-  }
-
-  /** Whether the suspect and dead members are at least as many as the alive ones. */
-  #isOutnumbered(): boolean {
-    const { table, suspicions } = this.#context
-    const aliveCount = table.liveCount - suspicions.size
-    if (2 * aliveCount > table.size) return false
-    if (suspicions.size >= aliveCount) return true
-    return 2 * aliveCount <= [...indices(table)].filter((peer) => table.status(peer) !== 'left').length
+    return {
+      isShortened: suspicions.isShortened(suspicion, now),
+      keepsDoubtfulVerdictsLocal: policy.verifiedDeaths ?? false,
+      wasIsolated: suspicions.wasIsolated(suspicion, now, tuning),
+      recordCount: table.size,
+      aliveCount: table.liveCount - suspicions.size,
+      suspectCount: suspicions.size,
+      peakSuspectCount: suspicions.peakSize,
+      deadCount: () => [...indices(table)].filter((peer) => table.status(peer) === 'dead').length,
+      hasAliveOrSuspectGoMember: () => hasGoMember(table, isLive),
+      hasAliveGoMember: () => hasGoMember(table, isAlivePeer),
+    }
   }
 
   /**
@@ -381,21 +366,10 @@ export class StatusChanges {
       // Rebroadcast immediately, so that other members check the old address in parallel. Skip this if there are Go
       // members, which would accept the change unchecked or log a conflict.
       if (!asked) out.ignored('address-change-pending', from)
-      else if (!this.#isAmongGoMembers()) queue.control(peer, new Part(asked))
+      else if (!hasGoMember(table, isLive)) queue.control(peer, new Part(asked))
       return
     }
     this.#move(peer, message, port, source, now)
-  }
-
-  /**
-   * Returns whether a live Go member is known. hearsay members are recognized by their clock-based incarnations, so
-   * this is always false if the local member's incarnation is not clock-based.
-   */
-  #isAmongGoMembers(isIncluded: typeof isAlivePeer = isLive): boolean {
-    const { table } = this.#context
-    if (!runsHearsay(table.incarnation(table.selfIndex))) return false
-    for (const peer of indices(table)) if (isIncluded(table, peer) && !runsHearsay(table.incarnation(peer))) return true
-    return false
   }
 
   /**
