@@ -7,7 +7,8 @@ import { CarriedPackets, type CarryingMember, MAX_PROVEN_ADDRESSES } from '../sr
 import { MAX_COUNTED_PEERS, PeerTally } from '../src/io/metrics.ts'
 import { MAX_FAILED_MEMBERS, RepeatedFailures } from '../src/io/repeated-failures.ts'
 import { MAX_PENDING_PINGS } from '../src/machine/commands.ts'
-import { MAX_ADDRESS_CHANGES, MAX_NAME_CLAIMS } from '../src/status/name-conflict.ts'
+import { MAX_ADDRESS_CHANGES } from '../src/status/takeover/address-changes.ts'
+import { MAX_NAME_CLAIMS } from '../src/status/takeover/takeovers.ts'
 import { MAX_HELD_MERGES } from '../src/sync/held-merges.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
 import {

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { faithful, improved, type Policy } from '../src/contract/policy.ts'
 import { lan, type Tuning } from '../src/contract/tuning.ts'
-import { MAX_DIRECT_LEAVE_MESSAGES } from '../src/status/name-conflict.ts'
+import { MAX_DIRECT_LEAVE_MESSAGES } from '../src/status/takeover/address-changes.ts'
 import {
   aliveOf,
   Bench,

@@ -285,5 +285,17 @@ export class Circle {
   }
 }
 
+export type Source = Evidence['source']
+
 /** An alive message that has the address and versions required for a record. */
 export type CompleteAlive = Alive & { readonly address: Uint8Array; readonly versions: Versions }
+
+export const aliveOf = (table: PeerTable, peer: PeerIndex): Alive => ({
+  type: 'alive',
+  incarnation: table.incarnation(peer),
+  node: table.name(peer),
+  address: table.address(peer).slice(),
+  port: table.port(peer),
+  meta: table.meta(peer),
+  versions: table.versions(peer),
+})

@@ -147,7 +147,7 @@ export class FailureDetector {
     if (!probe || probe.seqNo !== seqNo) return false
     const { table, out } = this.#context
     const target = this.#targetOf(probe)
-    if (target >= 0) this.#changes.answered(target)
+    if (target >= 0) this.#changes.takeovers.settleClaim(target, true)
     if (probe.phase === 'direct') this.#withoutPackets.delete(probe.index)
     else this.#withoutPackets.add(probe.index)
     if (probe.phase === 'indirect') this.#routes.relayed(target, from, now)

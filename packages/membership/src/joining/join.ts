@@ -5,7 +5,7 @@ import type { RequestId, SeedOutcome } from '../contract/inputs-effects.ts'
 import { indices, NO_PEER, type PeerIndex } from '../contract/members.ts'
 import { JOIN_CONCURRENCY } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
-import type { PreviousAddress } from '../status/previous-address.ts'
+import type { PreviousAddress } from '../status/takeover/previous-address.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
 import { isOfSameWave } from './same-wave.ts'
 

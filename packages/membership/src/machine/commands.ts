@@ -8,7 +8,7 @@ import { isLive, NO_PEER } from '../contract/members.ts'
 import { MAX_INCARNATION, MAX_META_BYTES } from '../contract/tuning.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
-import { type AddressChanges, leaveRecipients } from '../status/name-conflict.ts'
+import type { AddressChanges } from '../status/takeover/address-changes.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from '../table/deadlines.ts'
 import { LeaveNotices } from './leave-notices.ts'
@@ -81,7 +81,7 @@ export class Commands {
     if (isFirst) {
       const message = this.#localMember.leave(now, (end) => this.#left(end))
       if (this.#context.policy.directGoodbye)
-        this.#leaveNotices.send(leaveRecipients(this.#context, this.#addressChanges), message, now)
+        this.#leaveNotices.send(this.#addressChanges.leaveRecipients(), message, now)
     }
     this.settleIfAlone()
   }

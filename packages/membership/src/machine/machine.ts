@@ -18,13 +18,11 @@ import { type RejoinCounts, Rejoins } from '../joining/rejoins.ts'
 import { ClusterMerges } from '../status/cluster-merges.ts'
 import { type Context, type MachineOptions, makeContext } from '../status/context.ts'
 import { LocalMember } from '../status/local-member.ts'
-import { AddressChanges } from '../status/name-conflict.ts'
-import { PreviousAddress } from '../status/previous-address.ts'
 import { Reaper } from '../status/reaping.ts'
 import { replyAddress } from '../status/reply-address.ts'
 import { StatusChanges } from '../status/status-changes.ts'
-import { Successions } from '../status/successions.ts'
 import { askForRefutation, probeSuspect } from '../status/suspect-checks.ts'
+import type { Takeovers } from '../status/takeover/takeovers.ts'
 import { WAVE_MEMBERS } from '../sync/catch-up.ts'
 import type { DskitGroups } from '../sync/dskit-groups.ts'
 import { Gossip } from '../sync/gossip.ts'
@@ -60,9 +58,7 @@ export class Machine {
   readonly #commands: Commands
   readonly #reaper: Reaper
   readonly #clusterMerges: ClusterMerges
-  readonly #addressChanges: AddressChanges
-  readonly #previousAddress: PreviousAddress
-  readonly #successions: Successions
+  readonly #takeovers: Takeovers
   readonly #announce: boolean
 
   constructor(options: MachineOptions) {
@@ -74,16 +70,13 @@ export class Machine {
     this.#ackPayload = hooks?.ackPayload
     this.#reaper = new Reaper(context, (peer) => {
       this.#rejoins.contacts.beforeRemoval(peer)
-      this.#changes.beforeRemoval(peer)
+      // No probe will settle a claim that was made after the member's death.
+      this.#takeovers.settleClaim(peer, false)
     })
-    this.#addressChanges = new AddressChanges(context)
-    this.#previousAddress = new PreviousAddress(context, this.#localMember, this.#addressChanges)
     this.#clusterMerges = new ClusterMerges(context)
     this.#changes = new StatusChanges(context, {
       localMember: this.#localMember,
       reaper: this.#reaper,
-      addressChanges: this.#addressChanges,
-      previousAddress: this.#previousAddress,
       clusterMerges: this.#clusterMerges,
       beforeDeparture: (peer, now) => this.#rejoins.groups.beforeDeparture(peer, now),
       onSuspected: (peer, now) => this.#missingSeeds.suspected(peer, now),
@@ -92,25 +85,20 @@ export class Machine {
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
       mayJoin: hooks?.alive,
     })
+    this.#takeovers = this.#changes.takeovers
     this.#routes = new RelayRoutes(context, (to) => this.#pushPulls.begin({ to, membersOnly: true }))
     this.#sweeps = new ProbeSweeps(context, this.#changes, this.#localMember, this.#routes)
     this.#detector = new FailureDetector(context, this.#changes, this.#localMember, this.#sweeps, this.#routes)
     this.#suspectSeqNo = context.nextSeqNo()
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
-    this.#successions = new Successions(context, this.#changes, this.#localMember)
-    this.#pushPulls = new PushPulls(
-      context,
-      this.#changes,
-      this.#successions,
-      localState,
-      hooks?.asksBeforeMerge ?? false,
-    )
+    const { successions, addressChanges } = this.#takeovers
+    this.#pushPulls = new PushPulls(context, this.#changes, successions, localState, hooks?.asksBeforeMerge ?? false)
     this.#inquiries = new Inquiries(context)
     this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
     this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
     this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
-    this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
+    this.#commands = new Commands(context, this.#localMember, addressChanges, this.#pushPulls)
   }
 
   /** Handles one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
@@ -146,7 +134,7 @@ export class Machine {
 
   /** @internal Returns the connected members between which the address `endpoint` has passed. */
   displacedAt(endpoint: string): readonly string[] {
-    return this.#successions.displacedAt(endpoint)
+    return this.#takeovers.successions.displacedAt(endpoint)
   }
 
   /** @internal Returns whether the last live seed has recently become suspect, failed or left. */
@@ -173,12 +161,12 @@ export class Machine {
 
   /** Whether the local member has restarted at a new address, and peers may still list the previous one. */
   isMoving(now: number): boolean {
-    return this.#previousAddress.isMoving(now)
+    return this.#takeovers.previousAddress.isMoving(now)
   }
 
   /** Whether a member has returned at a new address, and is not listed until its old one has been checked. */
   get hasPendingMoves(): boolean {
-    return this.#addressChanges.newEndpoints().length > 0
+    return this.#takeovers.addressChanges.isPending
   }
 
   /** Whether the local member has announced its leave. */
@@ -188,7 +176,7 @@ export class Machine {
 
   /** Whether the local member has received the state of another one, and no other address may be using its name. */
   get hasJoined(): boolean {
-    return this.#pushPulls.hasMerged && !this.#previousAddress.mayBeInUse
+    return this.#pushPulls.hasMerged && !this.#takeovers.previousAddress.mayBeInUse
   }
 
   /** @internal See {@link PushPulls.isFetchingState}. */
@@ -293,7 +281,7 @@ export class Machine {
       case 'heard':
         return this.#context.suspicions.heard(this.#context.table.find(input.name), now)
       case 'disconnected':
-        return this.#successions.disconnected(input.name, now)
+        return this.#takeovers.successions.disconnected(input.name, now)
       case 'merge-answer':
         return this.#pushPulls.decided(input.ask, input.accept, now)
       case 'stop':
@@ -314,7 +302,7 @@ export class Machine {
         return join(
           this.#context,
           this.#pushPulls,
-          this.#previousAddress,
+          this.#takeovers.previousAddress,
           input.request,
           input.addresses,
           (address, proceed, decline) =>
@@ -368,8 +356,7 @@ export class Machine {
       this.#reaper,
       this.#relays,
       this.#sweeps,
-      this.#addressChanges,
-      this.#previousAddress,
+      this.#takeovers,
       this.#inquiries,
       this.#missedRefutations,
       this.#rejoins,
@@ -399,9 +386,9 @@ export class Machine {
       case 'probe-sweep':
         return this.#sweeps.expire(now)
       case 'address-change':
-        return this.#changes.changeAddress(now)
+        return this.#takeovers.oldAddressTimedOut(now)
       case 'previous-address':
-        return this.#previousAddress.expire(now)
+        return this.#takeovers.previousAddress.expire(now)
       case 'suspect-probe':
         return this.#probeSuspect(now)
       case 'api':
@@ -481,7 +468,7 @@ export class Machine {
 
   #pinged(ping: Ping, from: string, isAccused: boolean, now: number): void {
     if (ping.node === this.#context.self.name) this.#context.reachability.pinged()
-    else this.#successions.pinged(ping, from, now)
+    else this.#takeovers.successions.pinged(ping, from, now)
     answerPing(this.#context, this.#localMember, this.#ackPayload, ping, from, isAccused)
     this.#rejoins.pingedBy(ping, from, now)
   }
@@ -501,9 +488,7 @@ export class Machine {
           !this.#detector.acked(message.seqNo, message.payload, from, now) &&
           !this.#relays.acked(message.seqNo) &&
           !this.#sweeps.acked(message.seqNo, from, now) &&
-          !this.#changes.keepAddress(message.seqNo) &&
-          !this.#previousAddress.acked(message.seqNo) &&
-          !this.#successions.acked(message.seqNo, now) &&
+          !this.#takeovers.acked(message.seqNo, now) &&
           this.#missedRefutations.suspectOf(message.seqNo, now) === undefined &&
           !this.#commands.acked(message.seqNo, now)
         )
@@ -524,7 +509,7 @@ export class Machine {
         return this.#changes.suspect(message, 'gossip', now, from)
       case 'dead':
         this.#changes.dead(message, 'gossip', now, from)
-        return this.#successions.verify(message, now)
+        return this.#takeovers.successions.verify(message, now)
       case 'user': {
         const source = { from, channel: 'packet', member: nameAt(table, from) } as const
         return out.push({ kind: 'user-message', payload: message.payload, source })

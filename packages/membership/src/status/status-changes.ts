@@ -3,9 +3,9 @@
  * application. The messages come from gossip, push/pulls and the local failure detector.
  */
 
-import { runsHearsay } from '@hearsay/runtime/internal'
-import { type Alive, type Dead, formatAddress, type NodeState, nameSize, Part, type Suspect } from '@hearsay/wire'
+import { type Alive, type Dead, formatAddress, nameSize, Part, type Suspect } from '@hearsay/wire'
 import {
+  aliveOf,
   type CompleteAlive,
   type Evidence,
   type FailedProbe,
@@ -19,29 +19,25 @@ import {
   NO_PEER,
   type PeerIndex,
   type PeerTable,
+  type Source,
 } from '../contract/members.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from '../contract/tuning.ts'
 import { pickPeers } from '../dissemination/peer-selection.ts'
 import { sameVersions } from '../table/version-pool.ts'
 import type { ClusterMerges } from './cluster-merges.ts'
-import type { Context } from './context.ts'
+import { addressOf, type Context, portOf } from './context.ts'
 import type { LocalMember } from './local-member.ts'
-import { type AddressChanges, NameClaims, reportNameConflict } from './name-conflict.ts'
-import type { PreviousAddress } from './previous-address.ts'
 import { deadMessageOf, type Reaper } from './reaping.ts'
 import { Reminders } from './reminders.ts'
 import { lacksConfirmers } from './suspect-checks.ts'
 import { hasIgnoredProbe, type Suspicion, suspicionTimetable } from './suspicion.ts'
+import { Takeovers } from './takeover/takeovers.ts'
 import { type VerdictFacts, verdictScope } from './verdict-scope.ts'
-
-type Source = Evidence['source']
 
 /** The state machine components that {@link StatusChanges} depends on. */
 export interface StatusChangeParts {
   readonly localMember: LocalMember
   readonly reaper: Reaper
-  readonly addressChanges: AddressChanges
-  readonly previousAddress: PreviousAddress
   readonly clusterMerges: ClusterMerges
   /**
    * Returns whether a member has failed and is a candidate for reconnection. Its record may already have been reaped.
@@ -61,34 +57,24 @@ export interface StatusChangeParts {
 
 const noBytes = new Uint8Array(0)
 
-/**
- * Returns the effective port for a port in a message. Port 0 means the local port, as does every port in protocol
- * version 1.
- */
-export const portOf = ({ bindPort, self }: Context, port: number): number =>
-  port === 0 || self.versions.protocolCurrent < 2 ? bindPort : port
-
 /** Applies alive, suspect and dead messages. */
 export class StatusChanges {
   readonly #context: Context
   readonly #parts: StatusChangeParts
   readonly #reminders: Reminders
-  /**
-   * Rate-limited separately from `#reminders`, so that forwarding a name conflict cannot suppress a suspect or dead
-   * message.
-   */
-  readonly #claimReminders: Reminders
-  readonly #claimantReminders: Reminders
-  readonly #claims: NameClaims
+  readonly takeovers: Takeovers
   readonly #suspicionTimes: ReturnType<typeof suspicionTimetable>
 
   constructor(context: Context, parts: StatusChangeParts) {
     this.#context = context
     this.#parts = parts
     this.#reminders = new Reminders(context)
-    this.#claimReminders = new Reminders(context)
-    this.#claimantReminders = new Reminders(context)
-    this.#claims = new NameClaims(context)
+    this.takeovers = new Takeovers(context, parts.localMember, {
+      add: this.#newMember.bind(this),
+      accept: this.#accept.bind(this),
+      declareDead: (message, now) => this.dead(message, 'probe', now),
+      probeSoon: parts.probeSoon,
+    })
     this.#suspicionTimes = suspicionTimetable(context.tuning, context.research)
   }
 
@@ -106,19 +92,12 @@ export class StatusChanges {
     if (!isSameAddress && this.#context.isAllowed?.(message.address) === false)
       return out.ignored('address-not-allowed', from)
     if (peer === NO_PEER) return this.#newMember(message, port, source, now, from)
-    if (!isSameAddress) return this.#otherAddress(peer, message, port, source, now, from)
+    if (!isSameAddress) return this.takeovers.claimed(peer, message, port, source, now, from)
     if (judge(table, peer, 'alive', message.incarnation) === 'stale') {
       if (table.status(peer) !== 'alive') this.#remind(peer, now)
       return out.ignored('stale-alive', from)
     }
-    // A successor repeats its takeover: an alive message for the old address, then a leave. This applies both at once,
-    // because the events of a revival and another leave would close the successor's connections.
-    if (table.status(peer) === 'left' && this.#parts.addressChanges.isMovingTo(message.node, from)) {
-      const { node, incarnation } = message
-      this.#context.queue.control(peer, new Part({ type: 'dead', incarnation, node, from: node }))
-      return this.#raise(peer, incarnation)
-    }
-    this.#accept(peer, message, source, now)
+    if (!this.takeovers.applyIfRepeated(peer, message, from)) this.#accept(peer, message, source, now)
   }
 
   /**
@@ -202,7 +181,7 @@ export class StatusChanges {
     this.#raise(peer, message.incarnation)
     this.#parts.beforeDeparture(peer, now)
     table.setStatus(peer, left ? 'left' : 'dead', now)
-    this.#claims.settle(peer, false)
+    this.takeovers.settleClaim(peer, false)
     this.#parts.reaper.note(peer, now)
     if (!left) this.#parts.onFailed(peer, now)
     const evidence = left ? { source } : { ...suspected(message.from, source, suspicion, now), ...sender(from) }
@@ -239,16 +218,6 @@ export class StatusChanges {
       out.send(table.endpoint(peer), messages, 'gossip')
   }
 
-  /** Records that a member has acknowledged a probe. */
-  answered(peer: PeerIndex): void {
-    this.#claims.settle(peer, true)
-  }
-
-  /** Drops a claim that was made after the member's death, since no probe will settle it. */
-  beforeRemoval(peer: PeerIndex): void {
-    this.#claims.settle(peer, false)
-  }
-
   /** Declares the suspect dead when its suspicion times out. */
   expireSuspicion(now: number): void {
     const { suspicions, table, self } = this.#context
@@ -257,49 +226,6 @@ export class StatusChanges {
     if (!table.has(peer)) return void suspicions.end(peer)
     const incarnation = table.incarnation(peer)
     this.dead({ type: 'dead', incarnation, node: table.name(peer), from: self.name }, 'suspicion-timeout', now)
-  }
-
-  /** Moves the name of a member that left to its new address, after the ping to the old address has timed out. */
-  changeAddress(now: number): void {
-    const { table, out } = this.#context
-    const change = this.#parts.addressChanges.expire(now)
-    if (!change) return
-    const { message, source, evidence } = change
-    const peer = table.find(message.node)
-    const port = portOf(this.#context, message.port)
-    if (peer === NO_PEER) return this.#newMember(message, port, source, now)
-    // Drop the address change if a suspect, dead or leave message superseded it during the check. A running member will
-    // refute that.
-    const latest = table.evidence(peer)
-    if (latest > evidence && latest >= message.incarnation) out.ignored('stale-alive')
-    else if (this.#mayMove(peer, now)) this.#move(peer, message, port, source, now)
-  }
-
-  /** Cancels an address change when the old address responds. Returns true if the ack belongs to such a check. */
-  keepAddress(seqNo: number): boolean {
-    const { table, out, queue } = this.#context
-    const change = this.#parts.addressChanges.acked(seqNo)
-    if (!change) return false
-    const { message, source } = change
-    const peer = table.find(message.node)
-    if (peer === NO_PEER) return true
-    if (queue.about(peer)?.message === message) queue.dropControl(peer)
-    const claimedBy = change.endpoint
-    out.event('conflict', peer, { source }, claimedBy)
-    reportNameConflict(this.#context, peer, claimedBy)
-    return true
-  }
-
-  /**
-   * Handles a push/pull entry that lists the local member's name as suspect or dead. At another address, it refers to a
-   * previous process.
-   */
-  accusedElsewhere({ address, port, incarnation }: NodeState, now: number): void {
-    const { table, isAllowed } = this.#context
-    if (this.#parts.localMember.hasLeft || (address?.length !== 4 && address?.length !== 16)) return
-    const boundPort = portOf(this.#context, port)
-    if (table.isAt(table.selfIndex, address, boundPort) || isAllowed?.(address) === false) return
-    this.#parts.previousAddress.onReported({ address, port: boundPort, incarnation }, true, now)
   }
 
   #newMember(message: CompleteAlive, port: number, source: Source, now: number, from?: string): void {
@@ -334,94 +260,6 @@ export class StatusChanges {
     this.#accept(peer, message, source, now)
   }
 
-  /** Handles an alive message that announces a known name from another address. */
-  #otherAddress(
-    peer: PeerIndex,
-    message: CompleteAlive,
-    port: number,
-    source: Source,
-    now: number,
-    from?: string,
-  ): void {
-    const { table, out, policy, queue } = this.#context
-    const endpoint = formatAddress(message.address, port)
-    this.#parts.previousAddress.addRestarted(endpoint)
-    if (!this.#mayMove(peer, now)) {
-      out.event('conflict', peer, { source }, endpoint)
-      out.ignored('address-conflict', from)
-      if (!policy.provenTakeover) reportNameConflict(this.#context, peer, endpoint)
-      // An older message most likely comes from the member's previous process, so only a newer one is checked.
-      else if (message.incarnation > table.incarnation(peer)) {
-        this.#claims.add(message.node, endpoint)
-        this.#parts.probeSoon(peer, now)
-        this.#requestTakeover(peer, message, endpoint, now)
-      }
-      if (message.incarnation >= table.incarnation(peer)) this.#forwardNameClaim(peer, message, now)
-      return
-    }
-    // memberlist accepts incarnation 0 here, and then ignores the member's messages until its incarnation increases.
-    if (policy.provenTakeover && message.incarnation === 0) return out.ignored('incarnation-zero', from)
-    if (policy.provenTakeover && table.status(peer) === 'left' && !this.#context.isAuthenticated()) {
-      const asked = this.#parts.addressChanges.ask(peer, message, endpoint, source, now)
-      // Rebroadcast immediately, so that other members check the old address in parallel. Skip this if there are Go
-      // members, which would accept the change unchecked or log a conflict.
-      if (!asked) out.ignored('address-change-pending', from)
-      else if (!hasGoMember(table, isLive)) queue.control(peer, new Part(asked))
-      return
-    }
-    this.#move(peer, message, port, source, now)
-  }
-
-  /**
-   * Forwards a conflicting alive message to the member that currently has the name. Rejected messages are not gossiped,
-   * so that member would not receive it otherwise.
-   */
-  #forwardNameClaim(peer: PeerIndex, message: CompleteAlive, now: number): void {
-    const { table, policy } = this.#context
-    // Another cluster may have reused a dead member's address, and would treat the alive message as a new member.
-    if (policy.guardedGossip && !isLive(table, peer)) return
-    // Skip Go members, which would only log the conflict.
-    if (!runsHearsay(table.incarnation(peer))) return
-    const copy = { ...message, address: message.address.slice(), meta: null }
-    this.#claimReminders.send(copy, table.endpoint(peer), now)
-  }
-
-  /**
-   * Tells the claimant of a name where that name is listed here. A successor answers with its takeover, which this
-   * member may have missed. Go members would only log a conflict.
-   */
-  #requestTakeover(peer: PeerIndex, claim: CompleteAlive, endpoint: string, now: number): void {
-    const { table } = this.#context
-    if (!runsHearsay(claim.incarnation)) return
-    const listed = { incarnation: table.incarnation(peer), address: this.#addressOf(peer), port: table.port(peer) }
-    this.#claimantReminders.send({ ...claim, ...listed, meta: null }, endpoint, now)
-  }
-
-  #mayMove(peer: PeerIndex, now: number): boolean {
-    const { table, tuning } = this.#context
-    const status = table.status(peer)
-    return (
-      status === 'left' ||
-      (status === 'dead' && tuning.deadNodeReclaimMs > 0 && now - table.statusSinceMs(peer) > tuning.deadNodeReclaimMs)
-    )
-  }
-
-  #move(peer: PeerIndex, message: CompleteAlive, port: number, source: Source, now: number): void {
-    const { table, out, policy, self } = this.#context
-    const evidence = table.evidence(peer)
-    const left = table.status(peer) === 'left'
-    table.setEndpoint(peer, message.address, port)
-    // The member at the new address may have a lower incarnation.
-    table.setEvidence(peer, message.incarnation)
-    this.#accept(peer, message, source, now)
-    // Suspect and dead messages about the name's previous owner are still being gossiped, so send one to the new owner
-    // to refute.
-    if (policy.provenTakeover && message.incarnation <= evidence) {
-      const from = left ? message.node : self.name
-      out.send(table.endpoint(peer), [{ type: 'dead', incarnation: evidence, node: message.node, from }], 'gossip')
-    }
-  }
-
   #accept(peer: PeerIndex, message: CompleteAlive, source: Source, now: number): void {
     const { table, out, queue, suspicions, policy } = this.#context
     const before = table.status(peer)
@@ -433,7 +271,7 @@ export class StatusChanges {
     const { node, incarnation, versions } = message
     const meta = message.meta ?? noBytes
     const ownMeta = message.meta === null || meta.length === 0 ? message.meta : meta.slice()
-    const address = this.#addressOf(peer)
+    const address = addressOf(this.#context, peer)
     queue.control(
       peer,
       new Part({ type: 'alive', incarnation, node, address, port: table.port(peer), meta: ownMeta, versions }),
@@ -454,17 +292,6 @@ export class StatusChanges {
     if (neighbour !== NO_PEER && neighbour !== peer) this.#parts.probeSoon(neighbour, now)
   }
 
-  /**
-   * Returns the member's address bytes as first received. Reuses the copy in a queued alive message about the member,
-   * if there is one.
-   */
-  #addressOf(peer: PeerIndex): Uint8Array {
-    const { table, queue } = this.#context
-    const queued = queue.about(peer)?.message
-    const known = queued?.type === 'alive' ? queued.address : null
-    return known !== null && table.isAt(peer, known, table.port(peer)) ? known : table.address(peer).slice()
-  }
-
   #aliveSelf(message: CompleteAlive, port: number, source: Source, now: number, from?: string): void {
     const { table, out, policy } = this.#context
     const { selfIndex } = table
@@ -477,16 +304,7 @@ export class StatusChanges {
         return localMember.leaveAgain(message.incarnation)
       return out.ignored('alive-after-leave', from)
     }
-    if (!isSameAddress) {
-      if (this.#context.isAllowed?.(message.address) === false) return out.ignored('address-not-allowed', from)
-      if (!this.#parts.previousAddress.onReported({ ...message, port }, false, now)) {
-        const claimedBy = formatAddress(message.address, port)
-        out.event('conflict', selfIndex, { source }, claimedBy)
-        if (!policy.provenTakeover) reportNameConflict(this.#context, selfIndex, claimedBy)
-      }
-      if (source === 'gossip' && from !== undefined) this.#parts.previousAddress.notify(from, message.incarnation)
-      return out.ignored('address-conflict', from)
-    }
+    if (!isSameAddress) return this.takeovers.ownNameClaimed(message, port, source, now, from)
     if (message.incarnation < incarnation) return out.ignored('stale-alive-of-self', from)
     const isSame =
       table.hasMeta(selfIndex, message.meta ?? noBytes) && sameVersions(table.versions(selfIndex), message.versions)
@@ -501,7 +319,7 @@ export class StatusChanges {
     // still be reported.
     const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
     if (isVerdict && localMember.isNewDeath(incarnation)) out.push({ kind: 'declared-dead', by, incarnation })
-    if (incarnation < localMember.incarnation) this.#parts.previousAddress.onAccused()
+    if (incarnation < localMember.incarnation) this.takeovers.previousAddress.onAccused()
     if (localMember.hasLeft || incarnation < localMember.incarnation)
       return out.ignored(type === 'suspect' ? 'stale-suspect' : 'stale-dead', from)
     reachability.missed(now)
@@ -619,13 +437,3 @@ const isComplete = (message: Alive): message is CompleteAlive => invalidReason(m
  * measured.
  */
 const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES
-
-export const aliveOf = (table: PeerTable, peer: PeerIndex): Alive => ({
-  type: 'alive',
-  incarnation: table.incarnation(peer),
-  node: table.name(peer),
-  address: table.address(peer).slice(),
-  port: table.port(peer),
-  meta: table.meta(peer),
-  versions: table.versions(peer),
-})

@@ -7,9 +7,8 @@ import { OrderedMap } from '@hearsay/runtime'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
 import { formatAddress, type NodeState, type PushPull } from '@hearsay/wire'
 import { indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../contract/members.ts'
-import type { Context } from '../status/context.ts'
+import { type Context, portOf } from '../status/context.ts'
 import { remember } from '../status/reaping.ts'
-import { portOf } from '../status/status-changes.ts'
 
 /** Probe intervals that usually pass between the last contact with a group and the first suspicion. */
 const UNNOTICED_PROBES = 2

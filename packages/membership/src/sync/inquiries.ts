@@ -1,8 +1,7 @@
 /** Identifies the process at an address without revealing the local cluster. */
 import { formatAddress, type NodeState, type PushPull, type StreamMessage } from '@hearsay/wire'
 import { StateNumber } from '../contract/members.ts'
-import type { Context } from '../status/context.ts'
-import { portOf } from '../status/status-changes.ts'
+import { type Context, portOf } from '../status/context.ts'
 
 /** Receives the state of the process at the address, or `undefined` and the reason if it returned none. */
 type OnAnswer = (state: PushPull | undefined, now: number, reason?: string) => void

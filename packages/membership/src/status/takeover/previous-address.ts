@@ -4,13 +4,13 @@
  */
 
 import { type Dead, formatAddress, type PacketMessage } from '@hearsay/wire'
-import { type CompleteAlive, isAlivePeer, type PeerIndex } from '../contract/members.ts'
-import { ACCUSATION_CEILING } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/peer-selection.ts'
-import { deadlineOrder, NEVER } from '../table/deadlines.ts'
-import type { Context } from './context.ts'
-import type { LocalMember } from './local-member.ts'
-import { type AddressChanges, livenessCheck, reportNameConflict, sendLeaveMessages } from './name-conflict.ts'
+import { type CompleteAlive, isAlivePeer, type PeerIndex } from '../../contract/members.ts'
+import { ACCUSATION_CEILING } from '../../contract/tuning.ts'
+import { pickPeers } from '../../dissemination/peer-selection.ts'
+import { deadlineOrder, NEVER } from '../../table/deadlines.ts'
+import type { Context } from '../context.ts'
+import type { LocalMember } from '../local-member.ts'
+import { type AddressChanges, livenessCheck, reportNameConflict } from './address-changes.ts'
 
 /** Number of pings sent to the previous address, since packets may be lost. */
 const PING_ATTEMPTS = 3
@@ -204,7 +204,9 @@ export class PreviousAddress {
     this.#incarnation++
     this.#announcedAtMs = now
     this.#hasRevived ||= this.#isAccused
-    sendLeaveMessages(this.#context, this.#changes, ...this.#leaveMessages())
+    const messages = this.#leaveMessages()
+    // Use the probe lane: if each packet needs its own connection, the gossip lane sends only a few at a time.
+    for (const endpoint of this.#changes.leaveRecipients()) this.#context.out.send(endpoint, messages, 'probe')
     this.#localMember.announceAbove(this.#incarnation)
     for (const endpoint of this.#outdated) this.#sendTakeover(endpoint)
     // Peers now accept the local member, so pending joins can continue.

@@ -1,13 +1,9 @@
-/**
- * Handles one name appearing at two addresses. If a member is recorded as left and its name is announced from another
- * address, the old address is pinged before the name moves.
- */
-
-import { type Dead, formatAddress, type PacketMessage, type Ping } from '@hearsay/wire'
-import { type CompleteAlive, type Evidence, isAlivePeer, type PeerIndex } from '../contract/members.ts'
-import { pickPeers } from '../dissemination/peer-selection.ts'
-import { DeadlineHeap, deadlineOrder, type Timed } from '../table/deadlines.ts'
-import type { Context } from './context.ts'
+/** The check of the old address of a member that has left, before its name moves to a new one. */
+import { type Dead, formatAddress, type Ping } from '@hearsay/wire'
+import { type CompleteAlive, isAlivePeer, type PeerIndex, type Source } from '../../contract/members.ts'
+import { pickPeers } from '../../dissemination/peer-selection.ts'
+import { DeadlineHeap, deadlineOrder, type Timed } from '../../table/deadlines.ts'
+import type { Context } from '../context.ts'
 
 /** Address changes awaiting verification. Further ones must be announced again. */
 export const MAX_ADDRESS_CHANGES = 1024
@@ -22,7 +18,7 @@ export interface AddressChange extends Timed {
   message: CompleteAlive
   /** The new address. */
   readonly endpoint: string
-  readonly source: Evidence['source']
+  readonly source: Source
   readonly seqNo: number
   /** The highest incarnation known when the old address was pinged. */
   readonly evidence: number
@@ -47,7 +43,7 @@ export class AddressChanges {
     peer: PeerIndex,
     message: CompleteAlive,
     endpoint: string,
-    source: AddressChange['source'],
+    source: Source,
     now: number,
   ): CompleteAlive | undefined {
     const { table, out, tuning } = this.#context
@@ -94,9 +90,15 @@ export class AddressChanges {
     return endpoint !== undefined && this.#byName.get(name)?.endpoint === endpoint
   }
 
-  /** Returns the new endpoints of the pending changes, which most likely belong to members. */
-  newEndpoints(): string[] {
-    return Array.from(this.#byName.values(), ({ endpoint }) => endpoint)
+  get isPending(): boolean {
+    return this.#byName.size > 0
+  }
+
+  /** Returns the endpoints that receive leave messages directly: alive members, and the new addresses being checked. */
+  leaveRecipients(): string[] {
+    const { table, random } = this.#context
+    const members = pickPeers(table, MAX_DIRECT_LEAVE_MESSAGES, (peer) => isAlivePeer(table, peer), random)
+    return [...members.map((peer) => table.endpoint(peer)), ...[...this.#byName.values()].map((each) => each.endpoint)]
   }
 
   stop(): void {
@@ -116,50 +118,6 @@ export const livenessCheck = (context: Context, node: string, incarnation: numbe
   { type: 'dead', incarnation, node, from: node },
 ]
 
-/**
- * Returns the endpoints that receive leave messages directly: alive members, and those with a pending address change.
- */
-export function leaveRecipients({ table, random }: Context, changes: AddressChanges): string[] {
-  const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)
-  const members = pickPeers(table, MAX_DIRECT_LEAVE_MESSAGES, isAlive, random).map((peer) => table.endpoint(peer))
-  return [...members, ...changes.newEndpoints()]
-}
-
-export function sendLeaveMessages(context: Context, changes: AddressChanges, ...messages: PacketMessage[]): void {
-  // Use the probe lane: if each packet needs its own connection, the gossip lane sends only a few at a time.
-  for (const endpoint of leaveRecipients(context, changes)) context.out.send(endpoint, messages, 'probe')
-}
-
 /** Reports that two live members have the same name. */
 export const reportNameConflict = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
   out.push({ kind: 'name-in-use', name: table.name(peer), address: table.endpoint(peer), claimedBy })
-
-/** Possible name conflicts that are pending while the existing member's liveness is checked. */
-export const MAX_NAME_CLAIMS = 256
-
-/**
- * Tracks member names announced from a second address. A conflict is confirmed only if the existing member responds
- * afterwards.
- */
-export class NameClaims {
-  readonly #context: Context
-  readonly #byName = new Map<string, string>()
-
-  constructor(context: Context) {
-    this.#context = context
-  }
-
-  add(name: string, endpoint: string): void {
-    if (this.#byName.size < MAX_NAME_CLAIMS || this.#byName.has(name)) this.#byName.set(name, endpoint)
-  }
-
-  /** Resolves a possible name conflict once the existing member has responded or been declared dead. */
-  settle(peer: PeerIndex, isAlive: boolean): void {
-    if (this.#byName.size === 0) return
-    const { table } = this.#context
-    const claimedBy = this.#byName.get(table.name(peer))
-    if (claimedBy === undefined) return
-    this.#byName.delete(table.name(peer))
-    if (isAlive && claimedBy !== table.endpoint(peer)) reportNameConflict(this.#context, peer, claimedBy)
-  }
-}

@@ -9,14 +9,21 @@
  */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Dead, NodeState, Ping } from '@hearsay/wire'
-import { isAlivePeer, isLive, isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
-import { ACCUSATION_CEILING } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/peer-selection.ts'
-import type { Context } from './context.ts'
-import type { LocalMember } from './local-member.ts'
-import { remember } from './reaping.ts'
-import { replyAddress } from './reply-address.ts'
-import { aliveOf, portOf, type StatusChanges } from './status-changes.ts'
+import {
+  aliveOf,
+  isAlivePeer,
+  isLive,
+  isLivePeer,
+  NO_PEER,
+  type PeerIndex,
+  StateNumber,
+} from '../../contract/members.ts'
+import { ACCUSATION_CEILING } from '../../contract/tuning.ts'
+import { pickPeers } from '../../dissemination/peer-selection.ts'
+import { type Context, portOf } from '../context.ts'
+import type { LocalMember } from '../local-member.ts'
+import { remember } from '../reaping.ts'
+import { replyAddress } from '../reply-address.ts'
 
 /** Maximum number of earlier names at its own address that a joining member declares dead. */
 const MAX_PREDECESSORS = 16
@@ -38,7 +45,7 @@ interface Predecessor {
 /** Declares the local member's predecessors dead, and verifies such messages from other members. */
 export class Successions {
   readonly #context: Context
-  readonly #changes: StatusChanges
+  readonly #declareDead: (message: Dead, now: number) => void
   readonly #localMember: LocalMember
   /** Kept apart from the member table, which has no record of a name that was already suspect at the join. */
   #predecessors: Map<string, Predecessor> | undefined
@@ -47,9 +54,9 @@ export class Successions {
   /** The verdicts of successors, by the old name. They are kept while both names are live. */
   #verdicts: Map<string, Dead> | undefined
 
-  constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
+  constructor(context: Context, localMember: LocalMember, declareDead: (message: Dead, now: number) => void) {
     this.#context = context
-    this.#changes = changes
+    this.#declareDead = declareDead
     this.#localMember = localMember
   }
 
@@ -157,7 +164,7 @@ export class Successions {
 
   #accept(message: Dead, now: number): boolean {
     const counts = this.#counts(message)
-    if (counts) this.#changes.dead(message, 'probe', now)
+    if (counts) this.#declareDead(message, now)
     return counts
   }
 
