@@ -139,6 +139,19 @@ export const completePolicy = (policy: Some<Policy> = improved): Policy =>
     ? (policy as Policy)
     : { ...improved, ...given(policy) }
 
+// `verifiedDeaths` switches five rules together. The code asks for each by its own name.
+const hasVerifiedDeaths = (policy: Policy): boolean => policy.verifiedDeaths ?? false
+/** Whether a gossiped death only raises a suspicion until the member has ignored a local probe. */
+export const checksGossipedDeaths = hasVerifiedDeaths
+/** Whether a verdict is not gossiped if the local member may have been cut off. */
+export const keepsDoubtfulVerdictsLocal = hasVerifiedDeaths
+/** Whether an ack, or data on a connection, from a suspect extends its suspicion. */
+export const extendsHeardSuspicions = hasVerifiedDeaths
+/** Whether members request and repeat the refutations that gossip has not delivered. */
+export const recoversMissedRefutations = hasVerifiedDeaths
+/** Whether the local member emits a `suspected` effect when it refutes an accusation of its current incarnation. */
+export const reportsOwnSuspicion = hasVerifiedDeaths
+
 /** Switches that experiments use to measure the failure detectors of the SWIM and Lifeguard papers. */
 export interface Research {
   /**

@@ -4,6 +4,7 @@
  */
 import { OrderedMap } from '@hearsay/runtime'
 import { NO_PEER, StateNumber } from '../contract/members.ts'
+import { extendsHeardSuspicions, recoversMissedRefutations } from '../contract/policy.ts'
 import type { Context } from '../status/context.ts'
 import { remember } from '../status/reaping.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
@@ -41,10 +42,11 @@ export class MissedRefutations {
   /** Called after a packet that acknowledges the probe of a suspect, and may have refuted the suspicion. */
   acked(node: string, now: number): void {
     const { table, policy, suspicions } = this.#context
-    const peer = policy.verifiedDeaths ? table.find(node) : NO_PEER
+    const peer = table.find(node)
     if (peer === NO_PEER || table.status(peer) !== 'suspect') return
+    if (extendsHeardSuspicions(policy)) suspicions.heard(peer, now)
+    if (!recoversMissedRefutations(policy)) return
     const from = table.endpoint(peer)
-    suspicions.heard(peer, now)
     if (this.#inFlight.has(from) || this.#inFlight.size >= MAX_REFUTATION_FETCHES) return
     this.#inFlight.add(from)
     // A push/pull would spread this member's other suspicions, which may be just as outdated.

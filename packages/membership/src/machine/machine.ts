@@ -6,6 +6,7 @@ import { type PacketMessage, type Ping, parseAddress, type StreamMessage } from 
 import type { BroadcastClass } from '../contract/broadcast.ts'
 import type { Command, Effect, Input } from '../contract/inputs-effects.ts'
 import { indices, isLivePeer, type Member, NO_PEER, nameAt, type PeerTable } from '../contract/members.ts'
+import { recoversMissedRefutations } from '../contract/policy.ts'
 import { MissedRefutations } from '../detection/missed-refutations.ts'
 import { answerPing, Relays } from '../detection/ping-replies.ts'
 import { FailureDetector } from '../detection/probe.ts'
@@ -425,7 +426,7 @@ export class Machine {
     if (peer === undefined) return
     this.#missedRefutations.probed(seqNo, table.name(peer), now)
     this.#routes.probeSuspect(peer, seqNo, now)
-    if (!policy.verifiedDeaths) return
+    if (!recoversMissedRefutations(policy)) return
     if (this.#detector.hasBrokenLinks) askForRefutation(this.#context, peer)
     if (!tuning.probe.streamFallback) return
     if (!this.#detector.lacksPackets(peer)) return

@@ -21,6 +21,12 @@ import {
   type PeerTable,
   type Source,
 } from '../contract/members.ts'
+import {
+  checksGossipedDeaths,
+  keepsDoubtfulVerdictsLocal,
+  recoversMissedRefutations,
+  reportsOwnSuspicion,
+} from '../contract/policy.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from '../contract/tuning.ts'
 import { pickPeers } from '../dissemination/peer-selection.ts'
 import { sameVersions } from '../table/version-pool.ts'
@@ -151,7 +157,7 @@ export class StatusChanges {
   #repeatRefutation(peer: PeerIndex, to: string, now: number): void {
     const { table, policy, tuning, out } = this.#context
     const isSettled = table.status(peer) === 'alive' && now - table.statusSinceMs(peer) >= tuning.probe.intervalMs
-    if (policy.verifiedDeaths && isSettled && table.findEndpoint(to) !== NO_PEER)
+    if (recoversMissedRefutations(policy) && isSettled && table.findEndpoint(to) !== NO_PEER)
       out.send(to, [aliveOf(table, peer)], 'gossip')
   }
 
@@ -167,7 +173,7 @@ export class StatusChanges {
     if (verdict === 'note') return out.ignored('repeated-dead', from)
     const left = message.from === message.node
     const suspicion = suspicions.get(peer)
-    const isUnverified = source === 'gossip' && !left && policy.verifiedDeaths && tuning.probe.intervalMs > 0
+    const isUnverified = source === 'gossip' && !left && checksGossipedDeaths(policy) && tuning.probe.intervalMs > 0
     // The accuser's own network may have failed, so the member first gets a chance to answer a probe from here.
     if (isUnverified && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
       return this.suspect({ ...message, type: 'suspect' }, source, now, from, true)
@@ -193,7 +199,7 @@ export class StatusChanges {
     const { suspicions, policy, table, tuning } = this.#context
     return {
       isShortened: suspicions.isShortened(suspicion, now),
-      keepsDoubtfulVerdictsLocal: policy.verifiedDeaths ?? false,
+      keepsDoubtfulVerdictsLocal: keepsDoubtfulVerdictsLocal(policy),
       wasIsolated: suspicions.wasIsolated(suspicion, now, tuning),
       recordCount: table.size,
       aliveCount: table.liveCount - suspicions.size,
@@ -314,7 +320,7 @@ export class StatusChanges {
 
   #accusedSelf({ type, incarnation, from: by }: Suspect | Dead, now: number, from?: string): void {
     const { localMember } = this.#parts
-    const { out, reachability, self } = this.#context
+    const { out, policy, reachability, self } = this.#context
     // After a pause, the suspicion is read and refuted first. The dead message that follows is then stale, but must
     // still be reported.
     const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
@@ -323,8 +329,7 @@ export class StatusChanges {
     if (localMember.hasLeft || incarnation < localMember.incarnation)
       return out.ignored(type === 'suspect' ? 'stale-suspect' : 'stale-dead', from)
     reachability.missed(now)
-    if (incarnation === localMember.incarnation && this.#context.policy.verifiedDeaths)
-      out.push({ kind: 'suspected', by })
+    if (incarnation === localMember.incarnation && reportsOwnSuspicion(policy)) out.push({ kind: 'suspected', by })
     localMember.refute(incarnation)
   }
 
