@@ -12,7 +12,7 @@ import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
 import type { StatusChanges } from '../status/status-changes.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
-import { indirectPing, MAX_SEARCHED_RELAYS, type RelayRoutes } from './relay-routes.ts'
+import { indirectPing, MAX_SEARCHED_RELAYS, pingOnStream, type RelayRoutes } from './relay-routes.ts'
 
 /** Members probed concurrently when a mass failure is suspected. In a larger cluster, a random subset is probed. */
 export const MAX_SWEEP_TARGETS = 128
@@ -185,13 +185,8 @@ export class ProbeSweeps {
   }
 
   #pingAgain(target: Target, timeoutMs: number): void {
-    const { table, tuning, out } = this.#context
     this.#ping(target)
-    if (!tuning.probe.streamFallback || (table.versions(this.#peerOf(target))?.protocolMax ?? 0) < 3) return
-    const exchange = this.#context.nextExchange()
-    target.exchange = exchange
-    const message = this.#context.ping(target.name, target.seqNo)
-    out.push({ kind: 'open-stream', exchange, to: target.endpoint, message, expectReply: true, timeoutMs })
+    target.exchange = pingOnStream(this.#context, this.#peerOf(target), target.seqNo, timeoutMs)
   }
 
   #sendIndirectPings({ targets }: Sweep, missing: readonly Target[]): void {
@@ -252,18 +247,11 @@ export class ProbeSweeps {
     const crashed = isMassCrash ? missing.filter(({ outcome }) => outcome === 'refused') : []
     if (crashed.some(({ isHeard }) => isHeard)) return this.findCrashed(now)
     if (crashed.length > 0) this.#accused = new Set(crashed.map(({ endpoint }) => endpoint))
-    const { self, table, suspicions } = this.#context
+    const { table, suspicions } = this.#context
     for (const target of suspectsSilent ? missing : crashed) {
       const { name: node, incarnation, relays, nackCount, exchange } = target
       const probe = { durationMs: now - startedAtMs, relays, nackCount, triedStream: exchange !== undefined }
-      this.#changes.suspect(
-        { type: 'suspect', incarnation, node, from: self.name },
-        'probe',
-        now,
-        undefined,
-        false,
-        probe,
-      )
+      this.#changes.probeFailed(node, incarnation, probe, false, now)
       const peer = this.#peerOf(target)
       const suspicion = suspicions.get(peer)
       if (!suspectsSilent && suspicion && table.incarnation(peer) === incarnation) suspicions.shorten(suspicion, now)

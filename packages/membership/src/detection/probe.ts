@@ -4,7 +4,7 @@
  */
 
 import type { Bytes } from '@hearsay/wire'
-import { type FailedProbe, isAlivePeer, isLive, type PeerIndex } from '../contract/members.ts'
+import { isAlivePeer, isLive, type PeerIndex } from '../contract/members.ts'
 import { pickPeers } from '../dissemination/peer-selection.ts'
 import type { Context } from '../status/context.ts'
 import type { LocalMember } from '../status/local-member.ts'
@@ -15,7 +15,7 @@ import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import { snapshot } from '../table/member-table.ts'
 import { ProbeTargets } from './probe-schedule.ts'
 import { ENOUGH_WITNESSES, type ProbeSweeps } from './probe-sweep.ts'
-import { indirectPing, type RelayRoutes } from './relay-routes.ts'
+import { indirectPing, pingOnStream, type RelayRoutes } from './relay-routes.ts'
 
 /** Allowance for the network delay of a nack, as a fraction of the probe timeout, on top of two probe timeouts. */
 const NACK_GRACE = 0.2
@@ -206,7 +206,7 @@ export class FailureDetector {
   expire(now: number): void {
     const probe = this.#probe
     if (!probe) return
-    const { self, tuning, policy, health, reachability } = this.#context
+    const { tuning, policy, health, reachability } = this.#context
     if (probe.streamContact) {
       reachability.missed(now)
       this.#withoutPackets.add(probe.index)
@@ -221,21 +221,11 @@ export class FailureDetector {
       if (target >= 0) this.#targets.addUrgent(target)
       return this.#finish(1, now)
     }
-    const { name, incarnation, expectedNacks, nackedBy } = probe
-    this.#changes.suspect(
-      { type: 'suspect', incarnation, node: name, from: self.name },
-      'probe',
-      now,
-      undefined,
-      probe.isDecisive,
-      {
-        durationMs: now - probe.startedAtMs,
-        relays: probe.relays,
-        nackCount: nackedBy.size,
-        triedStream: probe.exchange !== undefined,
-      } satisfies FailedProbe,
-    )
-    const settlesAt = probe.startedAtMs + (2 + NACK_GRACE) * tuning.probe.timeoutMs
+    const { name, incarnation, isDecisive, startedAtMs, relays, exchange, expectedNacks, nackedBy } = probe
+    const triedStream = exchange !== undefined
+    const failure = { durationMs: now - startedAtMs, relays, nackCount: nackedBy.size, triedStream }
+    this.#changes.probeFailed(name, incarnation, failure, isDecisive, now)
+    const settlesAt = startedAtMs + (2 + NACK_GRACE) * tuning.probe.timeoutMs
     if (policy.earlyNacks && expectedNacks > 0 && settlesAt > probe.deadlineMs) {
       this.#settlements.push({ seqNo: probe.seqNo, expectedNacks, nackedBy, at: settlesAt })
       return this.#finish(0, now)
@@ -316,16 +306,7 @@ export class FailureDetector {
       if (nack) probe.expectedNacks++
       out.sendWithBroadcasts(table.endpoint(relay), { ...request, nack }, 'probe')
     }
-    if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
-    probe.exchange = this.#context.nextExchange()
-    out.push({
-      kind: 'open-stream',
-      exchange: probe.exchange,
-      to: table.endpoint(target),
-      message: this.#context.ping(probe.name, probe.seqNo),
-      expectReply: true,
-      timeoutMs: Math.max(1, probe.deadlineMs - now),
-    })
+    probe.exchange = pingOnStream(this.#context, target, probe.seqNo, Math.max(1, probe.deadlineMs - now))
   }
 
   /** Whether the probe would raise or confirm a suspicion if it ended now. Only such a probe is worth a search. */

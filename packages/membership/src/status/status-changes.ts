@@ -28,10 +28,9 @@ import {
   reportsOwnSuspicion,
 } from '../contract/policy.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from '../contract/tuning.ts'
-import { pickPeers } from '../dissemination/peer-selection.ts'
 import { sameVersions } from '../table/version-pool.ts'
 import type { ClusterMerges } from './cluster-merges.ts'
-import { addressOf, type Context, portOf } from './context.ts'
+import { addressOf, type Context, pickAliveEndpoints, portOf } from './context.ts'
 import type { LocalMember } from './local-member.ts'
 import { deadMessageOf, type Reaper } from './reaping.ts'
 import { Reminders } from './reminders.ts'
@@ -153,6 +152,12 @@ export class StatusChanges {
     out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}), ...sender(from) })
   }
 
+  /** Suspects a member that has failed a local probe. */
+  probeFailed(node: string, incarnation: number, probe: FailedProbe, isDecisive: boolean, now: number): void {
+    const message: Suspect = { type: 'suspect', incarnation, node, from: this.#context.self.name }
+    this.suspect(message, 'probe', now, undefined, isDecisive, probe)
+  }
+
   /** Replies to a member that still suspects `peer`, although the gossip of the refutation should have reached it. */
   #repeatRefutation(peer: PeerIndex, to: string, now: number): void {
     const { table, policy, tuning, out } = this.#context
@@ -217,11 +222,10 @@ export class StatusChanges {
    */
   #shareConfirmations({ node, incarnation }: Dead, { accuser, confirmedBy }: Suspicion): void {
     if (confirmedBy.length === 0) return
-    const { table, tuning, out, random } = this.#context
+    const { tuning, out } = this.#context
     const messages = [accuser, ...confirmedBy].map((from): Suspect => ({ type: 'suspect', incarnation, node, from }))
     const count = tuning.gossip.nodes * tuning.gossip.retransmitMultiplier
-    for (const peer of pickPeers(table, count, (each) => isAlivePeer(table, each), random))
-      out.send(table.endpoint(peer), messages, 'gossip')
+    for (const to of pickAliveEndpoints(this.#context, count)) out.send(to, messages, 'gossip')
   }
 
   /** Declares the suspect dead when its suspicion times out. */

@@ -1,9 +1,8 @@
 /** Checks on a suspect before it is declared dead, since gossip may not have reached it. */
 
 import type { Suspect } from '@hearsay/wire'
-import { isAlivePeer, type PeerIndex } from '../contract/members.ts'
-import { pickPeers } from '../dissemination/peer-selection.ts'
-import type { Context } from './context.ts'
+import type { PeerIndex } from '../contract/members.ts'
+import { type Context, pickAliveEndpoints } from './context.ts'
 import { wantedConfirmations } from './suspicion.ts'
 
 /**
@@ -47,7 +46,6 @@ export const repeatedSuspicion = ({ suspicions, table }: Context, peer: PeerInde
  * which reply if they know that it was refuted.
  */
 export function askForRefutation(context: Context, peer: PeerIndex): void {
-  const { table, tuning, random, out } = context
-  for (const other of pickPeers(table, tuning.probe.indirectChecks, (each) => isAlivePeer(table, each), random))
-    out.send(table.endpoint(other), [repeatedSuspicion(context, peer)], 'gossip')
+  for (const to of pickAliveEndpoints(context, context.tuning.probe.indirectChecks))
+    context.out.send(to, [repeatedSuspicion(context, peer)], 'gossip')
 }

@@ -1,9 +1,8 @@
 /** The check of the old address of a member that has left, before its name moves to a new one. */
 import { type Dead, formatAddress, type Ping } from '@hearsay/wire'
-import { type CompleteAlive, isAlivePeer, type PeerIndex, type Source } from '../../contract/members.ts'
-import { pickPeers } from '../../dissemination/peer-selection.ts'
+import type { CompleteAlive, PeerIndex, Source } from '../../contract/members.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from '../../table/deadlines.ts'
-import type { Context } from '../context.ts'
+import { type Context, pickAliveEndpoints } from '../context.ts'
 
 /** Address changes awaiting verification. Further ones must be announced again. */
 export const MAX_ADDRESS_CHANGES = 1024
@@ -96,9 +95,8 @@ export class AddressChanges {
 
   /** Returns the endpoints that receive leave messages directly: alive members, and the new addresses being checked. */
   leaveRecipients(): string[] {
-    const { table, random } = this.#context
-    const members = pickPeers(table, MAX_DIRECT_LEAVE_MESSAGES, (peer) => isAlivePeer(table, peer), random)
-    return [...members.map((peer) => table.endpoint(peer)), ...[...this.#byName.values()].map((each) => each.endpoint)]
+    const pending = Array.from(this.#byName.values(), ({ endpoint }) => endpoint)
+    return [...pickAliveEndpoints(this.#context, MAX_DIRECT_LEAVE_MESSAGES), ...pending]
   }
 
   stop(): void {

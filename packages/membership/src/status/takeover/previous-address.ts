@@ -4,11 +4,10 @@
  */
 
 import { type Dead, formatAddress, type PacketMessage } from '@hearsay/wire'
-import { type CompleteAlive, isAlivePeer, type PeerIndex } from '../../contract/members.ts'
+import type { CompleteAlive } from '../../contract/members.ts'
 import { ACCUSATION_CEILING } from '../../contract/tuning.ts'
-import { pickPeers } from '../../dissemination/peer-selection.ts'
 import { deadlineOrder, NEVER } from '../../table/deadlines.ts'
-import type { Context } from '../context.ts'
+import { type Context, pickAliveEndpoints } from '../context.ts'
 import type { LocalMember } from '../local-member.ts'
 import { type AddressChanges, livenessCheck, reportNameConflict } from './address-changes.ts'
 
@@ -275,14 +274,9 @@ export class PreviousAddress {
 
   /** Pings the previous address indirectly, since other members may reach it when the local member cannot. */
   #pingIndirectly(): void {
-    const { out, table, tuning, random, self } = this.#context
+    const { out, tuning, self } = this.#context
     const ping = this.#context.ping(self.name, this.#seqNo)
-    const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)
-    for (const peer of pickPeers(table, tuning.probe.indirectChecks, isAlive, random))
-      out.send(
-        table.endpoint(peer),
-        [{ ...ping, type: 'indirect-ping', target: this.#address, port: this.#port, nack: false }],
-        'probe',
-      )
+    for (const to of pickAliveEndpoints(this.#context, tuning.probe.indirectChecks))
+      out.send(to, [{ ...ping, type: 'indirect-ping', target: this.#address, port: this.#port, nack: false }], 'probe')
   }
 }
