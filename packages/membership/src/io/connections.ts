@@ -16,8 +16,8 @@ import { bytes } from './calls.ts'
 import { callGuarded } from './delegates.ts'
 import type { EventListeners } from './events.ts'
 import { isUndecided, replyRefusal } from './mismatches.ts'
-import type { Network, Opening } from './network.ts'
-import { streamReader, unreadableAnswer } from './streams.ts'
+import type { Network } from './network.ts'
+import { type Opening, streamReader, unreadableAnswer } from './streams.ts'
 
 /** A persistent stream to another member. After the handshake it no longer carries memberlist's protocol. */
 export interface MemberConnection {

@@ -1,6 +1,6 @@
 /** The network layer of a member: turns inbound traffic into inputs, and effects into packets and streams. */
 import { MAX_CLOCK_DIFFERENCE_MS, OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
-import type { Address, StreamHandler, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
+import type { Address, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import {
   type DecodedPacket,
   type Drop,
@@ -27,49 +27,20 @@ import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './la
 import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
 import { mismatches, packetRefusal } from './mismatches.ts'
-import type { MemberlistSettings } from './options.ts'
 import { isNotice, noticePart } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { PROGRESS_NOTICE } from './state-transfers.ts'
-import { type EffectOf, Streams } from './streams.ts'
-
-/** The member settings that the network layer uses. */
-export type NetworkSettings = Pick<
-  MemberlistSettings,
-  | 'transport'
-  | 'system'
-  | 'logger'
-  | 'label'
-  | 'labelMode'
-  | 'encryption'
-  | 'compression'
-  | 'streamCompression'
-  | 'maxDecompressedBytes'
-> & { readonly tuning: Pick<MemberlistSettings['tuning'], 'streamTimeoutMs'> }
-
-/** An inbound ping that requests a persistent stream. */
-export interface Opening {
-  readonly ping: Ping
-  readonly stream: TransportStream
-  /** Bytes received after the ping. */
-  readonly rest: Uint8Array
-  /** The peer's cluster label. */
-  readonly label: string
-}
+import { type EffectOf, type NetworkSettings, type StreamNetwork, Streams } from './streams.ts'
 
 /** Sends and receives packets and streams over a transport. */
-export class Network implements TransportHandler {
+export class Network implements TransportHandler, StreamNetwork {
   readonly settings: NetworkSettings
   readonly counters: Counters
   /** Submits an input to the state machine. */
   readonly input: (input: Input) => void
   readonly turns: ReadingTurns
   readonly streams: Streams
-  /**
-   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, the text
-   * of an error reply, or `undefined` to answer it as an ordinary ping.
-   */
-  takeOver: ((opening: Opening) => StreamHandler | string | undefined) | undefined
+  takeOver: StreamNetwork['takeOver']
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   /** Copies an outbound packet to the members that no longer receive at their address. */

@@ -8,6 +8,7 @@ import {
   type Drop,
   isFrameTooLarge,
   labelHeader,
+  type Ping,
   type StreamMessage,
   StreamReader,
   type StreamRole,
@@ -20,14 +21,59 @@ import {
   PUSH_PULL_GRACE_MS,
 } from '../contract/tuning.ts'
 import type { Refusal } from './large-packets.ts'
+import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
 import { isUndecided, replyRefusal, streamRefusal } from './mismatches.ts'
-import type { Network, NetworkSettings } from './network.ts'
-import type { Arrival } from './reading-turns.ts'
+import type { MemberlistSettings } from './options.ts'
+import type { Arrival, ReadingTurns } from './reading-turns.ts'
 import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'
 import { LARGE_TRANSFER_BYTES, TransferTimeout } from './transfer-timeout.ts'
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>
+
+/** The member settings that the network layer uses. */
+export type NetworkSettings = Pick<
+  MemberlistSettings,
+  | 'transport'
+  | 'system'
+  | 'logger'
+  | 'label'
+  | 'labelMode'
+  | 'encryption'
+  | 'compression'
+  | 'streamCompression'
+  | 'maxDecompressedBytes'
+> & { readonly tuning: Pick<MemberlistSettings['tuning'], 'streamTimeoutMs'> }
+
+/** An inbound ping that requests a persistent stream. */
+export interface Opening {
+  readonly ping: Ping
+  readonly stream: TransportStream
+  /** Bytes received after the ping. */
+  readonly rest: Uint8Array
+  /** The peer's cluster label. */
+  readonly label: string
+}
+
+/** The parts of the network layer that streams share with packets. */
+export interface StreamNetwork {
+  readonly settings: NetworkSettings
+  readonly counters: Counters
+  readonly turns: ReadingTurns
+  readonly links: LinkHints | undefined
+  /**
+   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, the text
+   * of an error reply, or `undefined` to answer it as an ordinary ping.
+   */
+  readonly takeOver: ((opening: Opening) => StreamHandler | string | undefined) | undefined
+  input(input: Input): void
+  received(sizeBytes: number): void
+  refused(refusal: Refusal, peer: string): void
+  sendNotice(to: string, notice: Uint8Array): void
+  encodeStreamMessage(message: StreamMessage, peer: string, label?: string): Uint8Array
+  isOwn(message: StreamMessage): boolean
+  compareClocks(message: StreamMessage, peer: string): void
+}
 
 interface Incoming {
   readonly stream: TransportStream
@@ -52,7 +98,7 @@ interface Incoming {
 /** Manages a member's open inbound and outbound streams. */
 export class Streams {
   readonly transfers = new StateTransfers()
-  readonly #network: Network
+  readonly #network: StreamNetwork
   readonly #settings: NetworkSettings
   readonly #counters: Counters
   readonly #incoming = new Map<ExchangeId, Incoming>()
@@ -66,7 +112,7 @@ export class Streams {
   #heldBytes = 0
   #stopped = false
 
-  constructor(network: Network) {
+  constructor(network: StreamNetwork) {
     this.#network = network
     this.#settings = network.settings
     this.#counters = network.counters

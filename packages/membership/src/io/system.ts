@@ -5,7 +5,7 @@ import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
 import { listInterfaces } from '@hearsay/runtime/internal'
 import type { System } from './driver.ts'
-import { nameResolver } from './names/system.ts'
+import { nameResolver, type Resolver } from './names/system.ts'
 
 /** The process facilities that a member depends on. Simulations supply their own implementation. */
 export interface NodeSystem extends System {
@@ -61,14 +61,4 @@ export function nodeSystem(): NodeSystem {
         internal && !/^(127\.|::1$|fe80:)/.test(address) ? [address] : [],
       ),
   }
-}
-
-/** Resolves DNS names. Both lookup methods reject if the name does not exist. */
-export interface Resolver {
-  /** IPv4 and IPv6 addresses of a host. */
-  addresses(host: string): Promise<readonly string[]>
-  /** Targets of an SRV record. */
-  services(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>
-  /** Cancels all lookups in flight, which then reject. Called when the member closes. */
-  cancel?(): void
 }

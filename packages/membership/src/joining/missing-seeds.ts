@@ -6,17 +6,8 @@ import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/me
 import type { Context } from '../status/context.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
-import type { AttemptEnd, Rejoins } from './rejoins.ts'
+import { type AttemptEnd, attemptPauseMs, type Rejoins, SHARED_BY, SOON_FOR_MS, SOON_MS } from './rejoins.ts'
 
-/** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
-export const SOON_MS = 2000
-/** How long a missing seed is retried every {@link SOON_MS}. After that, `tuning.rejoin.intervalMs` applies. */
-export const SOON_FOR_MS = 5 * 60_000
-/**
- * Number of members or missing seeds above which the retry interval grows in proportion, since every member retries
- * every seed.
- */
-const SHARED_BY = 8
 /** Random variation of the retry interval, so that members missing the same seed do not all contact it at once. */
 const JITTER = 0.2
 /** Allowance for the time between a seed's failure and its being declared dead. */
@@ -25,13 +16,6 @@ const UNNOTICED_MS = 60_000
 const LEAVING_MS = 10_000
 /** Seed addresses remembered for rejoining. */
 export const MAX_REJOIN_SEEDS = 256
-
-/**
- * Returns the retry interval for a member that has been missing for `missingForMs`. `count` is the number of members
- * that are retrying or missing.
- */
-export const attemptPauseMs = (intervalMs: number, missingForMs: number, count: number): number =>
-  missingForMs >= SOON_FOR_MS ? intervalMs : Math.min(intervalMs, SOON_MS * Math.max(1, count / SHARED_BY))
 
 /** The retry state of one seed address. */
 interface Seed {

@@ -9,12 +9,27 @@ import { DskitGroups } from '../sync/dskit-groups.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
-import { attemptPauseMs, SOON_FOR_MS } from './missing-seeds.ts'
 
+/** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
+export const SOON_MS = 2000
+/** How long a missing seed is retried every {@link SOON_MS}. After that, `tuning.rejoin.intervalMs` applies. */
+export const SOON_FOR_MS = 5 * 60_000
+/**
+ * Number of members or missing seeds above which the retry interval grows in proportion, since every member retries
+ * every seed.
+ */
+export const SHARED_BY = 8
 /** Random variation of the delay between rejoin attempts, as a fraction of it. */
 const JITTER = 0.2
 /** Failed members remembered for rejoining, as a multiple of the peak member count. */
 const CONTACTS_PER_MEMBER = 2
+
+/**
+ * Returns the retry interval for a member that has been missing for `missingForMs`. `count` is the number of members
+ * that are retrying or missing.
+ */
+export const attemptPauseMs = (intervalMs: number, missingForMs: number, count: number): number =>
+  missingForMs >= SOON_FOR_MS ? intervalMs : Math.min(intervalMs, SOON_MS * Math.max(1, count / SHARED_BY))
 
 /** Cumulative counts of rejoin attempts. */
 export interface RejoinCounts {

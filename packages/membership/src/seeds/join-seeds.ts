@@ -5,7 +5,7 @@ import { pause, type Timers } from '@hearsay/runtime/internal'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'
 import { aborted, MemberlistError } from '../errors.ts'
-import type { Resolver } from '../io/system.ts'
+import type { Resolver } from '../io/names/system.ts'
 import { resolveSeed } from './seeds.ts'
 
 /*

@@ -4,7 +4,7 @@ import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
 import { closed } from '../errors.ts'
 import { isUnanswered } from '../io/names/search.ts'
-import type { Resolver } from '../io/system.ts'
+import type { Resolver } from '../io/names/system.ts'
 
 /** Wraps a resolver so that concurrent lookups of the same name share one query. */
 export class SharedLookups implements Resolver {

@@ -2,27 +2,14 @@
 import type { PushPull } from '@hearsay/wire'
 import { memberOf, statuses } from '../contract/members.ts'
 import type { Outbox } from '../dissemination/outbox.ts'
-import type { ExchangeEnd } from './push-pull.ts'
 
 /** Remote states awaiting the application's merge decision. Each may be large. */
 export const MAX_HELD_MERGES = 8
 
-/** A state that is about to be merged. */
-export interface HeldMerge {
-  readonly remote: PushPull
-  readonly join: boolean
-  readonly from: string
-  /** Whether the state is the reply to a locally initiated push/pull. If so, `from` is a member's endpoint. */
-  readonly isAnswer: boolean
-  /** The peer's first answer in this join, from before it had merged the local member list. */
-  readonly seen?: PushPull | undefined
-  readonly onEnd: ((end: ExchangeEnd) => void) | undefined
-}
-
 /** Holds received states until the application has approved or vetoed their members. */
-export class HeldMerges {
+export class HeldMerges<Merge extends { readonly remote: PushPull; readonly from: string }> {
   readonly #out: Outbox
-  readonly #held = new Map<number, HeldMerge>()
+  readonly #held = new Map<number, Merge>()
   #nextAsk = 1
 
   constructor(out: Outbox) {
@@ -30,7 +17,7 @@ export class HeldMerges {
   }
 
   /** Requests the application's decision. Returns false if too many states are already pending. */
-  ask(merge: HeldMerge): boolean {
+  ask(merge: Merge): boolean {
     if (this.#held.size >= MAX_HELD_MERGES) {
       this.#out.ignored('too-many-merges', merge.from)
       return false
@@ -50,7 +37,7 @@ export class HeldMerges {
     return true
   }
 
-  take(ask: number): HeldMerge | undefined {
+  take(ask: number): Merge | undefined {
     const held = this.#held.get(ask)
     this.#held.delete(ask)
     return held

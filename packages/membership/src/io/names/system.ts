@@ -6,7 +6,6 @@ import { connect, isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { nodeClock, whenAborted } from '@hearsay/runtime'
 import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
-import type { Resolver } from '../system.ts'
 import {
   addressesInHosts,
   fullNames,
@@ -17,6 +16,16 @@ import {
 } from './files.ts'
 import { dnsError, findRecords, isUnanswered, type Route } from './search.ts'
 import { type AddressType, decodeAddresses, encodeQuery } from './tcp-messages.ts'
+
+/** Resolves DNS names. Both lookup methods reject if the name does not exist. */
+export interface Resolver {
+  /** IPv4 and IPv6 addresses of a host. */
+  addresses(host: string): Promise<readonly string[]>
+  /** Targets of an SRV record. */
+  services(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>
+  /** Cancels all lookups in flight, which then reject. Called when the member closes. */
+  cancel?(): void
+}
 
 /** The sources used to resolve names. */
 export interface NameSources {
