@@ -2,13 +2,13 @@
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
 import { droppable, ThrottledLogger } from '@hearsay/runtime'
-import { pause, startedAtMs, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+import { pause, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { clockIncarnation } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
-import { isLive, isLivePeer, type Member, type MemberEvent, NO_PEER } from '../contract/members.ts'
+import type { Member, MemberEvent } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
 import { closed, MemberlistError, notStarted } from '../errors.ts'
@@ -20,18 +20,17 @@ import { MembershipDriver } from '../io/driver.ts'
 import { EventListeners, type Events, type Message } from '../io/events.ts'
 import { IncarnationKeeper } from '../io/incarnation.ts'
 import { LinkHints, type LinkMonitor } from '../io/link-hints.ts'
+import { livePeerAt, solePeerAt } from '../io/live-peers.ts'
 import { MergeDecisions } from '../io/merge-decisions.ts'
 import { Counters, type MemberlistMetrics } from '../io/metrics.ts'
 import { Network } from '../io/network.ts'
 import { checkOptions, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
 import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
-import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from '../seeds/join-seeds.ts'
-import { joinAny } from '../seeds/last-join.ts'
-import { PortRangeJoiner } from '../seeds/port-range.ts'
-import { SeedMemory } from '../seeds/seed-memory.ts'
-import { resolveSeed, SharedLookups } from '../seeds/seeds.ts'
-import { isOfHost, ownEndpoints } from '../status/local-member.ts'
+import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
+import { MemberSeeds } from '../seeds/member-seeds.ts'
+import { SharedLookups } from '../seeds/seeds.ts'
+import { ownEndpoints } from '../status/local-member.ts'
 import { type Receiver, warnOfMemberFilter, warnOfMissingHooks } from './ignored-arguments.ts'
 import { AdvertisedAddress, NameConflictTracker } from './self-diagnostics.ts'
 import { declinedProblem, Isolation, warnOfFailedJoin } from './split-diagnostics.ts'
@@ -73,14 +72,12 @@ export class Memberlist {
   readonly #incarnations: IncarnationKeeper | undefined
   readonly #mergeDecisions: MergeDecisions
   readonly #resolver: SharedLookups
-  readonly #seeds: SeedMemory
   readonly #joinWarnings: ThrottledLogger
   #isConnected: (member: string) => boolean = () => false
   #machine: Machine | undefined
   #driver: MembershipDriver | undefined
   #listening: Listening | undefined
-  #rangeJoiner: PortRangeJoiner | undefined
-  #isOwnEndpoint: (endpoint: string) => boolean = () => false
+  #seeds: MemberSeeds | undefined
   #advertised: AdvertisedAddress | undefined
   readonly #isolation: Isolation
   readonly #nameConflict: NameConflictTracker
@@ -110,7 +107,7 @@ export class Memberlist {
       this.#input(input)
     })
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
-    this.#network.isMemberAt = (address) => this.#livePeerAt(address) !== undefined
+    this.#network.isMemberAt = (address) => livePeerAt(this.#machine?.table, address) !== undefined
     this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
     this.#connections.onData = (name) => {
@@ -126,12 +123,6 @@ export class Memberlist {
       answer: (ask, accept) => this.#input({ kind: 'merge-answer', ask, accept }),
     })
     this.#resolver = new SharedLookups(system.resolver)
-    this.#seeds = new SeedMemory(settings, counters, {
-      isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),
-      lookUp: (seed) => resolveSeed(seed, this.#seedPort, this.#resolver),
-      onAddresses: (all) =>
-        this.#input({ kind: 'set-seeds', addresses: this.#retryAddresses(all), minPauseMs: this.minSeedPauseMs }),
-    })
   }
 
   /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */
@@ -200,7 +191,7 @@ export class Memberlist {
   stateTransfers(): readonly StateTransferStatus[] {
     const { system, tuning } = this.#settings
     return this.#network.streams.transfers.statuses(system.now(), tuning.streamTimeoutMs, ({ peer, isInbound }) =>
-      isInbound ? (this.#machine?.memberCount() ?? 1) > 1 : this.#isLive(peer),
+      isInbound ? (this.#machine?.memberCount() ?? 1) > 1 : this.#seeds?.isLive(peer) === true,
     )
   }
 
@@ -236,7 +227,7 @@ export class Memberlist {
    * host.
    */
   get portRange(): PortRange | undefined {
-    return this.#rangeJoiner?.range
+    return this.#listening?.portRange
   }
 
   /**
@@ -343,7 +334,8 @@ export class Memberlist {
         this.#warnOfOptions('join()', options, SIGNAL_OPTION)
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
-      const result = await this.#join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
+      const joining = this.#seeds!.join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
+      const result = await this.#calls.during(joining)
       const isReported = options.isReported || this.#settings.isPartOfNode
       if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
       return result
@@ -356,12 +348,47 @@ export class Memberlist {
   }
 
   /** @internal Tries the seeds once more if this member has lost all of them, or all its peers. */
-  async joinLast(signal: AbortSignal): Promise<void> {
-    const machine = this.#machine
-    if (!this.hasJoined || !machine) return
-    if (machine.table.liveCount !== 1 && !machine.hasLostSeed(this.#settings.system.now())) return
-    const lookups = this.#seeds.lookUpAll().map(async (lookup) => this.#retryAddresses(await lookup))
-    await joinAny(lookups, (address) => this.#contact(address, signal, 'last'))
+  joinLast(signal: AbortSignal): Promise<void> {
+    return this.#seeds?.joinLast(signal) ?? Promise.resolve()
+  }
+
+  /** Returns whether a seed from an earlier join resolves to at least one other live member. */
+  isSeedAlive(seed: string): boolean {
+    return this.#seeds?.isSeedAlive(seed) ?? false
+  }
+
+  /**
+   * Returns whether this member has received the state of a seed's cluster, even if the join with that seed failed: a
+   * retry may have succeeded since, or the seed may have joined this member.
+   */
+  hasJoinedSeed(seed: string): boolean {
+    return this.#seeds?.hasJoinedSeed(seed) ?? false
+  }
+
+  /** @internal Whether this member has received the state of another one, and no other address may have its name. */
+  get hasJoined(): boolean {
+    return this.#machine?.hasJoined ?? false
+  }
+
+  /** @internal Whether a member has answered a join, and its application state has yet to arrive. */
+  get isFetchingState(): boolean {
+    return this.#machine !== undefined && (this.#machine.isFetchingState || this.#network.streams.isReceivingState)
+  }
+
+  /** @internal Whether a seed leads to this member through a loopback alias that it does not advertise. */
+  isLoopbackAlias(seed: string): boolean {
+    return this.#seeds?.isLoopbackAlias(seed) ?? false
+  }
+
+  /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */
+  get hasPendingMoves(): boolean {
+    return this.#machine?.hasPendingMoves ?? false
+  }
+
+  /** @internal Resolves when {@link hasPendingMoves} is false, or the signal aborts. */
+  async finishMoves(signal: AbortSignal): Promise<void> {
+    const { system, tuning } = this.#settings
+    while (this.hasPendingMoves && !signal.aborted) await pause(system, tuning.probe.timeoutMs / 10, signal)
   }
 
   /**
@@ -574,7 +601,7 @@ export class Memberlist {
       probeTimeoutMs: tuning.probe.timeoutMs,
       memberCount: () => this.#machine?.memberCount() ?? 1,
       // The process may exit right after its leave message, and only the transport finishes its writes when it closes.
-      recipientAt: (address) => (this.#machine?.hasLeft ? undefined : this.#solePeerAt(address)),
+      recipientAt: (address) => (this.#machine?.hasLeft ? undefined : solePeerAt(this.#machine?.table, address)),
       onPacket: (from, packet) => this.#network.onPacket(from, packet),
     }
     this.#network.carried = new CarriedPackets(carrier, member, transport.carriedPackets)
@@ -665,19 +692,24 @@ export class Memberlist {
     if (this.#closing) throw closed()
     this.#listening = listening
     network.identify(this.#settings.name, listening.advertised)
-    this.#isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
-    this.#advertised = new AdvertisedAddress(listening.advertised, system, logger, this.#settings.isPartOfNode)
-    if (listening.portRange) {
-      const member = {
-        address: listening.advertised,
-        isOwnEndpoint: this.#isOwnEndpoint,
-        isLivePeer: (address: string) => this.#livePeerAt(address) !== undefined,
-        contact: (address: string) => this.#contact(address),
-      }
-      this.#rangeJoiner = new PortRangeJoiner(listening.portRange, member, system)
-    }
-    const machine = this.#makeMachine(listening, incarnation, meta)
+    const isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
+    const advertised = new AdvertisedAddress(listening.advertised, system, logger, this.#settings.isPartOfNode)
+    this.#advertised = advertised
+    const machine = this.#makeMachine(listening, isOwnEndpoint, incarnation, meta)
     this.#machine = machine
+    this.#seeds = new MemberSeeds(this.#settings, this.#counters, {
+      machine,
+      listening,
+      resolver: this.#resolver,
+      streams: network.streams,
+      input: this.#input,
+      contact: (address, signal, purpose) => this.#contact(address, signal, purpose),
+      ping: (name, signal) => this.ping(name, { signal }),
+      isOwnEndpoint,
+      isOutOfReachFrom: (address) => advertised.isOutOfReachFrom(address),
+      needsState: () => this.#listeners.delegates.needsState(),
+      minSeedPauseMs: () => this.minSeedPauseMs,
+    })
     const host = {
       perform: (effect: Effect) => this.#perform(effect),
       get activity() {
@@ -710,7 +742,12 @@ export class Memberlist {
     this.#listeners.open()
   }
 
-  #makeMachine(listening: Listening, initialIncarnation: number, meta: Uint8Array): Machine {
+  #makeMachine(
+    listening: Listening,
+    isOwnEndpoint: (endpoint: string) => boolean,
+    initialIncarnation: number,
+    meta: Uint8Array,
+  ): Machine {
     const { name, transport, tuning, encryption, versions, allowed, policy } = this.#settings
     const { routing, mapsAddress, system, packetSizeBytes } = this.#settings
     const { delegates } = this.#listeners
@@ -719,7 +756,7 @@ export class Memberlist {
     return new Machine({
       self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions },
       bindPort: parseAddress(listening.bound)!.port,
-      isOwnEndpoint: (endpoint) => this.#isOwnEndpoint(endpoint),
+      isOwnEndpoint,
       tuning,
       packet: { budgetBytes, fillBytes: packetSizeBytes, overheadBytes: () => this.#network.overheadBytes },
       ...(allowed.isEmpty ? {} : { isAllowed: (ip: Uint8Array) => allowed.contains(ip) }),
@@ -756,44 +793,6 @@ export class Memberlist {
     return options
   }
 
-  #join(
-    seeds: readonly string[],
-    signal: AbortSignal | undefined,
-    purpose: JoinPurpose | undefined,
-    areEnough?: SilentAddresses['areEnough'],
-    isStartup = false,
-  ): Promise<JoinResult> {
-    const isDialling = (address: string): boolean => this.#network.streams.isDialling(address)
-    this.#seeds.remember(seeds)
-    const host = {
-      resolver: this.#resolver,
-      defaultPort: this.#seedPort,
-      resolved: (seed: string, addresses: readonly string[]) => this.#seeds.resolved(seed, addresses),
-      contact: (address: string) => this.#contact(address, signal, purpose),
-      isTransferringState: (address: string) => this.#network.streams.isTransferringState(address),
-      silent: areEnough && { timers: this.#settings.system, isDialling, areEnough },
-      known: isStartup && areEnough ? this.#knownMembers(areEnough, signal) : undefined,
-    }
-    return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
-  }
-
-  #knownMembers(areEnough: SilentAddresses['areEnough'], signal: AbortSignal | undefined): KnownMembers {
-    const memberAt = (address: string): Member | undefined => {
-      const name = this.#livePeerAt(address)
-      return name === undefined ? undefined : this.member(name)
-    }
-    return {
-      maySkip: (address, outcomes) =>
-        !this.#isOwnEndpoint(address) &&
-        memberAt(address)?.status === 'alive' &&
-        areEnough(outcomes) &&
-        !this.#listeners.delegates.needsState(),
-      introduce: (to) => this.#input({ kind: 'introduce', to }),
-      ping: (address) => this.ping(memberAt(address)?.name ?? '', { signal }),
-      startedAtMs: (address) => startedAtMs(memberAt(address)?.incarnation ?? 0),
-    }
-  }
-
   async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {
     this.#running()
     if (this.#advertised?.isOutOfReachFrom(address))
@@ -812,83 +811,6 @@ export class Memberlist {
       )
   }
 
-  #retryAddresses(addresses: readonly string[]): readonly string[] {
-    const retried = this.#rangeJoiner?.retryAddresses(addresses) ?? addresses
-    return retried.filter((address) => !this.#advertised?.isOutOfReachFrom(address))
-  }
-
-  /** The default port for seeds that do not specify one. */
-  get #seedPort(): number {
-    return this.#settings.seedPort ?? this.portRange?.first ?? parseAddress(this.#listening!.bound)!.port
-  }
-
-  /** Returns whether a seed from an earlier join resolves to at least one other live member. */
-  isSeedAlive(seed: string): boolean {
-    const addresses = this.#seeds.addressesOf(seed).flatMap((address) => this.#rangeJoiner?.peersAt(address) ?? address)
-    return addresses.some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))
-  }
-
-  /**
-   * Returns whether this member has received the state of a seed's cluster, even if the join with that seed failed: a
-   * retry may have succeeded since, or the seed may have joined this member.
-   */
-  hasJoinedSeed(seed: string): boolean {
-    const machine = this.#machine
-    if (!machine?.hasJoined) return false
-    return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
-  }
-
-  /** @internal Whether this member has received the state of another one, and no other address may have its name. */
-  get hasJoined(): boolean {
-    return this.#machine?.hasJoined ?? false
-  }
-
-  /** @internal Whether a member has answered a join, and its application state has yet to arrive. */
-  get isFetchingState(): boolean {
-    return this.#machine !== undefined && (this.#machine.isFetchingState || this.#network.streams.isReceivingState)
-  }
-
-  /** @internal Whether a seed leads to this member through a loopback alias that it does not advertise. */
-  isLoopbackAlias(seed: string): boolean {
-    const aliases = this.#settings.system.loopbackAliases?.() ?? []
-    const isAlias = (address: string): boolean =>
-      address !== this.address && this.#isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
-    return this.#seeds.addressesOf(seed).some(isAlias)
-  }
-
-  /** @internal Whether a member has returned at a new address, and is not listed until its old one has been checked. */
-  get hasPendingMoves(): boolean {
-    return this.#machine?.hasPendingMoves ?? false
-  }
-
-  /** @internal Resolves when {@link hasPendingMoves} is false, or the signal aborts. */
-  async finishMoves(signal: AbortSignal): Promise<void> {
-    const { system, tuning } = this.#settings
-    while (this.hasPendingMoves && !signal.aborted) await pause(system, tuning.probe.timeoutMs / 10, signal)
-  }
-
-  /** Returns whether an address belongs to a live peer or to the local member. */
-  #isLive(address: string): boolean {
-    return this.#machine !== undefined && (this.#livePeerAt(address) !== undefined || this.#isOwnEndpoint(address))
-  }
-
-  /** Returns the name of the live peer at an address, if any. */
-  #livePeerAt(address: string): string | undefined {
-    const table = this.#machine?.table
-    if (!table) return undefined
-    const peer = table.findEndpoint(address)
-    return peer !== NO_PEER && isLivePeer(table, peer) ? table.name(peer) : undefined
-  }
-
-  /** Like `#livePeerAt`, unless several live members advertise the address: only the transport reaches its holder. */
-  #solePeerAt(address: string): string | undefined {
-    const table = this.#machine?.table
-    const name = this.#livePeerAt(address)
-    if (!table || name === undefined) return undefined
-    const other = table.findEndpoint(address, table.find(name))
-    return other !== NO_PEER && isLive(table, other) ? undefined : name
-  }
-
   async #close(): Promise<void> {
     // Closing during startup must not turn the failed start into an unhandled rejection.
     if (this.#starting) droppable(this.#starting)
@@ -896,7 +818,7 @@ export class Memberlist {
     this.#driver?.stop()
     this.#network.streams.stop()
     this.#connections.stop()
-    this.#seeds.stop()
+    this.#seeds?.stop()
     this.#resolver.cancel()
     this.#mergeDecisions.stop()
     // Flush notifications first, because calls that already have an outcome are queued after them.
@@ -904,12 +826,6 @@ export class Memberlist {
     this.#calls.end(closed())
     this.#isolation.end()
     await Promise.all([this.#incarnations?.close(), this.#ownsTransport ? this.#settings.transport.close() : undefined])
-  }
-
-  #checkIsolation({ type }: MemberEvent): void {
-    const { table } = this.#machine!
-    if (table.liveCount > 1 || table.status(table.selfIndex) === 'left') this.#isolation.end()
-    else if (type === 'fail') void this.#isolation.begin()
   }
 
   #perform(effect: Effect): void {
@@ -923,7 +839,7 @@ export class Memberlist {
       case 'event':
         // A failed probe may be caused by a problem with this host's own address.
         if (effect.event.evidence.probe) this.#advertised?.check()
-        if (this.#settings.transport.carriedPackets) this.#checkIsolation(effect.event)
+        if (this.#settings.transport.carriedPackets) this.#isolation.observe(effect.event, this.#machine!.table)
         return this.#listeners.event(effect.event)
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)

@@ -1,6 +1,7 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
 import type { ProblemFields, ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { detached, pause } from '@hearsay/runtime/internal'
+import type { MemberEvent, PeerTable } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { NodeSystem } from '../io/system.ts'
 import type { JoinResult } from '../seeds/join-seeds.ts'
@@ -34,7 +35,12 @@ export class Isolation {
     this.#logger = logger
   }
 
-  async begin(): Promise<void> {
+  observe({ type }: MemberEvent, table: PeerTable): void {
+    if (table.liveCount > 1 || table.status(table.selfIndex) === 'left') this.end()
+    else if (type === 'fail') void this.#begin()
+  }
+
+  async #begin(): Promise<void> {
     if (this.#ended) return
     this.#ended = new AbortController()
     const { signal } = this.#ended

@@ -1,0 +1,155 @@
+/** Joins the seeds of a running member, and knows which of them lead to live members. */
+import { startedAtMs } from '@hearsay/runtime/internal'
+import type { Listening } from '@hearsay/transport'
+import { parseAddress } from '@hearsay/wire'
+import type { Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
+import type { Member } from '../contract/members.ts'
+import { livePeerAt } from '../io/live-peers.ts'
+import type { Counters } from '../io/metrics.ts'
+import type { Resolver } from '../io/names/system.ts'
+import type { MemberlistSettings } from '../io/options.ts'
+import type { Streams } from '../io/streams.ts'
+import { MAX_REJOIN_SEEDS } from '../joining/missing-seeds.ts'
+import type { Machine } from '../machine/machine.ts'
+import { isOfHost } from '../status/local-member.ts'
+import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from './join-seeds.ts'
+import { PortRangeJoiner } from './port-range.ts'
+import { SeedMemory } from './seed-memory.ts'
+import { resolveSeed } from './seeds.ts'
+
+/** The parts of the local member that {@link MemberSeeds} depends on. */
+interface JoiningMember {
+  readonly machine: Pick<Machine, 'table' | 'member' | 'hasJoined' | 'hasLostSeed' | 'hasRejoined'>
+  readonly listening: Listening
+  readonly resolver: Resolver
+  readonly streams: Pick<Streams, 'isDialling' | 'isTransferringState'>
+  input(input: Input): void
+  contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome>
+  ping(name: string, signal: AbortSignal | undefined): Promise<unknown>
+  isOwnEndpoint(address: string): boolean
+  isOutOfReachFrom(address: string): boolean
+  needsState(): boolean
+  minSeedPauseMs(): number
+}
+
+export class MemberSeeds {
+  readonly #system: MemberlistSettings['system']
+  readonly #member: JoiningMember
+  /** The port of seeds that do not specify one. */
+  readonly #defaultPort: number
+  readonly #memory: SeedMemory
+  readonly #range: PortRangeJoiner | undefined
+
+  constructor(settings: MemberlistSettings, counters: Counters, member: JoiningMember) {
+    const { listening, resolver, isOwnEndpoint, contact } = member
+    const { portRange, advertised: address, bound } = listening
+    const isLivePeer = (address: string): boolean => livePeerAt(member.machine.table, address) !== undefined
+    this.#system = settings.system
+    this.#member = member
+    this.#defaultPort = settings.seedPort ?? portRange?.first ?? parseAddress(bound)!.port
+    this.#range =
+      portRange && new PortRangeJoiner(portRange, { address, isOwnEndpoint, isLivePeer, contact }, this.#system)
+    this.#memory = new SeedMemory(settings, counters, {
+      isLive: (address) => this.#range?.isLive(address) ?? this.isLive(address),
+      lookUp: (seed) => resolveSeed(seed, this.#defaultPort, resolver),
+      onAddresses: (all) =>
+        member.input({ kind: 'set-seeds', addresses: this.#retryAddresses(all), minPauseMs: member.minSeedPauseMs() }),
+    })
+  }
+
+  /** See {@link Memberlist.join}. */
+  join(
+    seeds: readonly string[],
+    signal: AbortSignal | undefined,
+    purpose: JoinPurpose | undefined,
+    areEnough: SilentAddresses['areEnough'] | undefined,
+    isStartup = false,
+  ): Promise<JoinResult> {
+    const { resolver, streams, contact } = this.#member
+    const isDialling = (address: string): boolean => streams.isDialling(address)
+    this.#memory.remember(seeds)
+    const host = {
+      resolver,
+      defaultPort: this.#defaultPort,
+      resolved: (seed: string, addresses: readonly string[]) => this.#memory.resolved(seed, addresses),
+      contact: (address: string) => contact(address, signal, purpose),
+      isTransferringState: (address: string) => streams.isTransferringState(address),
+      silent: areEnough && { timers: this.#system, isDialling, areEnough },
+      known: isStartup && areEnough ? this.#knownMembers(areEnough, signal) : undefined,
+    }
+    return this.#range?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal)
+  }
+
+  /** The final attempt to find a peer, by a member that is about to leave. */
+  async joinLast(signal: AbortSignal): Promise<void> {
+    const { machine, contact } = this.#member
+    if (!machine.hasJoined || (machine.table.liveCount !== 1 && !machine.hasLostSeed(this.#system.now()))) return
+    const lookups = this.#memory.lookUpAll().map(async (lookup) => this.#retryAddresses(await lookup))
+    await joinAny(lookups, (address) => contact(address, signal, 'last'))
+  }
+
+  isSeedAlive(seed: string): boolean {
+    const addresses = this.#memory.addressesOf(seed).flatMap((address) => this.#range?.peersAt(address) ?? address)
+    return addresses.some((address) => this.isLive(address) && !this.#member.isOwnEndpoint(address))
+  }
+
+  hasJoinedSeed(seed: string): boolean {
+    const { machine } = this.#member
+    if (!machine.hasJoined) return false
+    return this.isSeedAlive(seed) || this.#memory.addressesOf(seed).some((address) => machine.hasRejoined(address))
+  }
+
+  isLoopbackAlias(seed: string): boolean {
+    const { listening, isOwnEndpoint } = this.#member
+    const aliases = this.#system.loopbackAliases?.() ?? []
+    const isAlias = (address: string): boolean =>
+      address !== listening.advertised && isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
+    return this.#memory.addressesOf(seed).some(isAlias)
+  }
+
+  /** Returns whether an address belongs to a live peer or to the local member. */
+  isLive(address: string): boolean {
+    return livePeerAt(this.#member.machine.table, address) !== undefined || this.#member.isOwnEndpoint(address)
+  }
+
+  stop(): void {
+    this.#memory.stop()
+  }
+
+  #knownMembers(areEnough: SilentAddresses['areEnough'], signal: AbortSignal | undefined): KnownMembers {
+    const { machine, isOwnEndpoint, needsState, input, ping } = this.#member
+    const memberAt = (address: string): Member | undefined => {
+      const name = livePeerAt(machine.table, address)
+      return name === undefined ? undefined : machine.member(name)
+    }
+    return {
+      maySkip: (address, outcomes) =>
+        !isOwnEndpoint(address) && memberAt(address)?.status === 'alive' && areEnough(outcomes) && !needsState(),
+      introduce: (to) => input({ kind: 'introduce', to }),
+      ping: (address) => ping(memberAt(address)?.name ?? '', signal),
+      startedAtMs: (address) => startedAtMs(memberAt(address)?.incarnation ?? 0),
+    }
+  }
+
+  #retryAddresses(addresses: readonly string[]): readonly string[] {
+    const retried = this.#range?.retryAddresses(addresses) ?? addresses
+    return retried.filter((address) => !this.#member.isOutOfReachFrom(address))
+  }
+}
+
+/** Contacts each address once, as soon as its lookup ends. Resolves when one has been joined, or all have failed. */
+function joinAny(
+  lookups: readonly Promise<readonly string[]>[],
+  contact: (address: string) => Promise<{ readonly ok: boolean }>,
+): Promise<void> {
+  const contacted = new Set<string>()
+  return new Promise((resolve) => {
+    const tryAddress = async (address: string): Promise<void> => {
+      if (contacted.has(address) || contacted.size >= MAX_REJOIN_SEEDS) return
+      contacted.add(address)
+      if ((await contact(address)).ok) resolve()
+    }
+    const attempts = lookups.map(async (lookup) => Promise.allSettled((await lookup).map(tryAddress)))
+    void Promise.allSettled(attempts).then(() => resolve())
+  })
+}
