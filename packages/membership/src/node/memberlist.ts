@@ -263,12 +263,8 @@ export class Memberlist {
   /** Returns a snapshot of the named member, or `undefined` if it is unknown. */
   member(name: string): Member | undefined {
     if (typeof name === 'string') return this.#machine?.member(name)
-    if (Object(name) === name)
-      warnOfIgnored(
-        this.#settings.logger,
-        `${this.#receiver}.member()`,
-        'and other lookups take a name: pass member.name',
-      )
+    const advice = 'and other lookups take a name: pass member.name'
+    if (Object(name) === name) warnOfIgnored(this.#settings.logger, `${this.#receiver}.member()`, advice)
     return undefined
   }
 
@@ -431,12 +427,7 @@ export class Memberlist {
   on(type: 'message', listener: (message: Message) => void): this
   on(type: 'member', listener: (event: MemberEvent) => void): this
   on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void, extra?: unknown): this {
-    if (extra !== undefined)
-      warnOfIgnored(
-        this.#settings.logger,
-        'memberlist.on()',
-        'ignores a third argument: use off() to remove a listener',
-      )
+    if (extra !== undefined) this.#warnOfThirdArgument('on()', 'use off() to remove a listener')
     this.#listeners.add(type, listener)
     return this
   }
@@ -524,12 +515,7 @@ export class Memberlist {
     this.#running()
     if (typeof key !== 'string' && payload === undefined)
       throw new MemberlistError('INVALID_ARGUMENT', 'the payload is missing: call broadcast(key, payload)')
-    if (extra !== undefined)
-      warnOfIgnored(
-        this.#settings.logger,
-        'memberlist.broadcast()',
-        'ignores a third argument: to reach every member, call send() for each',
-      )
+    if (extra !== undefined) this.#warnOfThirdArgument('broadcast()', 'to reach every member, call send() for each')
     const own = payloadWithin(payload, MAX_STREAM_USER_BYTES).slice()
     this.#assertUnclaimed(own)
     const onFinished = (end: BroadcastEnd): void => {
@@ -791,6 +777,10 @@ export class Memberlist {
   #warnOfOptions<Options>(method: string, options: Options, known: readonly string[], usage?: string): Options {
     warnOfIgnoredOptions(this.#settings.logger, `${this.#receiver}.${method}`, options, known, usage)
     return options
+  }
+
+  #warnOfThirdArgument(method: string, advice: string): void {
+    warnOfIgnored(this.#settings.logger, `memberlist.${method}`, `ignores a third argument: ${advice}`)
   }
 
   async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {

@@ -6,7 +6,8 @@ import { droppable, unlessAborted } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
 import type { PortRange } from '@hearsay/transport'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
-import { MemberlistError } from '../errors.ts'
+import { hostOf } from '../contract/members.ts'
+import { aborted } from '../errors.ts'
 import type { NodeSystem } from '../io/system.ts'
 import { type JoiningHost, type JoinResult, joinSeeds } from './join-seeds.ts'
 
@@ -130,7 +131,7 @@ export class PortRangeJoiner {
     await this.#waitAtMost(OPTIONAL_HOST_WAIT_MS, scan)
     // Keep waiting if a member has responded, since its state transfer may take a long time.
     const isSilent =
-      this.#scans.get(this.#hostOf(address)) === scan && !this.#rangeAt(address).some(this.#member.isLivePeer)
+      this.#scans.get(this.#canonicalHost(address)) === scan && !this.#rangeAt(address).some(this.#member.isLivePeer)
     return isSilent ? undefined : scan
   }
 
@@ -139,7 +140,7 @@ export class PortRangeJoiner {
    * ports fail.
    */
   #scan(address: string): Promise<SeedOutcome> {
-    const host = this.#hostOf(address)
+    const host = this.#canonicalHost(address)
     const running = this.#scans.get(host)
     if (running) return running
     const scan = new Promise<SeedOutcome>((resolve, reject) => {
@@ -192,26 +193,24 @@ export class PortRangeJoiner {
   }
 
   #isOwnHost(address: string): boolean {
-    return this.#member.isOwnEndpoint(`${ipOf(address)}:${portOf(this.#member.address)}`)
+    return this.#member.isOwnEndpoint(`${hostOf(address)}:${portOf(this.#member.address)}`)
   }
 
   /**
    * Returns the host of an address. Any local address maps to the advertised one, under which this host's members are
    * listed.
    */
-  #hostOf(address: string): string {
-    return ipOf(this.#isOwnHost(address) ? this.#member.address : address)
+  #canonicalHost(address: string): string {
+    return hostOf(this.#isOwnHost(address) ? this.#member.address : address)
   }
 
   #rangeAt(address: string): string[] {
     const { first, last } = this.range
-    const host = this.#hostOf(address)
+    const host = this.#canonicalHost(address)
     return Array.from({ length: last - first + 1 }, (_, index) => `${host}:${first + index}`)
   }
 }
 
-/** Returns the IP part of `ip:port`. An IPv6 address keeps its brackets. */
-const ipOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1))
 
 /** Returns whether a member responded, either by accepting the join or by reporting a name conflict. */
@@ -221,6 +220,6 @@ const isFromMember = (outcome: SeedOutcome): boolean => outcome.ok || outcome.na
 function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return work
   return unlessAborted(droppable(work), signal).catch((error: unknown) => {
-    throw signal.aborted ? new MemberlistError('ABORTED', 'the operation was aborted') : error
+    throw signal.aborted ? aborted() : error
   })
 }
