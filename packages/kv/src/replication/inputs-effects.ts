@@ -6,6 +6,7 @@ import type { AnyValueType, ImplausibleEntry } from '../contract/value-type.ts'
 import type { KvPair } from './codec.ts'
 import type { Entry } from './entry.ts'
 import type { ChangeNote } from './pending-changes.ts'
+import type { Content } from './reading.ts'
 import type { UnknownDeletions } from './stale-data.ts'
 import type { Absence } from './unknown-deletions.ts'
 
@@ -21,9 +22,6 @@ export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
  * - `repair`: a whole value, from a push/pull or from anti-entropy.
  */
 export type ChangeSource = 'local' | 'routed' | 'unrouted' | 'repair'
-
-/** Returns a previously decoded state, or rethrows the decoder's error. */
-export type Content = () => unknown
 
 /** A pair from a peer. Its bytes are borrowed for the call. */
 export interface RemotePair {
@@ -139,6 +137,12 @@ export type KvOutcome =
   | 'version-mismatch'
   /** The store has reached its key limit or size limit. */
   | 'store-full'
+
+export interface Result {
+  readonly outcome: KvOutcome
+  readonly cause?: unknown
+  readonly change?: unknown
+}
 
 /** Whether the store contains a pair after this outcome. */
 export const isAccepted = (outcome: KvOutcome): boolean =>

@@ -4,8 +4,8 @@ import type { ImplausibleEntry } from '../contract/value-type.ts'
 import type { Known, TypeRules } from '../rules/type-rules.ts'
 import { NEVER } from '../rules/type-rules.ts'
 import { writerName } from '../values/common.ts'
-import type { KvInput } from './inputs-effects.ts'
-import type { Replica, Result } from './replica.ts'
+import type { KvInput, Result } from './inputs-effects.ts'
+import type { Replica } from './replica.ts'
 
 export class LocalWriter {
   readonly #replica: Replica

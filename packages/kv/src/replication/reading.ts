@@ -1,7 +1,8 @@
-import type { Content } from './inputs-effects.ts'
-
 /** Minimum size of a value that is decoded in steps, if its type supports that. */
 export const LARGE_VALUE_BYTES = 64 * 1024
+
+/** Returns a previously decoded state, or rethrows the decoder's error. */
+export type Content = () => unknown
 
 /** An incremental decoder for a large value. The store may change between steps. */
 export class Reading {

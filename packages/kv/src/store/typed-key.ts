@@ -4,7 +4,7 @@ import { droppableIf, type ProblemLogger, shown, ThrottledLogger } from '@hearsa
 import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks } from '../contract/options.ts'
-import type { ValueType } from '../contract/value-type.ts'
+import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
 import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
@@ -12,7 +12,6 @@ import { type Register, register } from '../values/register.ts'
 import { checkOptionsOf, DELETES_WHOLE_KEY, type Logging, NO_OPTIONS, warnOfArgument } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
-import type { KvStore } from './kv-store.ts'
 import type { WatchOptions } from './subscribers.ts'
 
 type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
@@ -69,8 +68,23 @@ export interface CrdtKey<State> {
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
 }
 
-// `logger` cannot be picked, because the published declaration of `KvStore` omits it.
-type Store = Pick<KvStore, 'get' | 'entry' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'> & Logging
+/** The part of `KvStore` that a key uses. */
+interface Store extends Logging {
+  readonly closing: AbortSignal
+  type(codecId: string): AnyValueType | undefined
+  declare(type: AnyValueType): void
+  get<State>(key: string, type: ValueType<State>): State | undefined
+  entry(key: string): { readonly deleted: boolean } | undefined
+  update<State>(
+    key: string,
+    type: ValueType<State>,
+    fn: (state: State) => State | Promise<State>,
+    options?: UpdateOptions,
+  ): Promise<UpdatedValue<State>>
+  delete(key: string): Promise<UpdateResult>
+  watch(key: string, options: WatchOptions): AsyncIterator<unknown>
+}
+
 /** Reports an invalid value that a watcher skipped. */
 type OnSkipped = (key: string, error: unknown) => void
 
