@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { describe, expect, it } from 'vitest'
 import { defineKey, type KvChange, type KvStore, lastWriterMap, register } from '../src/index.ts'
+import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replication/codec.ts'
 import { growOnlySet } from './grow-only-set.ts'
 import { Stores } from './stores.ts'
 
@@ -355,6 +356,69 @@ describe('an old snapshot of a custom type', () => {
     if (hasChanged) await before.mergeIn('k', growOnlySet, ['new'])
     await stores.exchange(before, after)
     expect([before.entry('k')!.deleted, codes]).toEqual([!hasChanged, hasChanged ? ['HEARSAY_DELETIONS_UNKNOWN'] : []])
+  })
+
+  it('deletes the value of a snapshot from the same millisecond', async () => {
+    const stores = new Stores()
+    const start = () => stores.start('a', { types })
+    const [store, before, after] = [start(), start(), start()]
+    await store.mergeIn('k', growOnlySet, ['old'])
+    const snapshot = store.snapshot()
+    await store.delete('k')
+    const deleted = store.snapshot()
+    await stores.system.advance(6 * MINUTE_MS)
+    before.restore(snapshot)
+    before.useHints()
+    after.restore(deleted)
+    await stores.send(before, after)
+    expect(after.entry('k')!.deleted).toBe(true)
+  })
+
+  it('logs a deletion from a snapshot without a log, so that another member withholds the deleted value', async () => {
+    const { stores, before, after } = await aroundDeletion()
+    const { pairs, takenAt } = decodeSnapshot(after.snapshot())
+    const [upgraded, peer] = [stores.start('upgraded', { types }), stores.start('peer', { types })]
+    upgraded.restore(encodeSnapshot(pairs.filter((pair) => !pair.deletionLog).map(encodePair), takenAt))
+    await peer.mergeIn('k', growOnlySet, ['new'])
+    await stores.send(peer, upgraded)
+    before.delegate().mergeRemoteState(upgraded.delegate().localState(true), true, { from: 'a', channel: 'stream' })
+    await stores.system.advance(1000)
+    expect([before.get('k'), before.withheld().map(({ value }) => value)]).toEqual([['new'], [['old']]])
+  })
+
+  it('is dropped in favor of the value of a peer if its entries are heartbeats', async () => {
+    const heartbeats = { ...growOnlySet, codecId: 'replicaDesc' }
+    const stores = new Stores()
+    const start = () => stores.start('a', { types: [heartbeats] })
+    const [store, peer, back] = [start(), start(), start()]
+    await store.mergeIn('k', heartbeats, ['old'])
+    const snapshot = store.snapshot()
+    await stores.system.advance(6 * MINUTE_MS)
+    await peer.mergeIn('k', heartbeats, ['new'])
+    back.restore(snapshot)
+    await stores.send(peer, back)
+    expect([back.get('k'), back.hints(), back.withheld()]).toEqual([['new'], [], []])
+  })
+
+  it.each([
+    [1, []],
+    [20, ['HEARSAY_DELETIONS_UNKNOWN']],
+  ])('is merged with a snapshot that is %i minutes older and has more, and warns of %j', async (minutes, expected) => {
+    const stores = new Stores()
+    const { codes, logger } = warnings()
+    const start = (name: string) => stores.start(name, { types })
+    const [a, b, first, second] = [start('a'), start('b'), start('a'), stores.start('b', { types, logger })]
+    await a.mergeIn('k', growOnlySet, ['a'])
+    const earlier = a.snapshot()
+    await stores.system.advance(minutes * MINUTE_MS)
+    await b.mergeIn('k', growOnlySet, ['b'])
+    const later = b.snapshot()
+    await stores.system.advance(6 * MINUTE_MS)
+    first.restore(earlier)
+    first.useHints()
+    second.restore(later)
+    await stores.send(first, second)
+    expect([second.get('k'), codes]).toEqual([['a', 'b'], expected])
   })
 
   it('does not delete a later write if its type is declared late', async () => {
