@@ -1,8 +1,7 @@
 /** Turns local edits and deletions into merges, under this store's writer name. */
 
 import type { ImplausibleEntry } from '../contract/value-type.ts'
-import type { Known, TypeRules } from '../rules/type-rules.ts'
-import { NEVER } from '../rules/type-rules.ts'
+import { type Known, NEVER, type TypeRules } from '../rules/type-rules.ts'
 import { writerName } from '../values/common.ts'
 import type { KvInput, Result } from './inputs-effects.ts'
 import type { Replica } from './replica.ts'

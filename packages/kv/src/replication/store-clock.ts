@@ -4,8 +4,7 @@
  */
 
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.ts'
-import type { Times } from '../rules/type-rules.ts'
-import { timesAt } from '../rules/type-rules.ts'
+import { type Times, timesAt } from '../rules/type-rules.ts'
 
 /**
  * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the

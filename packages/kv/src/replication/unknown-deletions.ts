@@ -1,9 +1,7 @@
 /** Deletions of keys that the store does not have yet, or has purged. */
 
-import type { UnixMs } from '../contract/system.ts'
-import { isPlausible } from '../contract/system.ts'
-import type { Incoming } from '../rules/type-rules.ts'
-import { NEVER } from '../rules/type-rules.ts'
+import { isPlausible, type UnixMs } from '../contract/system.ts'
+import { type Incoming, NEVER } from '../rules/type-rules.ts'
 import { Entry } from './entry.ts'
 import type { Merge } from './merge.ts'
 import { GRACE_FRACTION } from './purge-schedule.ts'
