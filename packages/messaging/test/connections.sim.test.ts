@@ -235,7 +235,7 @@ describe('a call queued for a connection', () => {
     // The first connection attempt fails only now, after the second has started.
     expect(each.do({ kind: 'not-opened', member: 'b', attempt: 1, problem: 'unreachable', detail: '' })).toEqual([])
     // Membership now reports that the member has rejoined.
-    expect(each.do({ kind: 'restarted', member: 'b' })).toEqual([{ kind: 'connect', member: 'b', attempt: 3 }])
+    expect(each.do({ kind: 'joined', member: 'b' })).toEqual([{ kind: 'connect', member: 'b', attempt: 3 }])
     each.open(1, { attempt: 3 })
     expect(each.flush()).toEqual([message('x')])
   })

@@ -432,7 +432,7 @@ export class Messaging {
     this.#packets?.forget(member)
     this.#streams.router.joined(member)
     this.#retained.reset(member)
-    this.#input({ kind: 'restarted', member })
+    this.#input({ kind: 'joined', member })
   }
 
   /**

@@ -112,7 +112,7 @@ export type ConnectionsInput<Call> =
       readonly incarnation?: number | undefined
     }
   /** A member has joined or restarted, and may be running a different version. */
-  | { readonly kind: 'restarted'; readonly member: string }
+  | { readonly kind: 'joined'; readonly member: string }
   /** Writes pending data at the end of an event loop turn. */
   | { readonly kind: 'flush' }
   /** Closes all connections and fails all calls. */
