@@ -1,24 +1,6 @@
-/** Handles queued requests when the handshake shows that their recipient does not support headers or ring keys. */
+/** Removes the frames that an older release does not support from the requests that were queued for it. */
 import { FRAME_HEADER_BYTES, FrameKind, uint32 } from '../wire/frames.ts'
-import type { ConnectionsEffect } from './inputs-effects.ts'
-import type { Segment } from './outbox.ts'
 import type { Session } from './session.ts'
-
-/** Discards the queued frames that must not arrive without their headers, and fails their calls. */
-export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
-  const discarded = new Set<Segment<Call>>()
-  const calls: Call[] = []
-  session.filter((segment) => {
-    if (!segment.needsHeaders) return true
-    discarded.add(segment)
-    for (const call of segment.calls) calls.push(call)
-    return false
-  })
-  for (const [id, segment] of Array.from(session.asked)) if (discarded.has(segment)) session.asked.delete(id)
-  return calls.length > 0
-    ? [{ kind: 'not-taken', calls, member: session.member, problem: 'no-headers', detail: '' }]
-    : []
-}
 
 /** Splits encoded frames into the ranges that a release without ring rules understands. */
 export function supportedFrames(frames: Uint8Array, { hasHeaders, hasRingKeys }: Session<unknown>): Uint8Array[] {

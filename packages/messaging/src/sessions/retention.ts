@@ -6,8 +6,10 @@
  * A gap is for the process that missed the broadcasts, and not for a successor with its name. The handshake tells the
  * two apart. If the first never connected, the gap names its incarnation, and the receiver decides.
  */
+
+import { type Failure, failSession } from './failures.ts'
 import type { ConnectionsEffect } from './inputs-effects.ts'
-import { type Failure, failSession, type Peer } from './peer.ts'
+import type { Peer } from './peer.ts'
 
 /** How long broadcasts are retained for a member. */
 export const RETENTION_MS = 60_000

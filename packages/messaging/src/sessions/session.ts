@@ -171,6 +171,11 @@ export class Session<Call> {
     return isFound
   }
 
+  /** The IDs of the unanswered requests whose segments pass a test. */
+  requestIds(test: (segment: Segment<Call>) => boolean): number[] {
+    return Array.from(this.asked).flatMap(([id, segment]) => (test(segment) ? [id] : []))
+  }
+
   /**
    * Clears the `isLate` flags, and returns whether anything was queued during the last connection attempt and needs a
    * new one.
