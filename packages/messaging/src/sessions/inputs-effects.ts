@@ -118,6 +118,8 @@ export type ConnectionsInput<Call> =
   /** Closes all connections and fails all calls. */
   | { readonly kind: 'shut-down' }
 
+export type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>
+
 /** An effect of the state machine. Effects must be performed in order. */
 export type ConnectionsEffect<Call> =
   /** Opens a connection. With `isForBroadcast`, many members may be dialled at once, so the attempt may be queued. */
