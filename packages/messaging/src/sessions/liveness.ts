@@ -1,4 +1,4 @@
-/** Decides from its acknowledgements whether a connection still works. */
+/** Decides what a new connection is for, whether an open one still works, and what the loss of one proves. */
 import type { Connection } from './connection.ts'
 
 /** A connection without traffic is closed after this time. */
@@ -25,6 +25,32 @@ const MAX_TOLERANCE_MS = 10_000
 const CONGESTED_MS = 2000
 /** The TCP segment size that every path carries. */
 const SMALL_SEGMENT_BYTES = 536
+
+/** Decides what a connection that has just opened is used for. `current` is the one that the session writes to. */
+export function roleOf(
+  { isRelayed }: { readonly isRelayed: boolean },
+  current: { readonly isRelayed: boolean } | undefined,
+  wasDialledToReplace: boolean,
+): 'first' | 'new-route' | 'replacement' | 'spare' {
+  if (current === undefined) return 'first'
+  // A relayed connection opens only when the direct link has failed, and a direct one only when it has recovered, so
+  // both sides switch immediately.
+  if (isRelayed !== current.isRelayed) return 'new-route'
+  return wasDialledToReplace ? 'replacement' : 'spare'
+}
+
+/** Decides whether a broken connection shows that the member's process has crashed, or why it does not. */
+export function judgeBreak(
+  { isClosing, isRelayed }: Pick<Connection<unknown>, 'isClosing' | 'isRelayed'>,
+  { open, wasSilent }: { readonly open: { readonly size: number }; readonly wasSilent: boolean },
+): 'crash' | 'expected' | 'relayed' | 'still-connected' | 'was-silent' {
+  if (isClosing) return 'expected'
+  // The relay may have failed instead.
+  if (isRelayed) return 'relayed'
+  if (open.size > 0) return 'still-connected'
+  // If the member was already unresponsive, the close does not prove that all earlier data arrived.
+  return wasSilent ? 'was-silent' : 'crash'
+}
 
 /**
  * - `stalled`: the peer has acknowledged nothing for too long.
