@@ -140,7 +140,7 @@ export class Outbox<Call> {
     const isShared = placement.isShared && frame.kind === 'messages' && (room > SEGMENT_BYTES || this.isEmpty)
     const needsHeaders = headersOf(frame)?.isRequired === true
     if (this.#open?.needsHeaders !== needsHeaders) this.#open = undefined
-    const segment = isShared ? this.#push(frame.body, placement) : this.#segmentFor(room, placement)
+    const segment = isShared ? this.addSegment(frame.body, placement) : this.#segmentFor(room, placement)
     segment.needsHeaders = needsHeaders
     const { writer } = segment
     const before = writer && writer.length > 0 ? writer.capacity : 0
@@ -154,9 +154,17 @@ export class Outbox<Call> {
     return segment
   }
 
-  /** Queues immutable encoded frames as a segment of their own, without copying them. */
-  addEncoded(bytes: Uint8Array, placement: Placement): Segment<Call> {
-    return this.#push(bytes, placement)
+  /** Queues a new segment. Encoded frames are not copied, and must not change. */
+  addSegment(content: BatchWriter | Uint8Array, { traffic, isLate, isStale }: Placement): Segment<Call> {
+    const segment = new Segment<Call>(traffic, content)
+    segment.isLate = isLate
+    segment.isStale = isStale
+    segment.costBytes = SEGMENT_BYTES
+    this.#sizeBytes += SEGMENT_BYTES
+    this.#segmentCount++
+    this.#queue.push(segment)
+    this.#open = undefined
+    return segment
   }
 
   /** Frees the spare capacity of an empty queue. */
@@ -227,22 +235,13 @@ export class Outbox<Call> {
       open!.isLate === placement.isLate &&
       open!.isStale === placement.isStale
     if (fits && !placement.isAlone) return open!
-    const segment = this.#push(new BatchWriter(Math.max(room, placement.isAlone ? 0 : this.#segmentBytes)), placement)
+    const segment = this.addSegment(
+      new BatchWriter(Math.max(room, placement.isAlone ? 0 : this.#segmentBytes)),
+      placement,
+    )
     this.#segmentBytes = MIN_SEGMENT_BYTES
     segment.isAlone = placement.isAlone || room > MAX_GATHERED_BYTES
     if (!segment.isAlone) this.#open = segment
-    return segment
-  }
-
-  #push(content: BatchWriter | Uint8Array, { traffic, isLate, isStale }: Placement): Segment<Call> {
-    const segment = new Segment<Call>(traffic, content)
-    segment.isLate = isLate
-    segment.isStale = isStale
-    segment.costBytes = SEGMENT_BYTES
-    this.#sizeBytes += SEGMENT_BYTES
-    this.#segmentCount++
-    this.#queue.push(segment)
-    this.#open = undefined
     return segment
   }
 

@@ -93,7 +93,7 @@ export class Session<Call> {
     const last = this.#lastGap
     if (last?.segment.sequence === 0 && last.segment.bytes.length > 0 && last.incarnation === incarnation) return
     const bytes = incarnation === undefined ? gapBytes : new Uint8Array(encodeFrame({ kind: 'gap', incarnation }))
-    this.#lastGap = { segment: this.outbox.addEncoded(bytes, gapPlacement), incarnation }
+    this.#lastGap = { segment: this.outbox.addSegment(bytes, gapPlacement), incarnation }
   }
 
   addNotice({ resetAt, deadIncarnation }: Partial<NoticeFrame>): void {
