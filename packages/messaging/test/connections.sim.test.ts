@@ -137,6 +137,27 @@ describe('a connection without acknowledgements', () => {
   })
 })
 
+describe('an unresponsive connection to a member without sessions', () => {
+  it.each([
+    { outcome: 'is replaced after a grace period', isSlow: false, closed: [[1, 'stalled']] },
+    { outcome: 'is kept if it responds within the grace period', isSlow: true, closed: [] },
+  ])('$outcome', ({ isSlow, closed }) => {
+    const each = new Alone()
+    const nextCheck = () => {
+      each.now = each.machine.nextDeadline()!.at
+      return each.do({ kind: 'deadline' })
+    }
+    each.open(1)
+    each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' })
+    each.flush()
+    expect([...nextCheck(), ...nextCheck()]).toEqual([{ kind: 'connect', member: 'b', attempt: 1 }])
+    expect(closes(each.open(2, { attempt: 1 }))).toEqual([])
+    if (isSlow) each.get(1, { kind: 'taken', count: 1 })
+    expect(closes(nextCheck())).toEqual(closed)
+    expect(each.machine.connectionId('b')).toBe(isSlow ? 1 : 2)
+  })
+})
+
 describe('a connection with an unanswered request', () => {
   it('is closed unless the peer acknowledges keepalives', () => {
     const each = new Alone()
