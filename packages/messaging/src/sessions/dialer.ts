@@ -1,4 +1,4 @@
-/** Dials members, redials after a lost connection or a failed attempt, and fails their calls when that does not help. */
+/** Dials members, redials after a lost connection or a failed attempt, and fails their calls if that does not help. */
 import type { Failure } from './failures.ts'
 import type { ConnectionsEffect, InputOf, NotOpened } from './inputs-effects.ts'
 import { STALL_MS } from './liveness.ts'
