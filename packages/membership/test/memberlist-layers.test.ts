@@ -3,12 +3,14 @@ import { TimeLimit } from '@hearsay/runtime/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { DelegateHost } from '../src/index.ts'
 import { LinkHints, MAX_REPORTED_LINKS } from '../src/io/link-hints.ts'
+import { solePeerAt } from '../src/io/live-peers.ts'
 import { StateTransfer, StateTransfers } from '../src/io/state-transfers.ts'
 import { LARGE_TRANSFER_BYTES } from '../src/io/transfer-timeout.ts'
 import { Machine } from '../src/machine/machine.ts'
 import { ownMeta, TaggedMembers, tagsInMeta } from '../src/node/member-tags.ts'
 import { whileOthersListen } from '../src/node/while-others-listen.ts'
-import { endpoint, indirectPingFor, quiet, range } from './harness.ts'
+import { PeerColumns } from '../src/table/member-table.ts'
+import { endpoint, indirectPingFor, quiet, range, recordOf } from './harness.ts'
 import { brisk, World } from './virtual-world.ts'
 
 async function pair() {
@@ -173,6 +175,52 @@ it('a packet carrier gets pings only after an ack has proven the address, and no
   send.mockClear()
   await world.finish(c.leave())
   expect(send).not.toHaveBeenCalled()
+})
+
+it.each([
+  ['alive', undefined],
+  ['suspect', undefined],
+  ['dead', 'n2'],
+  ['left', 'n2'],
+] as const)('if an address is shared with a member that is %s, carried packets go to %s', (status, recipient) => {
+  const table = new PeerColumns(recordOf(1))
+  table.add(recordOf(2))
+  table.add({ ...recordOf(2), name: 'other', status })
+  expect(solePeerAt(table, endpoint(2))).toBe(recipient)
+})
+
+it.each([
+  ['reports isolation two minutes after its last peer has failed', false, ['HEARSAY_MEMBER_ISOLATED']],
+  ['reports nothing after its last peer has left', true, []],
+])("a member with dskit's transport %s", async (_, leaves, expected) => {
+  const world = new World()
+  const network = world.network({ delayMs: 1 })
+  const [a] = await world.cluster(['a'], network)
+  const transport = Object.assign(network.transport(), { carriedPackets: { sent() {}, received() {} } })
+  const b = world.member('b', network, { transport })
+  const codes = () => b.problems().map(({ code }) => code)
+  await world.finish(b.start().then(() => b.join([a!.address])))
+  if (leaves) await world.finish(a!.leave())
+  await world.finish(a!.close())
+  await world.until(() => b.member('a')?.status === (leaves ? 'left' : 'dead'))
+  await world.pass(110_000)
+  expect(codes()).toEqual([])
+  await world.pass(11_000)
+  expect(codes()).toEqual(expected)
+})
+
+it('a seed is a loopback alias only if it leads to this member under an address that it does not advertise', async () => {
+  const world = new World()
+  const network = world.network()
+  const transport = network.transport(endpoint(1))
+  const listen = transport.listen.bind(transport)
+  transport.listen = async (handler) => ({ ...(await listen(handler)), bound: '0.0.0.0:7946' })
+  const loopbackAliases = () => ['10.0.0.1', '10.0.0.2']
+  const system = { ...world.system(), loopbackAliases, hostAddresses: () => [...loopbackAliases(), '10.0.0.3'] }
+  const a = world.member('a', network, { transport, system })
+  const seeds = [endpoint(1), endpoint(2), endpoint(3), '10.0.0.2:7947']
+  await world.finish(a.start().then(() => a.join(seeds)))
+  expect(seeds.filter((seed) => a.isLoopbackAlias(seed))).toEqual([endpoint(2)])
 })
 
 it.each([
