@@ -4,8 +4,16 @@
  * use UDP do not accept packet frames.
  */
 import type { MessagingHost } from '../sessions/host.ts'
-import { encodeBody } from '../wire/bodies.ts'
-import type { Messaging } from './messaging.ts'
+import { type Body, encodeBody } from '../wire/bodies.ts'
+import type { RequestHandler } from './handlers.ts'
+import type { Caller, RequestOptions } from './requests.ts'
+
+interface SystemRequests {
+  isConnected(member: string): boolean
+  open(member: string): void
+  ask(member: string, name: undefined, body: Body, options: RequestOptions, caller: Caller): void
+  handleSystem(handler: RequestHandler, format: number): void
+}
 
 /** The body format of a system request whose content is a membership packet. */
 const PACKET_FORMAT = 28
@@ -14,7 +22,7 @@ const COPY_TIMEOUT_MS = 2000
 /** Packets may be lost, and earlier releases reject the request. */
 const ignoreResult = { answered() {}, failed() {} }
 
-export function serveDisplacedMembers(host: MessagingHost, messaging: Messaging): void {
+export function serveDisplacedMembers(host: MessagingHost, messaging: SystemRequests): void {
   host.useConnections?.({
     isConnected: (member) => messaging.isConnected(member),
     send: (member, bytes) =>
