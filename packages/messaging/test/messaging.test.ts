@@ -54,6 +54,22 @@ describe('messages', () => {
     expect(a.metrics().failures.get('CONNECTION_LOST')).toBe(500)
   })
 
+  it.each(['addToBatch', 'join'] as const)(
+    'are added by %s() only to a pending batch for their member',
+    async (add) => {
+      const a = members.add('a')
+      members.add('b')
+      await a.send('b', text('first'))
+      expect(a[add]('b', text('no batch'))).toBeUndefined()
+      const batch = a.send('b', text('second'))
+      expect(a[add]('c', text('other member'))).toBeUndefined()
+      expect(a[add]('b', text('third'))).toBe(batch)
+      await batch
+      expect(members.received('b').map(([, each]) => each)).toEqual(['first', 'second', 'third'])
+      expect(a.metrics().messagesSent).toBe(3)
+    },
+  )
+
   it('are written before the turn ends once enough are queued', async () => {
     const a = members.add('a')
     members.add('b')

@@ -200,8 +200,8 @@ export class Messaging {
 
   /** Sends a message, and resolves when the member acknowledges it. Messages to the same member arrive in order. */
   send(member: string, body: Body, signal?: AbortSignal): Promise<void> {
-    const joined = signal ? undefined : this.join(member, body)
-    if (joined) return joined
+    const batched = signal ? undefined : this.addToBatch(member, body)
+    if (batched) return batched
     const call = new MessageCall()
     this.post(member, body, call, signal)
     return call.promise
@@ -217,10 +217,15 @@ export class Messaging {
    * Adds a message to the pending batch, if that batch is for the same member. Returns the batch's promise, or
    * `undefined` if the message was not added and must be sent separately.
    */
-  join(member: string, body: Body): Promise<void> | undefined {
+  addToBatch(member: string, body: Body): Promise<void> | undefined {
     const promise = this.#batcher.add('send', member, undefined, body)
     if (promise) this.#counters.messagesSent++
     return promise as Promise<void> | undefined
+  }
+
+  /** @deprecated Use {@link addToBatch}. */
+  join(member: string, body: Body): Promise<void> | undefined {
+    return this.addToBatch(member, body)
   }
 
   /**
@@ -251,7 +256,7 @@ export class Messaging {
     this.#post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
   }
 
-  /** Like {@link join}, for a notification. */
+  /** Like {@link addToBatch}, for a notification. */
   joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
     const promise = this.#batcher.add(retains ? 'retained' : 'notify', member, name, body)
     if (promise) this.#counters.requestsSent++
@@ -285,7 +290,7 @@ export class Messaging {
     send({ kind: 'messages', count: 1, body: bytes }, bytes)
   }
 
-  /** Like {@link join}, for a broadcast. */
+  /** Like {@link addToBatch}, for a broadcast. */
   joinBroadcast(body: Body): Promise<unknown> | undefined {
     return this.#batcher.add('broadcast', '', undefined, body)
   }
