@@ -2,7 +2,7 @@
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
-import { cancellable, guarded } from '@hearsay/runtime/internal'
+import { cancellable } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
 import { Connections } from '../sessions/connections.ts'
@@ -29,6 +29,7 @@ import {
 import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, departedError, sendError, tooLarge } from './call-errors.ts'
+import { Callbacks } from './callbacks.ts'
 import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
@@ -68,6 +69,7 @@ export class Messaging {
   onReleased: (member: string) => void = () => {}
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
+  readonly #callbacks: Callbacks
   readonly #system: MessagingSystem
   readonly #counters = new Counters()
   readonly #machine = new Connections<Call>()
@@ -105,9 +107,11 @@ export class Messaging {
   constructor(host: MessagingHost, options: MessagingOptions = {}) {
     const system = options.system ?? nodeSystem
     const counters = this.#counters
+    const callbacks = new Callbacks(options, counters)
     const { name } = host
     this.#host = host
     this.#options = options
+    this.#callbacks = callbacks
     this.#machine.watchesProcesses = options.isPartOfNode === true
     this.#system = system
     this.#localTurns = new LocalTurns(system)
@@ -137,22 +141,15 @@ export class Messaging {
         this.#hasAnswered = true
         this.#input({ kind: 'answer', session, frame: this.#copyIfQueued(frame) })
       },
-      failed: (failure) => this.#guard(() => this.#optionsWith('onHandlerFailed').onHandlerFailed?.(failure)),
-      overloaded: (calls) => this.#guard(() => this.#optionsWith('onOverloaded').onOverloaded?.(calls)),
+      failed: (failure) => callbacks.call('onHandlerFailed', failure),
+      overloaded: (calls) => callbacks.call('onOverloaded', calls),
       finished: () => this.#receiver.resume(),
       refusesRequests: () => this.drain.refusesRequests,
-      ownsKey: (key) => this.#guard(() => this.ownsKey(key)) === true,
+      ownsKey: (key) => callbacks.guard(() => this.ownsKey(key)) === true,
     })
     this.#handlers = handlers
     this.#receiver = new Receiver({
-      ...{ name, handlers, counters, system },
-      guard: (call) => this.#guard(call),
-      options: {
-        acceptsMessages: () => options.acceptsMessages?.() ?? true,
-        onMessages: (messages) => this.#optionsWith('onMessages').onMessages?.(messages),
-        onGap: (member) => this.#optionsWith('onGap').onGap?.(member),
-        onStalled: (consumer) => this.#optionsWith('onStalled').onStalled?.(consumer),
-      },
+      ...{ name, handlers, counters, system, callbacks },
       setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
@@ -192,8 +189,7 @@ export class Messaging {
       isConnected: (member) => this.isConnected(member),
       isDirect: (member) => this.#machine.isDirect(member),
       hasSessions: (member) => this.hasSessions(member),
-      onLinkChange: (link, isBroken) =>
-        this.#guard(() => this.#optionsWith('onLinkChange').onLinkChange?.(link, isBroken)),
+      onLinkChange: (link, isBroken) => callbacks.call('onLinkChange', link, isBroken),
     })
     serveDisplacedMembers(host, this)
   }
@@ -304,6 +300,7 @@ export class Messaging {
   /** @internal Routes store frames to `store`. Idle connections then stay open, which shows when a process ends. */
   attachStore(store: StorePort): void {
     this.#store = store
+    this.#callbacks.defaults = store.defaults
     this.#machine.watchesProcesses = true
     if (!store.isGossipOnly) this.#streams.offerStore()
   }
@@ -672,8 +669,7 @@ export class Messaging {
   }
 
   readonly #flush = (): void => {
-    const options = this.#optionsWith('isBehind')
-    if (options.isBehind && this.#guard(() => options.isBehind?.()) === true) {
+    if (this.#callbacks.call('isBehind') === true) {
       this.#behindSinceMs ??= this.#system.now()
       if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
     }
@@ -805,21 +801,21 @@ export class Messaging {
         this.#requests.sendWaiting(effect.member)
         if (effect.isConnected) this.#store?.connected?.(effect.member)
         else this.#host.disconnected?.(effect.member)
-        return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
+        return this.#callbacks.call('onConnected', effect.member, effect.isConnected)
       case 'flow-changed':
         return this.#receiver.resume()
       case 'test-path':
         return this.#streams.router.stalled(effect.member)
       case 'reconnected':
-        return this.#guard(() => this.#optionsWith('onReconnected').onReconnected?.(effect.member, effect.silentMs))
+        return this.#callbacks.call('onReconnected', effect.member, effect.silentMs)
       case 'process-replaced':
         // No `connected` effect follows if the previous process's connection was still open.
         this.#retained.reset(effect.member)
-        return this.#guard(() => this.#options.onProcessReplaced?.(effect.member, effect.previous))
+        return this.#callbacks.call('onProcessReplaced', effect.member, effect.previous)
       case 'maybe-replaced':
-        return this.#guard(() => this.#options.onMaybeReplaced?.(effect.member))
+        return this.#callbacks.call('onMaybeReplaced', effect.member)
       case 'declared-dead':
-        return this.#guard(() => this.#options.onDeclaredDead?.(effect.member, effect.incarnation))
+        return this.#callbacks.call('onDeclaredDead', effect.member, effect.incarnation)
       case 'shut-down':
         this.#requests.close(this.#closed!)
         this.#receiver.close()
@@ -856,7 +852,7 @@ export class Messaging {
       if (frame.kind !== 'request' && frame.kind !== 'answer') this.#clock.invalidate()
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
       else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
-      else if (frame.kind === 'store') this.#guard(() => this.#receiveStoreFrame(frame.body, session.member))
+      else if (frame.kind === 'store') this.#callbacks.guard(() => this.#receiveStoreFrame(frame.body, session.member))
       else {
         if (frame.kind === 'messages') this.#counters.messagesReceived += frame.count
         else if (frame.kind === 'request' && frame.name !== SYSTEM_REQUEST) this.#counters.requestsReceived++
@@ -877,22 +873,6 @@ export class Messaging {
     // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued
     // reply to a ping.
     if (wantsAck) this.#input({ kind: 'flush' })
-  }
-
-  /** Returns the application's options if they have this callback, and otherwise the defaults of `replicate`. */
-  #optionsWith(callback: keyof MessagingOptions): MessagingOptions {
-    const defaults = this.#store?.defaults
-    return defaults === undefined || this.#options[callback] ? this.#options : defaults
-  }
-
-  /** Runs an application callback, whose exceptions must not close the connection or crash the process. */
-  #guard<T>(call: () => T): T | undefined {
-    return guarded(call, this.#listenerFailed)
-  }
-
-  readonly #listenerFailed = (error: unknown): unknown => {
-    this.#counters.drop('listener-failed')
-    return this.#options.onFault?.(error)
   }
 }
 

@@ -4,9 +4,10 @@ import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { Flow, type GapFrame, type ReceivedFrame } from '../wire/frames.ts'
 import { ReceivedMessages } from '../wire/received-messages.ts'
+import type { Callbacks } from './callbacks.ts'
 import type { Handlers } from './handlers.ts'
 import { Inbox, isCall, MUTUAL_PAUSE_BYTES } from './inbox.ts'
-import type { MessagingOptions, StalledConsumer } from './options.ts'
+import type { StalledConsumer } from './options.ts'
 
 /** The origin of a frame: a session, or the local member. */
 export interface Source {
@@ -19,12 +20,10 @@ export interface Source {
 
 export interface ReceiverHost<S extends Source> {
   readonly name: string
-  readonly options: Pick<MessagingOptions, 'acceptsMessages' | 'onMessages' | 'onGap' | 'onStalled'>
+  readonly callbacks: Callbacks
   readonly handlers: Handlers<S>
   readonly counters: Counters
   readonly system: MessagingSystem
-  /** Runs an application callback and catches its errors, so that they cannot close a connection. */
-  guard<T>(call: () => T): T | undefined
   setFlow(member: string, flow: Flow): void
   /** Whether any member is applying backpressure to this one. */
   isPaused(): boolean
@@ -51,7 +50,7 @@ export class Receiver<S extends Source> {
       system: host.system,
       deliver: (source, frame) => (!this.#isHeld || source === this.#self) && this.#deliver(source, frame),
       progress: (frame) => this.#progress(frame),
-      stalled: (frame) => host.guard(() => host.options.onStalled?.({ handler: handlerOf(frame) })),
+      stalled: (frame) => host.callbacks.call('onStalled', { handler: handlerOf(frame) }),
       setFlow: (member, flow) => this.#setFlow(member, flow),
       // A local sender may be the consumer itself, so it always gets the higher limit that prevents deadlock.
       isPaused: (member) => member === host.name || host.isPaused(),
@@ -103,7 +102,7 @@ export class Receiver<S extends Source> {
     if (isCall(frame) && (!this.#isHeld || this.#host.isInternal(frame))) this.#deliver(source, frame)
     else if (!this.#inbox.add(source, frame)) {
       this.#host.counters.drop('inbox-full')
-      this.#host.guard(() => this.#host.options.onGap?.(source.member))
+      this.#host.callbacks.call('onGap', source.member)
     }
   }
 
@@ -136,16 +135,16 @@ export class Receiver<S extends Source> {
   }
 
   #deliver(source: Source, frame: ReceivedFrame): boolean {
-    const { options, handlers, guard } = this.#host
+    const { callbacks, handlers } = this.#host
     const { member, address } = source
     if (frame.kind === 'messages') {
-      if (!this.#isClosed && guard(() => options.acceptsMessages?.()) === false) return false
-      guard(() => options.onMessages?.(new ReceivedMessages(member, address, frame)))
+      if (!this.#isClosed && callbacks.call('acceptsMessages') === false) return false
+      callbacks.call('onMessages', new ReceivedMessages(member, address, frame))
     } else if (frame.kind === 'request') {
       if (frame.id === 0) return handlers.notify(member, frame, source.sender)
       handlers.answer(source as S, frame)
     } else if (frame.kind === 'cancel') handlers.cancel(source as S, frame.id)
-    else if (frame.kind === 'gap' && !this.#isForPredecessor(frame)) guard(() => options.onGap?.(member))
+    else if (frame.kind === 'gap' && !this.#isForPredecessor(frame)) callbacks.call('onGap', member)
     return true
   }
 
