@@ -1,7 +1,7 @@
 /** `Messaging` manages one member's connections, and sends and receives messages and requests over them. */
 
 import { asReceived } from '@hearsay/encoding/internal'
-import { Driver, whenAborted } from '@hearsay/runtime'
+import { whenAborted } from '@hearsay/runtime'
 import { cancellable } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
@@ -30,11 +30,12 @@ import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, departedError, sendError, tooLarge } from './call-errors.ts'
 import { Callbacks } from './callbacks.ts'
+import { ConnectionsDriver } from './connections-driver.ts'
 import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
-import { type GroupKind, MessageBatcher } from './message-batcher.ts'
+import type { GroupKind } from './message-batcher.ts'
 import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
@@ -73,7 +74,7 @@ export class Messaging {
   readonly #system: MessagingSystem
   readonly #counters = new Counters()
   readonly #machine = new Connections<Call>()
-  readonly #driver: Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>
+  readonly #driver: ConnectionsDriver
   readonly #streams: Streams
   readonly #handlers: Handlers<Session<Call>>
   readonly #systemHandlers = new Map<number, RequestHandler>()
@@ -84,24 +85,17 @@ export class Messaging {
   readonly #clock: BatchClock
   /** Carries membership packets, or is `undefined` if the transport sends them without connections. */
   readonly #packets: PacketCarrier | undefined
-  readonly #batcher = new MessageBatcher()
   /**
    * The frames of the current batch. They are delivered after the state machine returns, so that it can process the
    * application's sends.
    */
   #arrived: FramesEffect | undefined
-  /** Whether an effect is being performed. Inputs are queued during that time. */
-  #isPerforming = false
   #topics: TopicsPort | undefined
   #clocks: ClocksPort | undefined
   #store: StorePort | undefined
-  #isFlushScheduled = false
-  #behindSinceMs: number | undefined
   #hasAnswered = false
   /** The incarnation with which this process started, once membership has reported it. */
   #firstIncarnation: number | undefined
-  #closed: MessagingError | undefined
-  readonly #sharedErrors = new Map<string, MessagingError>()
   readonly #ackWaiters = new Set<() => void>()
 
   constructor(host: MessagingHost, options: MessagingOptions = {}) {
@@ -125,21 +119,18 @@ export class Messaging {
       yieldIfBusy: () => this.yieldIfBusy(),
     })
     this.#clock = new BatchClock(system)
-    const perform = (effect: ConnectionsEffect<Call>): void => {
-      this.#isPerforming = true
-      try {
-        this.#perform(effect)
-      } finally {
-        this.#isPerforming = false
-      }
-    }
-    this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(this.#machine, { perform }, system)
+    const driver = new ConnectionsDriver({
+      ...{ system, machine: this.#machine },
+      perform: (effect) => this.#perform(effect),
+      isBehind: () => callbacks.call('isBehind') === true,
+    })
+    this.#driver = driver
     const handlers: Handlers<Session<Call>> = new Handlers({
       counters,
       clock: this.#clock,
       answer: (session, frame) => {
         this.#hasAnswered = true
-        this.#input({ kind: 'answer', session, frame: this.#copyIfQueued(frame) })
+        driver.input({ kind: 'answer', session, frame: driver.copyIfQueued(frame) })
       },
       failed: (failure) => callbacks.call('onHandlerFailed', failure),
       overloaded: (calls) => callbacks.call('onOverloaded', calls),
@@ -150,7 +141,7 @@ export class Messaging {
     this.#handlers = handlers
     this.#receiver = new Receiver({
       ...{ name, handlers, counters, system, callbacks },
-      setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
+      setFlow: (member, flow) => driver.input({ kind: 'flow', member, flow }),
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
         frame.kind === 'request' && frame.name === SYSTEM_REQUEST && this.#systemHandlers.has(frame.format),
@@ -159,15 +150,15 @@ export class Messaging {
     this.#requests = new Requests({
       ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
       send: (member, frame, call) => this.#queue(member, frame, call),
-      cancel: (member, id) => this.#input({ kind: 'cancel', member, id }),
+      cancel: (member, id) => driver.input({ kind: 'cancel', member, id }),
       hasSessions: (member) => this.#machine.hasSessions(member),
-      sharedError: (key, make) => this.#sharedError(key, make),
+      sharedError: (key, make) => driver.sharedError(key, make),
     })
     this.drain = new Drain({
       ...{ system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
       topics: () => this.#topics,
-      endBatch: () => this.#batcher.send(),
-      pauseSender: (member) => this.#input({ kind: 'flow', member, flow: Flow.paused }),
+      endBatch: () => driver.batcher.send(),
+      pauseSender: (member) => driver.input({ kind: 'flow', member, flow: Flow.paused }),
       isClosed: () => this.isClosed,
     })
     this.#packets = this.#carryPackets()
@@ -181,7 +172,7 @@ export class Messaging {
       ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
       lacksStore: options.onStore === undefined,
       input: (input) => {
-        this.#input(input as ConnectionsInput<Call>)
+        driver.input(input as ConnectionsInput<Call>)
         if (input.kind === 'opened') this.#clocks?.opened(input.member, input.hasClocks ?? false)
       },
       onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
@@ -214,7 +205,7 @@ export class Messaging {
    * `undefined` if the message was not added and must be sent separately.
    */
   addToBatch(member: string, body: Body): Promise<void> | undefined {
-    const promise = this.#batcher.add('send', member, undefined, body)
+    const promise = this.#driver.batcher.add('send', member, undefined, body)
     if (promise) this.#counters.messagesSent++
     return promise as Promise<void> | undefined
   }
@@ -254,7 +245,7 @@ export class Messaging {
 
   /** Like {@link addToBatch}, for a notification. */
   joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
-    const promise = this.#batcher.add(retains ? 'retained' : 'notify', member, name, body)
+    const promise = this.#driver.batcher.add(retains ? 'retained' : 'notify', member, name, body)
     if (promise) this.#counters.requestsSent++
     return promise as Promise<void> | undefined
   }
@@ -265,7 +256,7 @@ export class Messaging {
    * {@link absent}.
    */
   broadcast(body: Body, { members, promise, callFor }: Broadcast): void {
-    const problem = this.#closed ?? tooLarge(body.bytes)
+    const problem = this.#driver.closed ?? tooLarge(body.bytes)
     if (problem) throw problem
     this.#machine.countBroadcast()
     const send = ({ count, body: lent }: MessagesFrame, own: Uint8Array = new Uint8Array(lent)): void => {
@@ -276,11 +267,11 @@ export class Messaging {
         this.#sendRetained(member, frame, call, true, false)
       }
     }
-    if (promise && !this.#isPerforming) {
+    if (promise && !this.#driver.isPerforming) {
       const takesBytes = members.every((member) => this.#machine.isKnown(member))
-      this.#batcher.send()
-      if (this.#batcher.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
-        return this.#flushSoon()
+      this.#driver.batcher.send()
+      if (this.#driver.batcher.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
+        return this.#driver.flushSoon()
     }
     const bytes = encodeFrame({ kind: 'message', format: body.format, body: body.bytes })
     send({ kind: 'messages', count: 1, body: bytes }, bytes)
@@ -288,7 +279,7 @@ export class Messaging {
 
   /** Like {@link addToBatch}, for a broadcast. */
   joinBroadcast(body: Body): Promise<unknown> | undefined {
-    return this.#batcher.add('broadcast', '', undefined, body)
+    return this.#driver.batcher.add('broadcast', '', undefined, body)
   }
 
   /** Routes topic frames and updates to `topics`. Returns the counters that topics share with messaging. */
@@ -313,12 +304,12 @@ export class Messaging {
 
   /** Writes a clock frame immediately, or drops it if the member has no suitable connection. */
   sendClock(member: string, frame: ClockFrame): void {
-    this.#input({ kind: 'clock', member, frame })
+    this.#driver.input({ kind: 'clock', member, frame })
   }
 
   /** Opens a connection to a member, unless one is open or being opened. */
   open(member: string): void {
-    this.#input({ kind: 'open', member })
+    this.#driver.input({ kind: 'open', member })
   }
 
   /**
@@ -346,7 +337,7 @@ export class Messaging {
           new MessagingError('NOT_SUPPORTED', `${member} does not replicate a store over connections. Use gossip.`),
         )
       }
-      const problem = this.#closed ?? tooLarge(bytes)
+      const problem = this.#driver.closed ?? tooLarge(bytes)
       if (problem) reject(problem)
       else this.#queue(member, { kind: 'store', body: bytes }, { resolve: acknowledged, reject })
     })
@@ -424,7 +415,7 @@ export class Messaging {
     how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
   ): void {
     this.#packets?.forget(member)
-    this.#input({ kind: 'gone', member, ...how })
+    this.#driver.input({ kind: 'gone', member, ...how })
     this.#retained.reset(member)
     this.#streams.router.gone(member)
   }
@@ -434,7 +425,7 @@ export class Messaging {
     this.#packets?.forget(member)
     this.#streams.router.joined(member)
     this.#retained.reset(member)
-    this.#input({ kind: 'joined', member })
+    this.#driver.input({ kind: 'joined', member })
   }
 
   /**
@@ -442,7 +433,7 @@ export class Messaging {
    * it in broadcasts.
    */
   memberReturned(member: string, isListed = true): void {
-    this.#input({ kind: 'returned', member, isListed })
+    this.#driver.input({ kind: 'returned', member, isListed })
   }
 
   /** Counts a dropped message that the application could not decode. */
@@ -451,7 +442,7 @@ export class Messaging {
   }
 
   get isClosed(): boolean {
-    return this.#closed !== undefined
+    return this.#driver.closed !== undefined
   }
 
   /** Whether a connection to a member is open. */
@@ -580,7 +571,7 @@ export class Messaging {
    * when `signal` aborts.
    */
   async idle(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && !this.#closed && !this.#isIdle)
+    while (!signal.aborted && !this.#driver.closed && !this.#isIdle)
       await new Promise<void>((resolve) => {
         const done = (): void => {
           this.#ackWaiters.delete(done)
@@ -597,7 +588,12 @@ export class Messaging {
   get #isIdle(): boolean {
     if (this.#topics && (!this.#topics.isFlushed || this.#topics.hasUnread)) return false
     const isAnswered = this.#requests.count === 0 && this.#handlers.isIdle
-    return isAnswered && this.#batcher.isEmpty && this.#receiver.isEmpty && this.#machine.unacknowledged().length === 0
+    return (
+      isAnswered &&
+      this.#driver.batcher.isEmpty &&
+      this.#receiver.isEmpty &&
+      this.#machine.unacknowledged().length === 0
+    )
   }
 
   metrics(): MessagingMetrics {
@@ -608,15 +604,14 @@ export class Messaging {
 
   /** Closes all connections and rejects pending calls with CLOSED. */
   close(): void {
-    if (this.#closed) return
-    this.#batcher.send()
-    this.#closed = new MessagingError('CLOSED', 'this member was closed')
-    this.#topics?.close(this.#closed)
-    this.#clocks?.close()
-    this.#packets?.close()
-    this.#streams.close()
-    // Queued after earlier sends, so that their calls are rejected too.
-    this.#driver.input({ kind: 'shut-down' })
+    if (this.#driver.closed) return
+    const error = new MessagingError('CLOSED', 'this member was closed')
+    this.#driver.close(error, () => {
+      this.#topics?.close(error)
+      this.#clocks?.close()
+      this.#packets?.close()
+      this.#streams.close()
+    })
   }
 
   #carryPackets(): PacketCarrier | undefined {
@@ -631,7 +626,7 @@ export class Messaging {
       counters: this.#counters,
       isDialling: () => this.#machine.isDialling,
       fallbackReason: (member, to, sizeBytes) => this.#machine.packetFallback(member, to, sizeBytes, system.now()),
-      write: (member, packet, call) => this.#input({ kind: 'packet', member, packet, call }),
+      write: (member, packet, call) => this.#driver.input({ kind: 'packet', member, packet, call }),
       open: (member) => this.open(member),
     }
     return new PacketCarrier(connections, endpoint)
@@ -639,45 +634,15 @@ export class Messaging {
 
   #refusalFor(member: string): MessagingError | undefined {
     const { localError } = this.drain
-    return this.#closed ?? (localError && member === this.#host.name ? localError : undefined)
-  }
-
-  #input(input: ConnectionsInput<Call>): void {
-    if (this.#closed) return
-    this.#sendPendingBatch()
-    this.#driver.input(input)
-  }
-
-  /** Keeps the send order: messages that are being batched go before any later input. */
-  #sendPendingBatch(): void {
-    if (!this.#batcher.isEmpty) this.#batcher.send()
+    return this.#driver.closed ?? (localError && member === this.#host.name ? localError : undefined)
   }
 
   #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {
-    if (this.#closed) return
+    if (this.#driver.closed) return
     // Sends the pending batch first, because it may also be a retained call and `watch` must see calls in send order.
-    this.#sendPendingBatch()
+    this.#driver.batcher.send()
     const watched = this.#retained.watch(member, call)
-    this.#input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
-  }
-
-  /** Schedules a flush for the end of the current event loop turn. */
-  #flushSoon(): void {
-    if (this.#isFlushScheduled) return
-    this.#isFlushScheduled = true
-    this.#system.afterIo(this.#flush)
-  }
-
-  readonly #flush = (): void => {
-    if (this.#callbacks.call('isBehind') === true) {
-      this.#behindSinceMs ??= this.#system.now()
-      if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
-    }
-    this.#behindSinceMs = undefined
-    this.#batcher.send()
-    this.#isFlushScheduled = false
-    this.#input({ kind: 'flush' })
-    if (this.#sharedErrors.size > 0) this.#sharedErrors.clear()
+    this.#driver.input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
   }
 
   /** Sends a message, or with a `name` a notification. */
@@ -700,14 +665,15 @@ export class Messaging {
     if (member === this.#host.name) return this.#postLocally(frame, call)
     if (signal) return this.#queue(member, frame, this.#abortable(call, signal))
     const { promise } = call
-    if (promise && !headers && !this.#isPerforming) {
+    if (promise && !headers && !this.#driver.isPerforming) {
       const takesBytes = name !== undefined || this.#machine.isKnown(member)
       const send = (frames: MessagesFrame): void => {
         call.count = frames.count
         this.#queue(member, frames, call)
       }
-      this.#batcher.send()
-      if (this.#batcher.begin({ kind, member, takesBytes, promise, send }, name, body)) return this.#flushSoon()
+      this.#driver.batcher.send()
+      if (this.#driver.batcher.begin({ kind, member, takesBytes, promise, send }, name, body))
+        return this.#driver.flushSoon()
     }
     this.#queue(member, frame, call)
   }
@@ -742,35 +708,32 @@ export class Messaging {
   }
 
   #queue(member: string, frame: Frame, call: Call): void {
-    const kept = this.#copyIfQueued(frame)
+    const kept = this.#driver.copyIfQueued(frame)
     if (isRetained(call)) this.#sendRetained(member, kept, call, false, false)
-    else this.#input({ kind: 'send', member, frame: kept, call, isRetained: false, isShared: false, isTopic: false })
-  }
-
-  /** Copies the body if the input will be queued, because the caller may reuse its buffer. */
-  #copyIfQueued<F extends Frame>(frame: F): F {
-    return this.#isPerforming ? withOwnBody(frame) : frame
-  }
-
-  #sharedError(key: string, make: () => MessagingError): MessagingError {
-    const error = this.#sharedErrors.get(key) ?? make()
-    this.#sharedErrors.set(key, error)
-    this.#flushSoon()
-    return error
+    else
+      this.#driver.input({
+        kind: 'send',
+        member,
+        frame: kept,
+        call,
+        isRetained: false,
+        isShared: false,
+        isTopic: false,
+      })
   }
 
   #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
     const status = problem === 'unknown-member' ? this.#host.member?.(member)?.status : undefined
-    if (status === 'left' || status === 'dead') return this.#closed ?? departedError(member, status)
+    if (status === 'left' || status === 'dead') return this.#driver.closed ?? departedError(member, status)
     const make = (): MessagingError => sendError(member, problem, detail, this.#options.isPartOfNode ?? false)
     const isOverload = problem === 'too-slow' || problem === 'stalled'
-    return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())
+    return this.#driver.closed ?? (isOverload ? this.#driver.sharedError(`${problem} ${member}`, make) : make())
   }
 
   #perform(effect: ConnectionsEffect<Call>): void {
     switch (effect.kind) {
       case 'flush-soon':
-        return this.#flushSoon()
+        return this.#driver.flushSoon()
       case 'write':
         return this.#streams.write(effect.connection, effect.batches)
       case 'frames':
@@ -817,10 +780,9 @@ export class Messaging {
       case 'declared-dead':
         return this.#callbacks.call('onDeclaredDead', effect.member, effect.incarnation)
       case 'shut-down':
-        this.#requests.close(this.#closed!)
+        this.#requests.close(this.#driver.closed!)
         this.#receiver.close()
-        this.#retained.close()
-        return this.#driver.stop()
+        return this.#retained.close()
       case 'ignored':
         return this.#counters.drop(effect.reason, effect.count)
     }
@@ -839,7 +801,7 @@ export class Messaging {
   }
 
   #read(connection: number, bytes: Uint8Array, remote: string): void {
-    this.#input({ kind: 'batch', connection, bytes })
+    this.#driver.input({ kind: 'batch', connection, bytes })
     const arrived = this.#arrived
     if (arrived === undefined) return
     this.#arrived = undefined
@@ -848,7 +810,7 @@ export class Messaging {
     this.#hasAnswered = false
     this.#clock.setInBatch(true)
     for (const frame of frames) {
-      if (this.#closed) return
+      if (this.#driver.closed) return
       if (frame.kind !== 'request' && frame.kind !== 'answer') this.#clock.invalidate()
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
       else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
@@ -861,7 +823,7 @@ export class Messaging {
     }
     this.#clock.setInBatch(false)
     // Flushes early, so that the peer can process these answers while the next batch is read.
-    if (this.#hasAnswered) this.#input({ kind: 'flush' })
+    if (this.#hasAnswered) this.#driver.input({ kind: 'flush' })
   }
 
   #receiveStoreFrame(bytes: Uint8Array, member: string): void {
@@ -869,15 +831,13 @@ export class Messaging {
   }
 
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
-    for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
+    for (const packet of packets) if (!this.#driver.closed) this.#packets?.receive(from, packet)
     // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued
     // reply to a ping.
-    if (wantsAck) this.#input({ kind: 'flush' })
+    if (wantsAck) this.#driver.input({ kind: 'flush' })
   }
 }
 
-/** Maximum time that an acknowledgement is delayed while listeners catch up. */
-const MAX_ACK_DELAY_MS = 20
 /** Polling interval of {@link Messaging.idle}. */
 const IDLE_CHECK_MS = 50
 
