@@ -36,10 +36,11 @@ export class MessageBatcher {
   }
 
   /**
-   * Starts a batch with a message, or with a notification for the handler `name`. Returns false if it cannot be
-   * batched.
+   * Queues the open batch, and starts another with a message, or with a notification for the handler `name`. Returns
+   * false if it cannot be batched.
    */
   begin(group: Group, name: string | undefined, body: Body): boolean {
+    this.send()
     this.#bytes ??= Buffer.allocUnsafeSlow(MAX_GATHERED_BYTES)
     this.#length = 0
     this.#count = 0

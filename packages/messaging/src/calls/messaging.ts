@@ -1,13 +1,12 @@
-/** `Messaging` manages one member's connections, and sends and receives messages and requests over them. */
+/** `Messaging` composes the parts of this folder, and routes calls, effects and received frames between them. */
 
-import { asReceived } from '@hearsay/encoding/internal'
 import { whenAborted } from '@hearsay/runtime'
 import { cancellable } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
 import { Connections } from '../sessions/connections.ts'
 import type { MessagingHost } from '../sessions/host.ts'
-import type { ConnectionsEffect, ConnectionsInput, SendProblem } from '../sessions/inputs-effects.ts'
+import type { ConnectionsEffect, ConnectionsInput } from '../sessions/inputs-effects.ts'
 import { REPLACE_AFTER_MS } from '../sessions/liveness.ts'
 import { type CarrierConnections, PacketCarrier } from '../sessions/packet-carrier.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
@@ -16,31 +15,22 @@ import { Streams } from '../sessions/streams.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
 import { type BrokenLink, Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
 import type { Body } from '../wire/bodies.ts'
-import {
-  type ClockFrame,
-  encodeFrame,
-  Flow,
-  type Frame,
-  type MessagesFrame,
-  type ReceivedFrame,
-  type RingKey,
-  withOwnBody,
-} from '../wire/frames.ts'
+import { type ClockFrame, Flow, type RingKey } from '../wire/frames.ts'
 import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
-import { abortedBy, assertValidRequestName, departedError, sendError, tooLarge } from './call-errors.ts'
+import { assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Callbacks } from './callbacks.ts'
 import { ConnectionsDriver } from './connections-driver.ts'
 import { serveDisplacedMembers } from './displaced-members.ts'
 import { Drain } from './drain.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
-import type { GroupKind } from './message-batcher.ts'
 import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
 import { isReleased, RetainedCalls } from './retained-calls.ts'
+import { isRetained, Sender } from './sender.ts'
 
 /** The work that closing would interrupt. */
 interface Unfinished {
@@ -78,6 +68,7 @@ export class Messaging {
   readonly #streams: Streams
   readonly #handlers: Handlers<Session<Call>>
   readonly #systemHandlers = new Map<number, RequestHandler>()
+  readonly #sender: Sender
   readonly #receiver: Receiver<Session<Call>>
   readonly #requests: Requests
   readonly #localTurns: LocalTurns
@@ -149,7 +140,7 @@ export class Messaging {
     })
     this.#requests = new Requests({
       ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
-      send: (member, frame, call) => this.#queue(member, frame, call),
+      send: (member, frame, call) => this.#sender.queue(member, frame, call),
       cancel: (member, id) => driver.input({ kind: 'cancel', member, id }),
       hasSessions: (member) => this.#machine.hasSessions(member),
       sharedError: (key, make) => driver.sharedError(key, make),
@@ -160,6 +151,10 @@ export class Messaging {
       endBatch: () => driver.batcher.send(),
       pauseSender: (member) => driver.input({ kind: 'flow', member, flow: Flow.paused }),
       isClosed: () => this.isClosed,
+    })
+    this.#sender = new Sender(driver, {
+      ...{ local: host, counters, machine: this.#machine, receiver: this.#receiver, drain: this.drain },
+      ...{ retained: this.#retained, localTurns: this.#localTurns, isPartOfNode: options.isPartOfNode ?? false },
     })
     this.#packets = this.#carryPackets()
     host.on?.('member', ({ type, member }) => {
@@ -197,7 +192,7 @@ export class Messaging {
   /** Like {@link send}, but reports the result to `call` instead of allocating a promise. */
   post(member: string, body: Body, call: Call, signal?: AbortSignal): void {
     this.#counters.messagesSent++
-    this.#post('send', member, undefined, body, call, signal)
+    this.#sender.post('send', member, undefined, body, call, signal)
   }
 
   /**
@@ -240,7 +235,7 @@ export class Messaging {
   ): void {
     this.#counters.requestsSent++
     if (isRetained(call)) this.#machine.countBroadcast()
-    this.#post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
+    this.#sender.post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
   }
 
   /** Like {@link addToBatch}, for a notification. */
@@ -255,26 +250,8 @@ export class Messaging {
    * declared dead, and they receive a gap event if it is discarded. `members` should include those returned by
    * {@link absent}.
    */
-  broadcast(body: Body, { members, promise, callFor }: Broadcast): void {
-    const problem = this.#driver.closed ?? tooLarge(body.bytes)
-    if (problem) throw problem
-    this.#machine.countBroadcast()
-    const send = ({ count, body: lent }: MessagesFrame, own: Uint8Array = new Uint8Array(lent)): void => {
-      const frame = { kind: 'messages', count, body: own } as const
-      this.#counters.messagesSent += count * members.length
-      for (const member of members) {
-        const call = Object.assign(callFor(member), { count })
-        this.#sendRetained(member, frame, call, true, false)
-      }
-    }
-    if (promise && !this.#driver.isPerforming) {
-      const takesBytes = members.every((member) => this.#machine.isKnown(member))
-      this.#driver.batcher.send()
-      if (this.#driver.batcher.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
-        return this.#driver.flushSoon()
-    }
-    const bytes = encodeFrame({ kind: 'message', format: body.format, body: body.bytes })
-    send({ kind: 'messages', count: 1, body: bytes }, bytes)
+  broadcast(body: Body, broadcast: Broadcast): void {
+    this.#sender.broadcast(body, broadcast)
   }
 
   /** Like {@link addToBatch}, for a broadcast. */
@@ -322,7 +299,7 @@ export class Messaging {
     if (this.isConnected(member) && !this.hasSessions(member))
       return call.reject(sendError(member, 'memberlist-only', '', this.#options.isPartOfNode ?? false))
     const frame = { kind: 'messages', count: 1, body } as const
-    this.#sendRetained(member, frame, call, true, true)
+    this.#sender.sendRetained(member, frame, call, 'topic')
   }
 
   /**
@@ -339,7 +316,7 @@ export class Messaging {
       }
       const problem = this.#driver.closed ?? tooLarge(bytes)
       if (problem) reject(problem)
-      else this.#queue(member, { kind: 'store', body: bytes }, { resolve: acknowledged, reject })
+      else this.#sender.queue(member, { kind: 'store', body: bytes }, { resolve: acknowledged, reject })
     })
   }
 
@@ -363,7 +340,7 @@ export class Messaging {
     options: RequestOptions | undefined,
     caller: Caller,
   ): void {
-    const problem = this.#refusalFor(member) ?? tooLarge(body.bytes)
+    const problem = this.#sender.refusalFor(member) ?? tooLarge(body.bytes)
     if (problem) return this.#requests.refuse(name ?? SYSTEM_REQUEST, caller, problem)
     if (name !== undefined) this.#counters.requestsSent++
     this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
@@ -632,104 +609,6 @@ export class Messaging {
     return new PacketCarrier(connections, endpoint)
   }
 
-  #refusalFor(member: string): MessagingError | undefined {
-    const { localError } = this.drain
-    return this.#driver.closed ?? (localError && member === this.#host.name ? localError : undefined)
-  }
-
-  #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {
-    if (this.#driver.closed) return
-    // Sends the pending batch first, because it may also be a retained call and `watch` must see calls in send order.
-    this.#driver.batcher.send()
-    const watched = this.#retained.watch(member, call)
-    this.#driver.input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
-  }
-
-  /** Sends a message, or with a `name` a notification. */
-  #post(
-    kind: GroupKind,
-    member: string,
-    name: string | undefined,
-    body: RequestBody,
-    call: Call,
-    signal?: AbortSignal,
-  ): void {
-    const problem =
-      this.#refusalFor(member) ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
-    if (problem) return this.#fail(call, problem)
-    const { format, bytes, headers } = body
-    const frame: Frame =
-      name === undefined
-        ? { kind: 'message', format, body: bytes }
-        : { kind: 'request', id: 0, name, format, body: bytes, headers }
-    if (member === this.#host.name) return this.#postLocally(frame, call)
-    if (signal) return this.#queue(member, frame, this.#abortable(call, signal))
-    const { promise } = call
-    if (promise && !headers && !this.#driver.isPerforming) {
-      const takesBytes = name !== undefined || this.#machine.isKnown(member)
-      const send = (frames: MessagesFrame): void => {
-        call.count = frames.count
-        this.#queue(member, frames, call)
-      }
-      this.#driver.batcher.send()
-      if (this.#driver.batcher.begin({ kind, member, takesBytes, promise, send }, name, body))
-        return this.#driver.flushSoon()
-    }
-    this.#queue(member, frame, call)
-  }
-
-  #postLocally(frame: Frame, call: Call): void {
-    if (!this.#receiver.acceptsLocal) return this.#fail(call, this.#sendError(this.#host.name, 'too-slow', ''))
-    const address = frame.kind === 'message' ? this.#host.address : undefined
-    const received: ReceivedFrame =
-      frame.kind === 'request'
-        ? withOwnBody({ ...frame, name: asReceived(frame.name) })
-        : { kind: 'messages', count: 1, body: new Uint8Array(encodeFrame(frame)) }
-    void (this.#receiver.receiveLocal(received, address) ?? this.#localTurns.next()).then(() => call.resolve())
-  }
-
-  /** Wraps a call so that an abort rejects it. The frame is still sent. */
-  #abortable(call: Call, signal: AbortSignal): Call | RetainedCall {
-    const stopListening = whenAborted(signal, () => this.#fail(call, abortedBy(signal)))
-    const unlessAborted = (settle: () => void): void => {
-      stopListening()
-      if (!signal.aborted) settle()
-    }
-    return {
-      resolve: () => unlessAborted(() => call.resolve()),
-      reject: (error) => unlessAborted(() => this.#fail(call, error)),
-      ...(isRetained(call) && { retained: () => unlessAborted(() => call.retained()) }),
-    }
-  }
-
-  #fail(call: Call, error: MessagingError): void {
-    if (call.isMessage) this.#counters.fail(error.code, call.count)
-    call.reject(error)
-  }
-
-  #queue(member: string, frame: Frame, call: Call): void {
-    const kept = this.#driver.copyIfQueued(frame)
-    if (isRetained(call)) this.#sendRetained(member, kept, call, false, false)
-    else
-      this.#driver.input({
-        kind: 'send',
-        member,
-        frame: kept,
-        call,
-        isRetained: false,
-        isShared: false,
-        isTopic: false,
-      })
-  }
-
-  #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
-    const status = problem === 'unknown-member' ? this.#host.member?.(member)?.status : undefined
-    if (status === 'left' || status === 'dead') return this.#driver.closed ?? departedError(member, status)
-    const make = (): MessagingError => sendError(member, problem, detail, this.#options.isPartOfNode ?? false)
-    const isOverload = problem === 'too-slow' || problem === 'stalled'
-    return this.#driver.closed ?? (isOverload ? this.#driver.sharedError(`${problem} ${member}`, make) : make())
-  }
-
   #perform(effect: ConnectionsEffect<Call>): void {
     switch (effect.kind) {
       case 'flush-soon':
@@ -744,7 +623,7 @@ export class Messaging {
         if (this.#ackWaiters.size > 0) for (const resolve of this.#ackWaiters) resolve()
         return
       case 'not-taken':
-        return this.#failCalls(effect)
+        return this.#sender.failCalls(effect)
       case 'packets':
         return this.#receivePackets(effect)
       case 'clock':
@@ -756,7 +635,7 @@ export class Messaging {
       case 'lost': {
         const { session, asked, isGone } = effect
         if (asked.length > 0)
-          this.#requests.lost(asked, this.#sendError(session.member, isGone ? 'gone' : 'connection-lost', ''))
+          this.#requests.lost(asked, this.#sender.errorFor(session.member, isGone ? 'gone' : 'connection-lost', ''))
         return this.#receiver.lost(session)
       }
       case 'connected':
@@ -785,18 +664,6 @@ export class Messaging {
         return this.#retained.close()
       case 'ignored':
         return this.#counters.drop(effect.reason, effect.count)
-    }
-  }
-
-  #failCalls({ calls, member, problem, detail }: Extract<ConnectionsEffect<Call>, { kind: 'not-taken' }>): void {
-    let error: MessagingError | undefined
-    for (const call of calls) {
-      if (problem === 'retained' && isRetained(call)) {
-        call.retained()
-        continue
-      }
-      error ??= this.#sendError(member, problem, detail)
-      this.#fail(call, error)
     }
   }
 
@@ -840,5 +707,3 @@ export class Messaging {
 
 /** Polling interval of {@link Messaging.idle}. */
 const IDLE_CHECK_MS = 50
-
-const isRetained = (call: Call): call is RetainedCall => (call as Partial<RetainedCall>).retained !== undefined
