@@ -131,19 +131,16 @@ export class Messaging {
     })
     this.#handlers = handlers
     this.#receiver = new Receiver({
-      ...{ name, handlers, counters, system, callbacks },
-      setFlow: (member, flow) => driver.input({ kind: 'flow', member, flow }),
+      ...{ name, driver, handlers, counters, system, callbacks },
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
         frame.kind === 'request' && frame.name === SYSTEM_REQUEST && this.#systemHandlers.has(frame.format),
       isSuccessorOf: (incarnation) => incarnation < (this.#firstIncarnation ?? 0),
     })
     this.#requests = new Requests({
-      ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
+      ...{ name, driver, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
       send: (member, frame, call) => this.#sender.queue(member, frame, call),
-      cancel: (member, id) => driver.input({ kind: 'cancel', member, id }),
       hasSessions: (member) => this.#machine.hasSessions(member),
-      sharedError: (key, make) => driver.sharedError(key, make),
     })
     this.drain = new Drain({
       ...{ system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },

@@ -5,6 +5,7 @@ import type { Counters } from '../telemetry/metrics.ts'
 import { Flow, type GapFrame, type ReceivedFrame } from '../wire/frames.ts'
 import { ReceivedMessages } from '../wire/received-messages.ts'
 import type { Callbacks } from './callbacks.ts'
+import type { ConnectionsDriver } from './connections-driver.ts'
 import type { Handlers } from './handlers.ts'
 import { Inbox, isCall, MUTUAL_PAUSE_BYTES } from './inbox.ts'
 import type { StalledConsumer } from './options.ts'
@@ -24,7 +25,7 @@ export interface ReceiverHost<S extends Source> {
   readonly handlers: Handlers<S>
   readonly counters: Counters
   readonly system: MessagingSystem
-  setFlow(member: string, flow: Flow): void
+  readonly driver: Pick<ConnectionsDriver, 'input'>
   /** Whether any member is applying backpressure to this one. */
   isPaused(): boolean
   /** Whether a request is answered without the application, and so need not wait for its start. */
@@ -160,8 +161,8 @@ export class Receiver<S extends Source> {
   }
 
   #setFlow(member: string, flow: Flow): void {
-    const { name, setFlow } = this.#host
-    if (member !== name) return setFlow(member, flow)
+    const { name, driver } = this.#host
+    if (member !== name) return driver.input({ kind: 'flow', member, flow })
     this.#localPause?.resolve()
     this.#localPause = flow === Flow.paused ? deferred() : undefined
   }

@@ -10,6 +10,7 @@ import type { Body } from '../wire/bodies.ts'
 import type { AnswerFrame, FailureFrame, RequestFrame } from '../wire/frames.ts'
 import type { BatchClock } from './batch-clock.ts'
 import { abortedBy, failureError } from './call-errors.ts'
+import type { ConnectionsDriver } from './connections-driver.ts'
 import { Answering, type Handlers, Refusal, type RequestBody } from './handlers.ts'
 import type { LocalTurns } from './local-turns.ts'
 import { RequestSlots } from './request-slots.ts'
@@ -38,14 +39,9 @@ export interface RequestsHost {
   readonly name: string
   /** Sends a request frame. `call` is rejected if the peer does not acknowledge it. */
   send(member: string, frame: RequestFrame, call: Call): void
-  cancel(member: string, id: number): void
   /** Whether a member is known to support sessions, and therefore has no fixed limit on concurrent requests. */
   hasSessions(member: string): boolean
-  /**
-   * Returns an error that is shared by the rejected calls of one turn, because an error uses more memory than a
-   * request.
-   */
-  sharedError(key: string, make: () => MessagingError): MessagingError
+  readonly driver: Pick<ConnectionsDriver, 'input' | 'sharedError'>
   readonly handlers: Pick<Handlers<never>, 'call'>
   readonly localTurns: LocalTurns
   readonly clock: BatchClock
@@ -245,13 +241,13 @@ export class Requests {
   }
 
   #abandon(asked: PendingRequest, error: MessagingError): void {
-    if (!asked.context) this.#host.cancel(asked.member, asked.id)
+    if (!asked.context) this.#host.driver.input({ kind: 'cancel', member: asked.member, id: asked.id })
     this.settle(asked, error)
   }
 
   #tooMany(member: string): MessagingError {
     const message = `too many requests to ${member} are in flight. Await some of them before sending more.`
-    return this.#host.sharedError(`too-many ${member}`, () => new MessagingError('TOO_MANY_REQUESTS', message))
+    return this.#host.driver.sharedError(`too-many ${member}`, () => new MessagingError('TOO_MANY_REQUESTS', message))
   }
 
   #nextId(): number {
