@@ -1,5 +1,6 @@
+export type { RequestContext } from './calls/call-types.ts'
 export { defineRequest, type HandlerOf, type RequestSchemas } from './calls/define-request.ts'
-export type { HandlerFailure, RequestContext, RequestHandler, UnfinishedCalls } from './calls/handlers.ts'
+export type { HandlerFailure, RequestHandler, UnfinishedCalls } from './calls/handlers.ts'
 export type { Broadcast, MessagingOptions, StalledConsumer } from './calls/options.ts'
 export type { RequestOptions } from './calls/requests.ts'
 export { MessagingError, type MessagingErrorCode } from './errors.ts'

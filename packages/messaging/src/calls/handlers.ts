@@ -12,24 +12,12 @@ import { type MessageHeaders, noHeaders } from '../wire/headers.ts'
 import type { RequestHeaders } from '../wire/request-headers.ts'
 import type { BatchClock } from './batch-clock.ts'
 import { type HandlerError, InvalidBody, KeyMoved, leavingRefusal, notOwnerRefusal, tooLong } from './call-errors.ts'
+import type { RequestContext } from './call-types.ts'
 
 /** The body of a request or notification, with its headers. */
 export interface RequestBody extends Body {
   readonly headers?: RequestHeaders | undefined
   readonly ringKey?: RingKey | undefined
-}
-
-/** The second argument of a request handler. */
-export interface RequestContext {
-  /** The name of the calling member. */
-  readonly from: string
-  /** Aborts when the answer is no longer needed or cannot be delivered. */
-  readonly signal: AbortSignal
-  /**
-   * The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build
-   * a context without it.
-   */
-  readonly headers?: MessageHeaders
 }
 
 export type RequestHandler = (body: Body, context: RequestContext) => Body | Promise<Body>
