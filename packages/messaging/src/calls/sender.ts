@@ -95,17 +95,8 @@ export class Sender {
   /** Queues a frame for another member. The caller may reuse its body afterwards. */
   queue(member: string, frame: Frame, call: Call): void {
     const kept = this.#driver.copyIfQueued(frame)
-    if (isRetained(call)) this.sendRetained(member, kept, call, 'notification')
-    else
-      this.#driver.input({
-        kind: 'send',
-        member,
-        frame: kept,
-        call,
-        isRetained: false,
-        isShared: false,
-        isTopic: false,
-      })
+    if (isRetained(call)) return this.sendRetained(member, kept, call, 'notification')
+    this.#driver.input({ kind: 'send', member, frame: kept, call, isRetained: false, isShared: false, isTopic: false })
   }
 
   /** Queues a frame that is kept while the member is unreachable. Its body must not be modified afterwards. */
@@ -115,15 +106,8 @@ export class Sender {
     this.#driver.batcher.send()
     const watched = this.#host.retained.watch(member, call)
     const isShared = kind !== 'notification'
-    this.#driver.input({
-      kind: 'send',
-      member,
-      frame,
-      call: watched,
-      isRetained: true,
-      isShared,
-      isTopic: kind === 'topic',
-    })
+    const isTopic = kind === 'topic'
+    this.#driver.input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
   }
 
   /** Returns the error with which any call to a member fails now, because this member is closed or leaving. */
@@ -145,6 +129,7 @@ export class Sender {
     }
   }
 
+  /** Converts a send problem to an error, which is CLOSED once this member is closed. */
   errorFor(member: string, problem: SendProblem, detail: string): MessagingError {
     const status = problem === 'unknown-member' ? this.#host.local.member?.(member)?.status : undefined
     if (status === 'left' || status === 'dead') return this.#driver.closed ?? departedError(member, status)
@@ -154,15 +139,14 @@ export class Sender {
   }
 
   #postLocally(frame: Frame, call: Call): void {
-    if (!this.#host.receiver.acceptsLocal) return this.#fail(call, this.errorFor(this.#host.local.name, 'too-slow', ''))
-    const address = frame.kind === 'message' ? this.#host.local.address : undefined
+    const { local, receiver, localTurns } = this.#host
+    if (!receiver.acceptsLocal) return this.#fail(call, this.errorFor(local.name, 'too-slow', ''))
+    const address = frame.kind === 'message' ? local.address : undefined
     const received: ReceivedFrame =
       frame.kind === 'request'
         ? withOwnBody({ ...frame, name: asReceived(frame.name) })
         : { kind: 'messages', count: 1, body: new Uint8Array(encodeFrame(frame)) }
-    void (this.#host.receiver.receiveLocal(received, address) ?? this.#host.localTurns.next()).then(() =>
-      call.resolve(),
-    )
+    void (receiver.receiveLocal(received, address) ?? localTurns.next()).then(() => call.resolve())
   }
 
   /** Wraps a call so that an abort rejects it. The frame is still sent. */
