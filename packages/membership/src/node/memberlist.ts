@@ -9,6 +9,7 @@ import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { clockIncarnation } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
 import type { Member, MemberEvent } from '../contract/members.ts'
+import { extendsHeardSuspicions } from '../contract/policy.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
 import { closed, MemberlistError, notStarted } from '../errors.ts'
@@ -111,7 +112,7 @@ export class Memberlist {
     this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
     this.#connections.onData = (name) => {
-      if (policy.verifiedDeaths && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
+      if (extendsHeardSuspicions(policy) && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
     }
     this.#connections.onIgnored = (name) => this.#input({ kind: 'handshake-ignored', name })
     this.#incarnations = incarnationStore && new IncarnationKeeper(incarnationStore, settings, counters)
