@@ -1,6 +1,7 @@
 // Goal: the gap for a process that never connected reaches that process, and not its successor.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { Messaging, MessagingHost } from '../src/index.ts'
+import { encodeFrame } from '../src/wire/frames.ts'
 import { Members, text } from './members.ts'
 
 const LISTED_INCARNATION = 220_000_005
@@ -57,4 +58,25 @@ describe.each(Object.entries(losses))('a member that never connected and %s', (_
     await vi.waitFor(() => expect(members.received('b')).toEqual([['a', 'after']]))
     expect(gaps).toEqual(expected)
   })
+})
+
+const publish = (sender: Messaging, [name]: string[]) =>
+  new Promise<void>((resolve, reject) => {
+    const frame = encodeFrame({ kind: 'topic', body: Uint8Array.of(0) })
+    sender.sendTopicFrame(name!, frame, { resolve, reject, retained: resolve })
+  })
+
+it.each([
+  ['gets no gap if it was included in a broadcast', broadcast, []],
+  ['gets a gap if it was sent only topic messages', publish, ['a']],
+])('a member that returns %s', async (_, send, expected) => {
+  members = new Members()
+  const sender = members.add('a')
+  const gaps: string[] = []
+  members.add('b', { onGap: (member) => gaps.push(member) })
+  await broadcast(sender, [])
+  await send(sender, ['b'])
+  sender.memberReturned('b')
+  await sender.send('b', text('after the gap'))
+  expect(gaps).toEqual(expected)
 })
