@@ -14,6 +14,7 @@ import { outageTrial } from '../outages/trial.ts'
 import { drawRoutineCase } from '../routine/case.ts'
 import { drawComposedCase } from '../routine/composed-case.ts'
 import { routineTrial } from '../routine/trial.ts'
+import { oldSnapshotsTrial } from './old-snapshots.ts'
 import { digestOf } from './recorder.ts'
 
 const DEFAULT_SEEDS = 100
@@ -24,6 +25,7 @@ const trials: Readonly<Record<string, (seed: number) => Promise<unknown>>> = {
   outages: (seed) => outageTrial(drawOutageCase(seed)),
   durability: (seed) => durabilityTrial(LEVELS[seed % LEVELS.length]!, seed),
   clocks: (seed) => clocksTrial(drawClocksCase(seed)),
+  snapshots: oldSnapshotsTrial,
 }
 
 const usage = `npm run simulate -- digests [options]
