@@ -24,12 +24,10 @@ export async function oldSnapshotsTrial(seed: number): Promise<unknown> {
   const anyOf = <Value>(values: readonly Value[]): Value => values[Math.floor(random() * values.length)]!
   const hosts = NAMES.map((name) => cluster.hosts.named(name))
 
-  async function startAlone(name: string): Promise<Member> {
-    const absenceMs = anyOf(ABSENCES_MS)
+  async function start(name: string, peer?: Member): Promise<Member> {
+    const absenceMs = peer ? 0 : anyOf(ABSENCES_MS)
     for (const host of hosts) host.jumpClock(absenceMs)
-    const member = await cluster.start(name, undefined, { dataDir: '/data' })
-    for (const type of types) member.node.kv.declare(type)
-    return member
+    return cluster.start(name, peer, { dataDir: '/data', values: types })
   }
 
   async function write({ node }: Member): Promise<void> {
@@ -40,16 +38,15 @@ export async function oldSnapshotsTrial(seed: number): Promise<unknown> {
   }
 
   for (const name of NAMES) {
-    const member = await startAlone(name)
+    const member = await start(name)
     await write(member)
     await cluster.finish(member.node.leave())
     member.process.crash()
   }
   const members: Member[] = []
   for (const name of anyOf([NAMES, NAMES.toReversed()])) {
-    const member = await startAlone(name)
+    const member = await start(name, members[0])
     if (random() < 0.3) await write(member)
-    if (members[0]) await cluster.finish(member.node.join([members[0].node.address]))
     members.push(member)
     await cluster.wait(anyOf([1000, 70_000]))
   }
