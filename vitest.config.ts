@@ -79,6 +79,8 @@ export default defineConfig({
       project('heap', { include: heap, isolate: true, testTimeout }),
       project('simulations', {
         include: simulations,
+        // The `.sim` files of the other suites need Go peers or earlier releases.
+        exclude: ['tests/!(whole-nodes|experiments)/**'],
         execArgv: largeHeap,
         // A worker that has run the large variants of many files keeps gigabytes of heap, which slows the later files.
         isolate: isFull,
