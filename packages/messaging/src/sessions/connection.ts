@@ -1,8 +1,9 @@
 /** One open connection: it writes the batches of a session, and counts the acknowledgements in both directions. */
 import { Fifo } from '@hearsay/runtime'
 import type { PacketFallback } from '../telemetry/metrics.ts'
-import { BatchWriter, Flow } from '../wire/frames.ts'
+import { BatchWriter, Flow, type FramesRead, readFrames } from '../wire/frames.ts'
 import { supportedFrames } from './header-support.ts'
+import type { ConnectionsEffect, SendProblem } from './inputs-effects.ts'
 import { MAX_GATHERED_BYTES } from './outbox.ts'
 import type { Batch, Session } from './session.ts'
 
@@ -54,10 +55,6 @@ export class Connection<Call> {
   /** The highest sequence number written on this connection. */
   #written = 0
   #mustRetransmit = false
-  /** The epoch to send before the next frame, if the peer's release has no sessions. */
-  #epoch: number | undefined
-  /** The last epoch received from the peer. */
-  peerEpoch = 0
   /** Whether the other side accepts messages. */
   peerFlow: Flow = Flow.open
   /** The time of the last acknowledgement, or the start of the current wait for one. */
@@ -71,11 +68,8 @@ export class Connection<Call> {
   isClosing = false
   /** Whether the peer is closing, and starts no new calls on the connection. */
   isPeerClosing = false
-  /**
-   * Whether the session writes to this connection. A resumable session may have further connections, from which it only
-   * reads.
-   */
-  isWriting: boolean
+  /** Whether the session writes to this connection. It may have further connections, from which it only reads. */
+  isWriting = false
   /** Whether both sides have agreed to exchange clock frames. */
   hasClocks = false
   /** Whether the connection is relayed through a third member. */
@@ -87,14 +81,11 @@ export class Connection<Call> {
     this.packetAddress = packetAddress
     this.waitsSinceMs = now
     this.usedAtMs = now
-    this.isWriting = !session.isResumable
   }
 
   /** Whether the connection may have frames to write at the next flush. */
   get hasWork(): boolean {
-    return (
-      this.#owesAck() || !this.#isFlowSent || this.isPeerClosing || (this.isWriting && !this.session.outbox.isEmpty)
-    )
+    return this.owesAck() || !this.#isFlowSent || this.isPeerClosing || (this.isWriting && !this.session.outbox.isEmpty)
   }
 
   get isUnconfirmed(): boolean {
@@ -115,12 +106,23 @@ export class Connection<Call> {
     return !this.isUnconfirmed && (!this.isWriting || this.session.isQuiet)
   }
 
-  /**
-   * Whether an acknowledgement is due. A release without sessions has no flow frames, so it is paused by withholding
-   * acknowledgements. Not a getter, because V8 calls into its runtime for each read of a private one.
-   */
-  #owesAck(): boolean {
-    return !this.#isAckSent && (this.#flow === Flow.open || this.session.isResumable)
+  protected owesAck(): boolean {
+    return !this.#isAckSent
+  }
+
+  /** Returns the frames of a received batch, or `undefined` if it is malformed. */
+  decode(bytes: Uint8Array): FramesRead | undefined {
+    return readFrames(bytes, true, this.hasClocks)
+  }
+
+  /** Whether a batch may still be delivered. Its sequence number reveals a duplicate, so none is too late. */
+  admits(_read: FramesRead): boolean {
+    return true
+  }
+
+  /** How long an unresponsive connection may still recover once this one has opened to replace it. */
+  graceMs(_dialMs: number): number {
+    return 0
   }
 
   /**
@@ -140,7 +142,7 @@ export class Connection<Call> {
       sequences.last++
       written.push(this.#encode(batch, now))
     }
-    if (!this.#owesAck() && this.#isCloseSent && this.#isFlowSent) return written
+    if (!this.owesAck() && this.#isCloseSent && this.#isFlowSent) return written
     const writer = new BatchWriter(BATCH_OVERHEAD_BYTES)
     this.#writeStatus(writer)
     if (!this.#isCloseSent) writer.write({ kind: 'close' })
@@ -177,15 +179,17 @@ export class Connection<Call> {
   }
 
   /** Makes this the session's writing connection. `isReplacement` is true if the previous one has stopped working. */
-  begin(epoch: number, isReplacement: boolean): void {
+  begin(isReplacement: boolean, _epoch: number): void {
     this.isWriting = true
-    if (!this.session.isResumable) {
-      this.#epoch = epoch
-      return
-    }
     this.#mustRetransmit = true
     this.#isReplacement = isReplacement
     if (isReplacement) this.#isFlowSent = false
+  }
+
+  /** Ends what {@link begin} started. Returns the session in which new frames wait for the next connection. */
+  release(): Session<Call> {
+    this.isWriting = false
+    return this.session
   }
 
   /** Starts a graceful close. The next flush notifies the peer. */
@@ -197,7 +201,7 @@ export class Connection<Call> {
 
   /** Sets whether this side accepts messages. The next flush notifies the peer. */
   setFlow(flow: Flow): void {
-    if (flow !== this.#flow && this.session.isResumable) this.#isFlowSent = false
+    if (flow !== this.#flow) this.#isFlowSent = false
     this.#flow = flow
   }
 
@@ -252,20 +256,25 @@ export class Connection<Call> {
     return ofPackets ? ofPackets.concat(calls) : calls
   }
 
-  /** Marks the connection as lost. Returns the calls that were awaiting packet acknowledgements. */
-  lost(): readonly Call[] {
+  /** Marks the connection as lost, and fails the calls that were awaiting packet acknowledgements. */
+  lost(problem: SendProblem): ConnectionsEffect<Call>[] {
     this.isWriting = false
-    const calls: Call[] = []
+    const { member } = this.session
+    const effects: ConnectionsEffect<Call>[] = []
     for (let batch = this.#unconfirmed.shift(); batch; batch = this.#unconfirmed.shift())
-      if (batch.call !== undefined) calls.push(batch.call)
-    return calls
+      if (batch.call !== undefined)
+        effects.push({ kind: 'not-taken', calls: [batch.call], member, problem, detail: '' })
+    return effects
+  }
+
+  /** Starts a batch with the frame that tells the peer where it belongs among those of other connections. */
+  protected writePosition(writer: BatchWriter, sequence: number): void {
+    writer.write({ kind: 'sequence', count: sequence })
   }
 
   #encode({ sequence, parts, sizeBytes }: Batch<Call>, now: number): Uint8Array {
     const writer = new BatchWriter(sizeBytes + BATCH_OVERHEAD_BYTES)
-    if (this.session.isResumable) writer.write({ kind: 'sequence', count: sequence })
-    if (this.#epoch !== undefined) writer.write({ kind: 'epoch', count: this.#epoch })
-    this.#epoch = undefined
+    this.writePosition(writer, sequence)
     for (const { bytes, chunk } of parts)
       if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })
       else if (this.session.hasRingRules) writer.append(bytes)
@@ -287,7 +296,7 @@ export class Connection<Call> {
     if (!this.#isFlowSent) writer.write({ kind: 'flow', flow: this.#flow, isReplacement: this.#isReplacement })
     this.#isFlowSent = true
     this.#isReplacement = false
-    if (!this.#owesAck()) return
+    if (!this.owesAck()) return
     writer.write({ kind: 'taken', count: this.#receivedCount >>> 0 })
     this.#isAckSent = true
   }

@@ -1,7 +1,6 @@
 /**
  * The delivery state between two processes. A resumable session outlives its connections: batches are numbered and kept
- * until acknowledged, a new connection retransmits them, and the receiver skips duplicates. With a release that has no
- * sessions, each connection has its own session, which ends with it.
+ * until acknowledged, a new connection retransmits them, and the receiver skips duplicates.
  */
 import { Fifo } from '@hearsay/runtime'
 import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from '../wire/frames.ts'
@@ -30,6 +29,7 @@ const gapPlacement: Placement = { traffic: 'retained', isLate: false, isStale: t
 export class Session<Call> {
   readonly member: string
   readonly outbox = new Outbox<Call>()
+  /** False until a handshake has shown that the other side has sessions. */
   isResumable = false
   /** Whether the other side accepts headers on requests. */
   hasHeaders = false

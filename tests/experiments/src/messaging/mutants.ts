@@ -37,7 +37,7 @@ export const messagingMutants: readonly Mutant[] = [
   {
     name: 'a batch that throws',
     wrong: 'an exception comes out of the connections',
-    at: 'too-late',
+    at: 'decode-batch',
     change: value(() => {
       throw new Error('a mutant')
     }),
