@@ -51,7 +51,7 @@ export function admittedAnswer<Call>(
  * member go only to the same process.
  */
 const lacksHeaders = <Call>({ session, current, isAbsent }: Peer<Call>, traffic: Traffic): boolean =>
-  !session.hasHeaders && (current !== undefined || (traffic === 'retained' && isAbsent))
+  !session.features.hasHeaders && (current !== undefined || (traffic === 'retained' && isAbsent))
 
 const callLimitBytes = <Call>({ current }: Peer<Call>): number =>
   current && current.peerFlow !== Flow.open ? MAX_PAUSED_QUEUE_BYTES : MAX_WAITING_BYTES

@@ -277,8 +277,8 @@ export class Connection<Call> {
     this.writePosition(writer, sequence)
     for (const { bytes, chunk } of parts)
       if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })
-      else if (this.session.hasRingRules) writer.append(bytes)
-      else for (const frames of supportedFrames(bytes, this.session)) writer.append(frames)
+      else if (this.session.features.hasRingRules) writer.append(bytes)
+      else for (const frames of supportedFrames(bytes, this.session.features)) writer.append(frames)
     this.#writeStatus(writer)
     this.#written = sequence
     this.usedAtMs = now

@@ -46,7 +46,7 @@ export function failSession<Call>(session: Session<Call>, failure: Failure): Con
       kept.add(segment)
       return true
     }
-    if (traffic === 'retained' && retains && (session.hasHeaders || !segment.needsHeaders)) {
+    if (traffic === 'retained' && retains && (session.features.hasHeaders || !segment.needsHeaders)) {
       segment.isStale = true
       failed.add('retained', segment)
       return true

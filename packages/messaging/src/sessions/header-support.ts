@@ -1,9 +1,9 @@
 /** Removes the frames that an older release does not support from the requests that were queued for it. */
 import { FRAME_HEADER_BYTES, FrameKind, uint32 } from '../wire/frames.ts'
-import type { Session } from './session.ts'
+import type { Features } from '../wire/handshake.ts'
 
 /** Splits encoded frames into the ranges that a release without ring rules understands. */
-export function supportedFrames(frames: Uint8Array, { hasHeaders, hasRingKeys }: Session<unknown>): Uint8Array[] {
+export function supportedFrames(frames: Uint8Array, { hasHeaders, hasRingKeys }: Features): Uint8Array[] {
   const runs: Uint8Array[] = []
   let start = 0
   for (let at = 0; at < frames.length; ) {

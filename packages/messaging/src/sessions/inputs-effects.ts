@@ -1,5 +1,6 @@
 /** The inputs and effects of the connection state machine. */
 import type { ClockFrame, Flow, Frame, ReceivedFrame } from '../wire/frames.ts'
+import type { Features } from '../wire/handshake.ts'
 import type { ReplacedProcess } from './peer.ts'
 import type { Session } from './session.ts'
 
@@ -65,7 +66,7 @@ export type ConnectionsInput<Call> =
    * A connection has opened in either direction. `run` identifies the remote process, and `attempt` the `connect`
    * effect, if any.
    */
-  | {
+  | ({
       readonly kind: 'opened'
       readonly connection: number
       readonly member: string
@@ -75,19 +76,7 @@ export type ConnectionsInput<Call> =
       readonly isRelayed?: boolean | undefined
       /** The address of the member, if both sides have agreed to carry packets. */
       readonly packetAddress?: string | undefined
-      /** Whether the other side resumes its session on a new connection. */
-      readonly hasSessions?: boolean | undefined
-      /** Whether the other side accepts headers on requests. */
-      readonly hasHeaders?: boolean | undefined
-      /** Both sides accept ring keys on requests. */
-      readonly hasRingKeys?: boolean | undefined
-      /** Both sides accept the caller's ring options with a ring key. */
-      readonly hasRingRules?: boolean | undefined
-      /** Whether the other side discards store frames. */
-      readonly lacksStore?: boolean | undefined
-      /** Whether both sides have agreed to exchange clock frames. */
-      readonly hasClocks?: boolean | undefined
-    }
+    } & Features)
   /** A `connect` effect failed, or the member supports only the memberlist protocol. */
   | {
       readonly kind: 'not-opened'

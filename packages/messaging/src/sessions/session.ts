@@ -4,6 +4,7 @@
  */
 import { Fifo } from '@hearsay/runtime'
 import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from '../wire/frames.ts'
+import type { Features } from '../wire/handshake.ts'
 import { IdTable } from './id-table.ts'
 import { completes, Outbox, type Part, type Placement, Segment } from './outbox.ts'
 import { Reassembly } from './reassembly.ts'
@@ -25,20 +26,13 @@ export interface Accepted {
 /** Shared by all sessions. A gap for a crashed member stays queued, and its own copy would retain a pooled buffer. */
 const gapBytes = new Uint8Array(encodeFrame({ kind: 'gap' }))
 const gapPlacement: Placement = { traffic: 'retained', isLate: false, isStale: true, isAlone: true, isShared: false }
+const noFeatures: Features = {}
 
 export class Session<Call> {
   readonly member: string
   readonly outbox = new Outbox<Call>()
-  /** False until a handshake has shown that the other side has sessions. */
-  isResumable = false
-  /** Whether the other side accepts headers on requests. */
-  hasHeaders = false
-  /** Whether the member accepts ring keys on requests. */
-  hasRingKeys = false
-  /** Whether the member accepts the caller's ring options with a ring key. */
-  hasRingRules = false
-  /** Whether the other side discards store frames. */
-  lacksStore = false
+  /** The result of the latest handshake. Before the first one, no feature is known. */
+  features: Features = noFeatures
   /** Whether the process at the other side is known to send messages. */
   hasSent = false
   /** When a batch last arrived slowly, in either direction. */
@@ -62,6 +56,10 @@ export class Session<Call> {
 
   constructor(member: string) {
     this.member = member
+  }
+
+  get isResumable(): boolean {
+    return this.features.hasSessions === true
   }
 
   /** Whether anything is queued or unacknowledged. */

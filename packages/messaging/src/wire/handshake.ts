@@ -84,29 +84,41 @@ export const isHopHello = (hello: Uint8Array): boolean => hello[0] === HOP_VERSI
 /** Whether the sender of a hop's hello accepts the frames `echo` and `black-hole`. */
 export const hasPathTests = (hello: Uint8Array): boolean => ((hello[HOP_HELLO_BYTES] ?? 0) & HAS_PATH_TESTS) !== 0
 
+const flagsOf = (hello: Uint8Array): number => hello[HELLO_BYTES] ?? 0
+
 /** Whether the sender of a hello accepts packet frames. */
-export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & CARRIES_PACKETS) !== 0
+export const carriesPackets = (hello: Uint8Array): boolean => (flagsOf(hello) & CARRIES_PACKETS) !== 0
 
 /** Whether the sender of a hello resumes its session on a new connection. */
-export const hasSessions = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_SESSIONS) !== 0
+export const hasSessions = (hello: Uint8Array): boolean => (flagsOf(hello) & HAS_SESSIONS) !== 0
 
-/** Whether the sender of a hello accepts headers on requests. They require sessions. */
-export const hasHeaders = (hello: Uint8Array): boolean =>
-  hasSessions(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_HEADERS) !== 0
+/** What both sides of a connection support. Each of the first four features requires the one before it. */
+export interface Features {
+  /** A session resumes on a new connection. */
+  readonly hasSessions?: boolean
+  /** Requests may have headers. */
+  readonly hasHeaders?: boolean
+  /** Requests may have a ring key. */
+  readonly hasRingKeys?: boolean
+  /** A ring key may come with the caller's ring options. */
+  readonly hasRingRules?: boolean
+  /** Clock frames are answered. */
+  readonly hasClocks?: boolean
+  /** The other side discards store frames, whatever this one does. */
+  readonly lacksStore?: boolean
+}
 
-/** Whether the sender of a hello accepts ring keys on requests. They require headers. */
-export const hasRingKeys = (hello: Uint8Array): boolean =>
-  hasHeaders(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_RING_KEYS) !== 0
-
-/** Whether the sender of a hello accepts the caller's ring options with a ring key. */
-export const hasRingRules = (hello: Uint8Array): boolean =>
-  hasRingKeys(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_RING_RULES) !== 0
-
-/** Whether the sender of a hello discards store frames. */
-export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & LACKS_STORE) !== 0
-
-/** Whether the sender of a hello responds to clock frames. */
-export const hasClocks = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_CLOCKS) !== 0
+export function featuresOf(hello: Uint8Array, ownHello: Uint8Array): Features {
+  const share = (flags: number): boolean => (flagsOf(hello) & flagsOf(ownHello) & flags) === flags
+  return {
+    hasSessions: share(HAS_SESSIONS),
+    hasHeaders: share(HAS_SESSIONS | HAS_HEADERS),
+    hasRingKeys: share(HAS_SESSIONS | HAS_HEADERS | HAS_RING_KEYS),
+    hasRingRules: share(HAS_SESSIONS | HAS_HEADERS | HAS_RING_KEYS | HAS_RING_RULES),
+    hasClocks: share(HAS_CLOCKS),
+    lacksStore: (flagsOf(hello) & LACKS_STORE) !== 0,
+  }
+}
 
 /** Returns the ID of the process that sent a hello or a loss notice. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))
