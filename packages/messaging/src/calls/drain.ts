@@ -8,7 +8,9 @@ import { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'
 import type { Connections } from '../sessions/connections.ts'
 import type { MessagingSystem } from '../system.ts'
+import { Flow } from '../wire/frames.ts'
 import { awaitingCallback, type CallbackKind } from './awaiting-callback.ts'
+import type { ConnectionsDriver } from './connections-driver.ts'
 import type { Handlers } from './handlers.ts'
 import type { TopicsPort } from './options.ts'
 import type { Requests } from './requests.ts'
@@ -22,12 +24,8 @@ export interface DrainHost {
   readonly requests: Pick<Requests, 'namedCount' | 'markInFlight'>
   readonly receiver: { readonly isEmpty: boolean; markWaiting(): () => boolean }
   readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'connected'>
+  readonly driver: Pick<ConnectionsDriver, 'batcher' | 'input' | 'closed'>
   topics(): TopicsPort | undefined
-  /** Closes and queues the current message batch, so that no later call is added to it. */
-  endBatch(): void
-  /** Pauses the messages and notifications from a member. */
-  pauseSender(member: string): void
-  isClosed(): boolean
 }
 
 export class Drain {
@@ -98,9 +96,9 @@ export class Drain {
 
   /** Waits until this member has no call in flight, so that a sequence of calls can finish. */
   finishCalls(signal: AbortSignal): Promise<void> {
-    const { requests, topics, connections, endBatch } = this.#host
+    const { requests, topics, connections, driver } = this.#host
     return this.#while(() => {
-      endBatch()
+      driver.batcher.send()
       const { local, remote } = requests.markInFlight()()
       const isAnswered = remote === 0 && local <= this.#blocked.handler
       // Messages that were waiting for schema validation may reach the local listeners only at this stage.
@@ -114,22 +112,22 @@ export class Drain {
 
   /** Waits for the handlers of notifications that other members sent before they received the leave message. */
   finishLateArrivals(signal: AbortSignal): Promise<void> {
-    const { receiver, connections, pauseSender } = this.#host
+    const { receiver, connections, driver } = this.#host
     this.endLocalCalls()
     return this.#while(() => {
       if (!this.hasHandlers && receiver.isEmpty) return false
       // Pauses the senders, because they can keep sending to a member that has left for as long as the connection is
       // open.
-      for (const member of connections.connected()) pauseSender(member)
+      for (const member of connections.connected()) driver.input({ kind: 'flow', member, flow: Flow.paused })
       return true
     }, signal)
   }
 
   /** Waits for a moment at which no call of the application to another member is in flight. */
   finishLastCalls(isUnacknowledged: () => boolean, signal: AbortSignal): Promise<void> {
-    const { requests, endBatch, topics } = this.#host
+    const { requests, driver, topics } = this.#host
     const isPending = (): boolean => {
-      endBatch()
+      driver.batcher.send()
       return isUnacknowledged() || topics()?.isFlushed === false || requests.namedCount > this.#blocked.handler
     }
     // The usual interval could stay in step with a periodic sender, and miss every pause between its calls.
@@ -142,8 +140,8 @@ export class Drain {
   }
 
   async #while(isPending: () => boolean, signal: AbortSignal, pollMs = POLL_MS): Promise<void> {
-    const { system, isClosed } = this.#host
-    while (!signal.aborted && !isClosed() && isPending()) await pause(system, pollMs, signal)
+    const { system, driver } = this.#host
+    while (!signal.aborted && !driver.closed && isPending()) await pause(system, pollMs, signal)
   }
 }
 

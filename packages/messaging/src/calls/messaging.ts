@@ -15,7 +15,7 @@ import { Streams } from '../sessions/streams.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
 import { type BrokenLink, Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
 import type { Body } from '../wire/bodies.ts'
-import { type ClockFrame, Flow, type RingKey } from '../wire/frames.ts'
+import type { ClockFrame, RingKey } from '../wire/frames.ts'
 import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
 import { assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
@@ -100,10 +100,9 @@ export class Messaging {
     this.#machine.watchesProcesses = options.isPartOfNode === true
     this.#system = system
     this.#localTurns = new LocalTurns(system)
-    const overdueMs = (member: string): number | undefined => this.#machine.overdueMs(member, system.now())
     this.#retained = new RetainedCalls({
       system,
-      overdueMs,
+      overdueMs: (member) => this.#machine.overdueMs(member, system.now()),
       toleranceMs: (member) => this.toleranceMs(member),
       usesBlackHole: (member) => this.#streams.router.usesBlackHole(member),
       released: (member) => this.onReleased(member),
@@ -111,7 +110,8 @@ export class Messaging {
     })
     this.#clock = new BatchClock(system)
     const driver = new ConnectionsDriver({
-      ...{ system, machine: this.#machine },
+      system,
+      machine: this.#machine,
       perform: (effect) => this.#perform(effect),
       isBehind: () => callbacks.call('isBehind') === true,
     })
@@ -130,28 +130,36 @@ export class Messaging {
       ownsKey: (key) => callbacks.guard(() => this.ownsKey(key)) === true,
     })
     this.#handlers = handlers
+    const shared = { name, system, counters, driver, handlers, localTurns: this.#localTurns }
     this.#receiver = new Receiver({
-      ...{ name, driver, handlers, counters, system, callbacks },
+      ...shared,
+      callbacks,
       isPaused: () => this.#machine.isPaused,
       isInternal: (frame) =>
         frame.kind === 'request' && frame.name === SYSTEM_REQUEST && this.#systemHandlers.has(frame.format),
       isSuccessorOf: (incarnation) => incarnation < (this.#firstIncarnation ?? 0),
     })
     this.#requests = new Requests({
-      ...{ name, driver, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
+      ...shared,
+      clock: this.#clock,
       send: (member, frame, call) => this.#sender.queue(member, frame, call),
       hasSessions: (member) => this.#machine.hasSessions(member),
     })
     this.drain = new Drain({
-      ...{ system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
+      ...shared,
+      requests: this.#requests,
+      receiver: this.#receiver,
+      connections: this.#machine,
       topics: () => this.#topics,
-      endBatch: () => driver.batcher.send(),
-      pauseSender: (member) => driver.input({ kind: 'flow', member, flow: Flow.paused }),
-      isClosed: () => this.isClosed,
     })
     this.#sender = new Sender(driver, {
-      ...{ local: host, counters, machine: this.#machine, receiver: this.#receiver, drain: this.drain },
-      ...{ retained: this.#retained, localTurns: this.#localTurns, isPartOfNode: options.isPartOfNode ?? false },
+      ...shared,
+      local: host,
+      machine: this.#machine,
+      receiver: this.#receiver,
+      drain: this.drain,
+      retained: this.#retained,
+      isPartOfNode: options.isPartOfNode ?? false,
     })
     this.#packets = this.#carryPackets()
     host.on?.('member', ({ type, member }) => {
@@ -161,7 +169,10 @@ export class Messaging {
       else if (type === 'join') this.memberJoined(member.name)
     })
     this.#streams = new Streams({
-      ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
+      host,
+      system,
+      counters,
+      carriesPackets: this.#packets !== undefined,
       lacksStore: options.onStore === undefined,
       input: (input) => {
         driver.input(input as ConnectionsInput<Call>)
