@@ -33,8 +33,8 @@ import { MemberSeeds } from '../seeds/member-seeds.ts'
 import { SharedLookups } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import { type Receiver, warnOfMemberFilter, warnOfMissingHooks } from './ignored-arguments.ts'
-import { AdvertisedAddress, NameConflictTracker } from './self-diagnostics.ts'
-import { declinedProblem, Isolation, warnOfFailedJoin } from './split-diagnostics.ts'
+import { MemberProblems } from './member-problems.ts'
+import { warnOfFailedJoin } from './split-diagnostics.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
@@ -79,9 +79,7 @@ export class Memberlist {
   #driver: MembershipDriver | undefined
   #listening: Listening | undefined
   #seeds: MemberSeeds | undefined
-  #advertised: AdvertisedAddress | undefined
-  readonly #isolation: Isolation
-  readonly #nameConflict: NameConflictTracker
+  #problems: MemberProblems | undefined
   /**
    * Whether this member listens on the transport. A transport passed to two members is closed only by the one that
    * listens.
@@ -100,11 +98,9 @@ export class Memberlist {
     const { system, tuning, policy, incarnationStore } = settings
     const counters = this.#counters
     this.#settings = settings
-    this.#isolation = new Isolation(system, settings.logger)
     this.#joinWarnings = new ThrottledLogger(system, settings.logger)
-    this.#nameConflict = new NameConflictTracker(system)
     this.#network = new Network(settings, counters, (input) => {
-      if (input.kind === 'stream-request') this.#advertised?.connectedFrom(input.from)
+      if (input.kind === 'stream-request') this.#problems?.advertised.connectedFrom(input.from)
       this.#input(input)
     })
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
@@ -282,15 +278,14 @@ export class Memberlist {
 
   /** Returns the known problems that keep peers from seeing this member and need an operator's attention. */
   problems(): readonly MemberProblem[] {
-    const declined = this.#machine?.dskitGroups.declined(this.#settings.system.now())
-    const split = declined ? declinedProblem(declined) : this.#isolation.problem
-    return [this.#advertised?.problem, this.#nameConflict.problem, split].filter((problem) => problem !== undefined)
+    return this.#problems?.list() ?? []
   }
 
   /** The largest payload that {@link send} accepts with `reliable: false`. */
   get maxPacketPayloadBytes(): number {
     return this.#running().maxPacketPayloadBytes
   }
+
   /** Lifeguard's local health score. 0 is healthy; higher values mean that this member is degraded. */
   get healthScore(): number {
     return this.#machine?.healthScore ?? 0
@@ -680,10 +675,10 @@ export class Memberlist {
     this.#listening = listening
     network.identify(this.#settings.name, listening.advertised)
     const isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
-    const advertised = new AdvertisedAddress(listening.advertised, system, logger, this.#settings.isPartOfNode)
-    this.#advertised = advertised
     const machine = this.#makeMachine(listening, isOwnEndpoint, incarnation, meta)
     this.#machine = machine
+    this.#problems = new MemberProblems(this.#settings, machine, listening.advertised)
+    const { advertised } = this.#problems
     this.#seeds = new MemberSeeds(this.#settings, this.#counters, {
       machine,
       listening,
@@ -786,8 +781,9 @@ export class Memberlist {
 
   async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {
     this.#running()
-    if (this.#advertised?.isOutOfReachFrom(address))
-      return { address, ok: false, reason: `${address} was not contacted: ${this.#advertised.loopbackProblem}` }
+    const { advertised } = this.#problems!
+    if (advertised.isOutOfReachFrom(address))
+      return { address, ok: false, reason: `${address} was not contacted: ${advertised.loopbackProblem}` }
     const outcome = (await this.#calls.ask({ kind: 'join', addresses: [address], purpose }, signal)).seeds[0]!
     this.#hasMetNameHolder ||= !outcome.ok && outcome.nameHolder !== undefined
     return outcome
@@ -815,7 +811,7 @@ export class Memberlist {
     // Flush notifications first, because calls that already have an outcome are queued after them.
     this.#listeners.end()
     this.#calls.end(closed())
-    this.#isolation.end()
+    this.#problems?.stop()
     await Promise.all([this.#incarnations?.close(), this.#ownsTransport ? this.#settings.transport.close() : undefined])
   }
 
@@ -828,27 +824,22 @@ export class Memberlist {
       case 'close-stream':
         return this.#network.streams.close(effect)
       case 'event':
-        // A failed probe may be caused by a problem with this host's own address.
-        if (effect.event.evidence.probe) this.#advertised?.check()
-        if (this.#settings.transport.carriedPackets) this.#isolation.observe(effect.event, this.#machine!.table)
+        this.#problems?.observe(effect)
         return this.#listeners.event(effect.event)
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)
       case 'declared-dead':
         return this.#listeners.afterNotifications(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
       case 'reach':
-        return this.#advertised?.changed(effect.reach)
+      case 'rejoin-declined':
+        return this.#problems?.observe(effect)
       case 'name-in-use':
-        if (effect.name === this.name) this.#nameConflict.shared(effect)
+        this.#problems?.observe(effect)
         return this.#listeners.nameInUse(effect)
       case 'user-message':
         return this.#listeners.message(effect.payload, effect.source)
       case 'remote-state':
         return this.#listeners.delegates.remoteState(effect.state, effect.join, effect.source)
-      case 'rejoin-declined': {
-        const { message, code } = declinedProblem(effect)
-        return this.#settings.logger?.warn(message, { code })
-      }
       case 'ping-complete':
         return this.#listeners.pinged(effect.member, effect.rttMs, effect.payload)
       case 'merge-ask':

@@ -1,41 +1,10 @@
-/**
- * Diagnoses problems that keep peers from seeing this member, such as an unreachable address or a name conflict, and
- * suggests remedies.
- */
-
+/** Diagnoses why peers cannot reach the address that this member advertises, and suggests remedies. */
 import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { parseAddress, parseIp } from '@hearsay/wire'
 import type { Reach } from '../contract/inputs-effects.ts'
-import type { Member } from '../contract/members.ts'
-import { type MemberProblem, nameInUse } from '../contract/problems.ts'
+import type { MemberProblem } from '../contract/problems.ts'
 import type { NodeSystem } from '../io/system.ts'
 import { isLoopback, isOfHost } from '../status/local-member.ts'
-
-/** How long a name conflict is reported after it was last confirmed. Push/pulls renew the confirmation. */
-const NAME_PROBLEM_MS = 5 * 60_000
-
-/** Tracks whether another live member has the local member's name. */
-export class NameConflictTracker {
-  readonly #clock: Pick<NodeSystem, 'now'>
-  #other: { readonly message: string; readonly untilMs: number } | undefined
-
-  constructor(clock: Pick<NodeSystem, 'now'>) {
-    this.#clock = clock
-  }
-
-  /** Records that another member with this name responded at `claimedBy`. */
-  shared({ name, address, claimedBy }: Pick<Member, 'name' | 'address'> & { readonly claimedBy: string }): void {
-    const message =
-      `the name ${name} is also used by the live member at ${claimedBy}, so some members reject this one at ${address}; ` +
-      'give each member a unique name'
-    this.#other = { message, untilMs: this.#clock.now() + NAME_PROBLEM_MS }
-  }
-
-  get problem(): MemberProblem | undefined {
-    if (!this.#other || this.#clock.now() > this.#other.untilMs) return undefined
-    return { ...nameInUse, message: this.#other.message }
-  }
-}
 
 /**
  * Remedy texts, depending on whether the transport is configured through `createNode` or created for a standalone
