@@ -70,6 +70,17 @@ describe('messages', () => {
     },
   )
 
+  it('are added to a batch of notifications or broadcasts under the deprecated names too', () => {
+    const a = members.add('a')
+    const call = { promise: Promise.resolve(), resolve() {}, reject() {}, retained() {} }
+    a.postNotification('b', 'job', text('first'), call)
+    expect(a.joinNotification('b', 'job', text('not retained'), false)).toBeUndefined()
+    expect(a.joinNotification('b', 'job', text('second'), true)).toBe(call.promise)
+    expect(a.joinBroadcast(text('no batch'))).toBeUndefined()
+    a.broadcast(text('first'), { members: [], promise: call.promise, callFor: () => call })
+    expect(a.joinBroadcast(text('second'))).toBe(call.promise)
+  })
+
   it('are written before the turn ends once enough are queued', async () => {
     const a = members.add('a')
     members.add('b')

@@ -247,10 +247,15 @@ export class Messaging {
   }
 
   /** Like {@link addToBatch}, for a notification. */
-  joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
+  addNotificationToBatch(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
     const promise = this.#driver.batcher.add(retains ? 'retained' : 'notify', member, name, body)
     if (promise) this.#counters.requestsSent++
     return promise as Promise<void> | undefined
+  }
+
+  /** @deprecated Use {@link addNotificationToBatch}. */
+  joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
+    return this.addNotificationToBatch(member, name, body, retains)
   }
 
   /**
@@ -263,8 +268,13 @@ export class Messaging {
   }
 
   /** Like {@link addToBatch}, for a broadcast. */
-  joinBroadcast(body: Body): Promise<unknown> | undefined {
+  addBroadcastToBatch(body: Body): Promise<unknown> | undefined {
     return this.#driver.batcher.add('broadcast', '', undefined, body)
+  }
+
+  /** @deprecated Use {@link addBroadcastToBatch}. */
+  joinBroadcast(body: Body): Promise<unknown> | undefined {
+    return this.addBroadcastToBatch(body)
   }
 
   /** Routes topic frames and updates to `topics`. Returns the counters that topics share with messaging. */
