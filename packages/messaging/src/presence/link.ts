@@ -1,5 +1,4 @@
 /** The interface that the presence senders and receivers use to reach other members. */
-import type { MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
 
 export interface PresenceLink {
@@ -21,6 +20,3 @@ export interface PresenceLink {
 export const HEARTBEAT_MS = 10_000
 /** The timer resolution for heartbeats, retries and liveness checks. */
 export const TICK_MS = 1000
-
-/** Whether a request failed because the member is a Go program or a release without presence. */
-export const isUnsupported = ({ code }: MessagingError): boolean => code === 'NOT_SUPPORTED' || code === 'NO_HANDLER'

@@ -1,8 +1,8 @@
 /** Keeps a replica for each live member that sends entries, and discards it when that member's process is gone. */
 import { Fifo, whenAborted } from '@hearsay/runtime'
-import type { MessagingError } from '../errors.ts'
+import { isUnsupported, type MessagingError } from '../errors.ts'
 import { MAX_PRESENCE_UPDATE_CHANGES } from './limits.ts'
-import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
+import { HEARTBEAT_MS, type PresenceLink, TICK_MS } from './link.ts'
 import { Replica, type ReplicaSink } from './replica.ts'
 import type { Entry } from './room.ts'
 import { isUpdate, type UpdateStatus } from './updates.ts'

@@ -2,9 +2,9 @@
  * Sends this member's entries to every live member, with heartbeats and retries. It is idle until the first entry is
  * tracked.
  */
-import type { MessagingError } from '../errors.ts'
+import { isUnsupported, type MessagingError } from '../errors.ts'
 import { Feed } from './feed.ts'
-import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
+import { HEARTBEAT_MS, type PresenceLink, TICK_MS } from './link.ts'
 import type { OwnEntries } from './own-entries.ts'
 
 /** Retry delay for a member that does not support presence. A new connection or a join triggers an earlier retry. */

@@ -35,6 +35,3 @@ export interface TopicsHost {
   /** Called when `publish` stops waiting for a member whose subscriptions are unknown, or discards its messages. */
   released(member: string): void
 }
-
-/** Whether an error shows that the member is a Go program or a release without topics. */
-export const isUnsupported = ({ code }: MessagingError): boolean => code === 'NOT_SUPPORTED' || code === 'NO_HANDLER'

@@ -3,12 +3,12 @@
  * member's table is complete, all messages for it are held, and are filtered afterwards.
  */
 
-import { MessagingError } from '../errors.ts'
+import { isUnsupported, MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
 import { RETENTION_MS } from '../sessions/retention.ts'
 import { FRAME_HEADER_BYTES } from '../wire/frames.ts'
-import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { PauseWaits } from './pause-waits.ts'
 import { MAX_SUBSCRIPTIONS } from './subscriptions.ts'
 import { filterFrame, Interest, ReplyFlag, TopicReader, type Update, UpdateFlag } from './wire.ts'
