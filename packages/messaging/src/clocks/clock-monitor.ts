@@ -7,6 +7,7 @@ import { MAX_CLOCK_DIFFERENCE_MS, type ProblemLogger } from '@hearsay/runtime'
 import { pause, watchClockJumps } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { ClocksPort } from '../calls/options.ts'
+import { isLiveMember } from '../live-members.ts'
 import type { SystemWithWallClock } from '../system.ts'
 import type { ClockFrame } from '../wire/frames.ts'
 import { agree, PeerClocks } from './peer-clocks.ts'
@@ -176,8 +177,7 @@ export class ClockMonitor implements ClocksPort {
     let oldest = { member: undefined as string | undefined, measuredAtMs: now - REFRESH_MS }
     for (const [member, { isSupported, measuredAtMs, requestedAtMs }] of Array.from(this.#clocks.all)) {
       const isConnected = messaging.isConnected(member)
-      const status = memberlist.member(member)?.status
-      const isLost = (status !== 'alive' && status !== 'suspect') || now - (requestedAtMs ?? now) >= RESPONSE_TIMEOUT_MS
+      const isLost = !isLiveMember(memberlist, member) || now - (requestedAtMs ?? now) >= RESPONSE_TIMEOUT_MS
       if (isLost && !isConnected) this.#forget(member)
       else if (requestedAtMs !== undefined || this.#skews.has(member)) this.#measure(member)
       else if (isSupported && isConnected && measuredAtMs <= oldest.measuredAtMs) oldest = { member, measuredAtMs }

@@ -5,9 +5,9 @@
 import type { Memberlist } from '@hearsay/membership'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
+import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import { MAX_REMEMBERED_DEPARTURES, type Tell } from './departures.ts'
-import { livePeers } from './live-members.ts'
 import type { Witness } from './witness.ts'
 
 /** How long a leaving member waits for acknowledgements that are in flight, and for a broken connection to reopen. */
@@ -96,10 +96,16 @@ export class Goodbye {
     for (const member of members) memberlist.sendNotice(member, messaging.notice('loss'))
   }
 
+  /** Returns the other live members, except those that are known to speak only memberlist's protocol. */
+  #peers(): string[] {
+    const { memberlist, messaging } = this.#host
+    return otherLiveMembers(memberlist).filter((member) => !messaging.isMemberlistOnly(member))
+  }
+
   async #confirmDelivery(signal: AbortSignal): Promise<void> {
-    const { memberlist, messaging, system, tell } = this.#host
+    const { messaging, system, tell } = this.#host
     const owed = new Set(this.#host.owed())
-    const complete = livePeers(memberlist, messaging).filter((member) => !owed.has(member))
+    const complete = this.#peers().filter((member) => !owed.has(member))
     const connected = complete.filter((member) => messaging.isConnected(member))
     const broken = complete.filter((member) => messaging.process(member)?.closedAtMs !== undefined)
     for (const member of connected) void tell(member, { isComplete: true }, signal)
@@ -111,7 +117,7 @@ export class Goodbye {
   }
 
   async #notifyWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
-    const { memberlist, messaging, witness, tell } = this.#host
+    const { messaging, witness, tell } = this.#host
     // Topic messages are retained for a dead member only briefly, so nothing shows whether it has missed any.
     const owed = new Set([...lacking, ...witness.dead()].slice(0, MAX_REMEMBERED_DEPARTURES))
     const notice = { owed: [...owed], notes: witness.pendingNotes() }
@@ -120,7 +126,7 @@ export class Goodbye {
     this.sendLossNotices(lacking)
     // Members with undelivered messages are chosen last, because they are the least likely to answer.
     const rank = (member: string): number => (owed.has(member) ? 2 : messaging.isConnected(member) ? 0 : 1)
-    const witnesses = livePeers(memberlist, messaging)
+    const witnesses = this.#peers()
       .sort((a, b) => rank(a) - rank(b))
       .slice(0, HANDOVER_WITNESSES)
     const answers = witnesses.map(async (member) => {

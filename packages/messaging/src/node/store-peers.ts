@@ -3,6 +3,7 @@ import type { Memberlist } from '@hearsay/membership'
 import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { Messaging } from '../calls/messaging.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
+import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Replacements } from './replacements.ts'
 import type { Shutdown } from './shutdown.ts'
@@ -22,17 +23,13 @@ interface StorePeersOptions {
 
 /** The connections of messaging, as the store uses them. The store itself selects its peers. */
 export function storePeers(
-  memberlist: Pick<Memberlist, 'address' | 'member' | 'members'>,
+  memberlist: Memberlist,
   messaging: Messaging,
   { logger, system }: StorePeersOptions,
 ): StorePeers {
   const log = new ThrottledLogger(system ?? nodeClock, logger)
   return {
-    names: () =>
-      memberlist
-        .members()
-        .filter(({ isSelf, status }) => !isSelf && (status === 'alive' || status === 'suspect'))
-        .map(({ name }) => name),
+    names: () => otherLiveMembers(memberlist),
     send: (member, payload) => messaging.sendToStore(member, payload),
     connectionId: (member) => messaging.connectionId(member),
     onUnreachable: (member, reason) =>
