@@ -17,8 +17,6 @@ export { MessagingFacade, nameOf } from './node/messaging-facade.ts'
 export type { MessagingMethods } from './node/messaging-methods.ts'
 export { NodeListeners } from './node/node-listeners.ts'
 export { bindRpc, type Rpc } from './node/rpc.ts'
-export { storePeers } from './node/store-peers.ts'
-export { Presences } from './presence/presences.ts'
 export {
   defineTopic,
   type PublishOptions,
@@ -29,5 +27,4 @@ export {
   type TopicDefinition,
   type TopicListener,
 } from './topics/definition.ts'
-export { Topics } from './topics/topics.ts'
 export { isBytes } from './wire/bodies.ts'

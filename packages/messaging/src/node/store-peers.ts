@@ -1,6 +1,6 @@
 /** Lets the key-value store replicate over the connections of messaging. */
 import type { Memberlist } from '@hearsay/membership'
-import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { Messaging } from '../calls/messaging.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { otherLiveMembers } from '../live-members.ts'
@@ -16,19 +16,27 @@ interface StorePeers {
   onUnreachable(member: string, reason: string): void
 }
 
-interface StorePeersOptions {
+/** Matches the type of this name in `@hearsay/kv`. */
+export interface StoreConnections {
+  readonly peers: StorePeers
+  readonly clocks: ClockMonitor
+  readonly shutdown: Shutdown
+  isReplaced(member: string): boolean
+}
+
+interface StoreConnectionParts extends Pick<StoreConnections, 'clocks' | 'shutdown'> {
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging
+  readonly system: MessagingSystem
   readonly logger: ProblemLogger | undefined
-  readonly system?: MessagingSystem | undefined
+  readonly replacements: Replacements
 }
 
 /** The connections of messaging, as the store uses them. The store itself selects its peers. */
-export function storePeers(
-  memberlist: Memberlist,
-  messaging: Messaging,
-  { logger, system }: StorePeersOptions,
-): StorePeers {
-  const log = new ThrottledLogger(system ?? nodeClock, logger)
-  return {
+export function storeConnections(parts: StoreConnectionParts): StoreConnections {
+  const { memberlist, messaging, system, logger, clocks, shutdown, replacements } = parts
+  const log = new ThrottledLogger(system, logger)
+  const peers: StorePeers = {
     names: () => otherLiveMembers(memberlist),
     send: (member, payload) => messaging.sendToStore(member, payload),
     connectionId: (member) => messaging.connectionId(member),
@@ -40,24 +48,5 @@ export function storePeers(
         advice: `allow TCP traffic to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
       }),
   }
-}
-
-/** Matches the type of this name in `@hearsay/kv`. */
-export interface StoreConnections {
-  readonly peers: StorePeers
-  readonly clocks: ClockMonitor
-  readonly shutdown: Shutdown
-  isReplaced(member: string): boolean
-}
-
-interface StoreConnectionParts extends StorePeersOptions, Pick<StoreConnections, 'clocks' | 'shutdown'> {
-  readonly memberlist: Memberlist
-  readonly messaging: Messaging
-  readonly replacements: Replacements
-}
-
-export function storeConnections(parts: StoreConnectionParts): StoreConnections {
-  const { memberlist, messaging, clocks, shutdown, replacements } = parts
-  const peers = storePeers(memberlist, messaging, parts)
   return { peers, clocks, shutdown, isReplaced: (member) => replacements.isReplaced(member) }
 }
