@@ -4,7 +4,7 @@ import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { ListenerList, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
 import { stackOf, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import type { GapEvent, RejoinEvent } from '../calls/call-types.ts'
-import type { HandlerFailure, UnfinishedCalls } from '../calls/handlers.ts'
+import type { UnfinishedCalls } from '../calls/handlers.ts'
 import type { Messaging } from '../calls/messaging.ts'
 import type { MessagingOptions, StalledConsumer } from '../calls/options.ts'
 import type { BrokenLink } from '../telemetry/metrics.ts'
@@ -34,11 +34,26 @@ export class Reports {
   /** The callbacks through which `Messaging` reports its problems here. */
   callbacks(): MessagingOptions {
     return {
-      onReconnected: (member, silentMs) => this.reconnected(member, silentMs),
-      onLinkChange: (link, isBroken) => this.linkChanged(link, isBroken),
-      onStalled: (consumer) => this.stalled(consumer),
-      onOverloaded: (calls) => this.overloaded(calls),
-      onHandlerFailed: (failure) => this.handlerFailed(failure),
+      onReconnected: (member, silentMs) =>
+        this.#log.warn(`connection ${member}`, 'a connection stopped working without being closed, and was replaced', {
+          member,
+          silentMs: Math.round(silentMs),
+          code: 'HEARSAY_CONNECTION_REPLACED',
+        }),
+      onLinkChange: (link, isBroken) => {
+        const { code, message } = this.#linkProblem(link)
+        if (isBroken) this.#log.warn(`link ${link.member}`, message, { ...link, code })
+        else this.#logger?.info('the direct link to a member works again', { member: link.member })
+      },
+      onStalled: (consumer) => this.#warn(stalledProblem(consumer)),
+      onOverloaded: (calls) => this.#warn(overloadedProblem(calls), `overloaded ${calls.name}`),
+      onHandlerFailed: ({ name, from, error }) =>
+        this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
+          request: name,
+          from,
+          error: stackOf(error),
+          code: 'HEARSAY_HANDLER_FAILED',
+        }),
       onGap: (member) =>
         this.#log.warn(
           `gap ${member}`,
@@ -88,43 +103,12 @@ export class Reports {
     )
   }
 
-  reconnected(member: string, silentMs: number): void {
-    this.#log.warn(`connection ${member}`, 'a connection stopped working without being closed, and was replaced', {
-      member,
-      silentMs: Math.round(silentMs),
-      code: 'HEARSAY_CONNECTION_REPLACED',
-    })
-  }
-
-  linkChanged(link: BrokenLink, isBroken: boolean): void {
-    const { code, message } = this.#linkProblem(link)
-    if (isBroken) this.#log.warn(`link ${link.member}`, message, { ...link, code })
-    else this.#logger?.info('the direct link to a member works again', { member: link.member })
-  }
-
-  handlerFailed({ name, from, error }: HandlerFailure): void {
-    this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
-      request: name,
-      from,
-      error: stackOf(error),
-      code: 'HEARSAY_HANDLER_FAILED',
-    })
-  }
-
-  stalled(consumer: StalledConsumer): void {
-    this.#warn(stalledProblem(consumer))
-  }
-
   /** Reports a stalled schema. The problem is listed until the returned function is called. */
   schemaStalled(name: string): () => void {
     const stall = { name }
     this.#stalledSchemas.add(stall)
     this.#warn(stalledSchemaProblem(name))
     return () => this.#stalledSchemas.delete(stall)
-  }
-
-  overloaded(calls: UnfinishedCalls): void {
-    this.#warn(overloadedProblem(calls), `overloaded ${calls.name}`)
   }
 
   listenerFailed(error: unknown): void {
