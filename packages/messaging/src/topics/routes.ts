@@ -117,7 +117,7 @@ export class Routes {
   owed(): string[] {
     const isOwed = ({ held, loss, table, isResponsive }: Route): boolean =>
       held.length > 0 || (loss === 'unreported' && table !== 'complete' && !isResponsive)
-    return Array.from(this.#routes.values()).flatMap((route) => (isOwed(route) ? [route.member] : []))
+    return this.#membersWhere(isOwed)
   }
 
   /** Counts the held messages whose calls have resolved. */
