@@ -145,7 +145,7 @@ export class FailureDetector {
   acked(seqNo: number, payload: Bytes, from: string, now: number): boolean {
     const probe = this.#probe
     if (!probe || probe.seqNo !== seqNo) return false
-    const { table, out } = this.#context
+    const { table, out, hooks } = this.#context
     const target = this.#targetOf(probe)
     if (target >= 0) this.#changes.takeovers.settleClaim(target, true)
     if (probe.phase === 'direct') this.#withoutPackets.delete(probe.index)
@@ -155,7 +155,7 @@ export class FailureDetector {
     if (target >= 0 && probe.phase === 'direct' && now <= probe.directUntilMs) {
       const rttMs = now - probe.startedAtMs
       table.setRtt(target, rttMs)
-      if (this.#context.tellsPings)
+      if (hooks.tellsPings)
         out.push({
           kind: 'ping-complete',
           member: snapshot(table, target),

@@ -106,7 +106,7 @@ function contact(
   }
   const onEnd = (first: ExchangeEnd): void =>
     unlessInUse(first, () => {
-      let membersOnly = first.ok && first.isStateKnown && !context.needsState()
+      let membersOnly = first.ok && first.isStateKnown && !context.hooks.needsState?.()
       if (!confirmedJoin || (first.ok && first.sawUs && membersOnly)) return settle(first)
       const onSecondEnd = (second: ExchangeEnd): void => {
         // The join fails if the exchange that should have transferred the application state failed.
@@ -116,7 +116,7 @@ function contact(
       sampleBackends(context, pushPulls, to, () => {
         const seen = first.ok ? first.remote : undefined
         // Another address of the same load balancer may have begun the transfer meanwhile.
-        membersOnly ||= seen !== undefined && !context.needsState() && pushPulls.isFetchingStateOf(to, seen)
+        membersOnly ||= seen !== undefined && !context.hooks.needsState?.() && pushPulls.isFetchingStateOf(to, seen)
         exchange(membersOnly, onSecondEnd, seen)
       })
     })

@@ -44,7 +44,6 @@ export class Machine {
   readonly #changes: StatusChanges
   readonly #gossip: Gossip
   readonly #detector: FailureDetector
-  readonly #ackPayload: (() => Uint8Array) | undefined
   readonly #localMember: LocalMember
   /** The sequence number of the next probe of a suspect. It counts down, away from those of other pings. */
   #suspectSeqNo: number
@@ -64,11 +63,9 @@ export class Machine {
 
   constructor(options: MachineOptions) {
     const context = makeContext(options)
-    const { hooks, localState } = options
     this.#context = context
     this.#announce = options.announce ?? true
     this.#localMember = new LocalMember(context)
-    this.#ackPayload = hooks?.ackPayload
     this.#reaper = new Reaper(context, (peer) => {
       this.#rejoins.contacts.beforeRemoval(peer)
       // No probe will settle a claim that was made after the member's death.
@@ -84,7 +81,6 @@ export class Machine {
       onFailed: (peer, now) => this.#rejoins.failed(peer, now),
       isLost: (name) => this.#rejoins.contacts.has(name),
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
-      mayJoin: hooks?.alive,
     })
     this.#takeovers = this.#changes.takeovers
     this.#routes = new RelayRoutes(context, (to) => this.#pushPulls.begin({ to, membersOnly: true }))
@@ -94,7 +90,7 @@ export class Machine {
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
     const { successions, addressChanges } = this.#takeovers
-    this.#pushPulls = new PushPulls(context, this.#changes, successions, localState, hooks?.asksBeforeMerge ?? false)
+    this.#pushPulls = new PushPulls(context, this.#changes, successions, options.localState)
     this.#inquiries = new Inquiries(context)
     this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
     this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
@@ -470,7 +466,7 @@ export class Machine {
   #pinged(ping: Ping, from: string, isAccused: boolean, now: number): void {
     if (ping.node === this.#context.self.name) this.#context.reachability.pinged()
     else this.#takeovers.successions.pinged(ping, from, now)
-    answerPing(this.#context, this.#localMember, this.#ackPayload, ping, from, isAccused)
+    answerPing(this.#context, this.#localMember, ping, from, isAccused)
     this.#rejoins.pingedBy(ping, from, now)
   }
 

@@ -13,7 +13,6 @@ import {
   indices,
   isAlivePeer,
   isLive,
-  type Member,
   type MemberStatus,
   memberOf,
   NO_PEER,
@@ -56,8 +55,6 @@ export interface StatusChangeParts {
   readonly onFailed: (peer: PeerIndex, now: number) => void
   /** Schedules an early probe of a member whose name or address was announced by another member. */
   readonly probeSoon: (peer: PeerIndex, now: number) => void
-  /** The application's veto on alive messages. */
-  readonly mayJoin: ((candidate: Member) => boolean) | undefined
 }
 
 const noBytes = new Uint8Array(0)
@@ -84,13 +81,13 @@ export class StatusChanges {
   }
 
   alive(message: Alive, source: Source, now: number, from?: string): void {
-    const { table, out, policy } = this.#context
+    const { table, out, policy, hooks } = this.#context
     if (!isComplete(message)) return out.ignored(invalidReason(message)!, from)
     if (policy.incarnationCeiling && message.incarnation > MAX_INCARNATION) return this.#ignoreAtCeiling(message, from)
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
     if (peer === table.selfIndex) return this.#aliveSelf(message, port, source, now, from)
-    if (this.#parts.mayJoin && !this.#parts.mayJoin(memberOf({ ...message, name: message.node, port }, 'alive')))
+    if (hooks.alive && !hooks.alive(memberOf({ ...message, name: message.node, port }, 'alive')))
       return out.ignored('refused-by-application', from)
     const isSameAddress = peer !== NO_PEER && table.isAt(peer, message.address, port)
     // As in memberlist, the allowlist does not apply to a member that is already known at this address.
@@ -110,13 +107,13 @@ export class StatusChanges {
    * push/pull.
    */
   isRepeated(peer: PeerIndex, address: Uint8Array, port: number, incarnation: number): boolean {
-    const { table } = this.#context
+    const { table, hooks } = this.#context
     return (
       table.isAt(peer, address, port) &&
       table.status(peer) === 'alive' &&
       judge(table, peer, 'alive', incarnation) === 'stale' &&
       peer !== table.selfIndex &&
-      !this.#parts.mayJoin
+      !hooks.alive
     )
   }
 

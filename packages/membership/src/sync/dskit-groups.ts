@@ -16,6 +16,8 @@ const UNNOTICED_PROBES = 2
 const GRACE_INTERVALS = 2
 /** How long a declined group is reported after it last answered. */
 const DECLINED_MS = 10 * 60_000
+/** How long the tombstones of dskit's rings last by default. */
+const DEFAULT_TOMBSTONE_LIFETIME_MS = 5 * 60_000
 
 /** A dskit member that is alive or suspect. */
 export interface Server {
@@ -126,7 +128,7 @@ export class DskitGroups {
     // No server on this side is known to be alive. Postpone the decision until the suspicions or the pending join end.
     if (!live.some(({ isAlive }) => isAlive)) return false
     const lastContactMs = this.#lastContactMs(ours, theirs)
-    if (now - lastContactMs < this.#context.tombstoneLifetimeMs) return true
+    if (now - lastContactMs < (this.#context.hooks.tombstoneLifetimeMs ?? DEFAULT_TOMBSTONE_LIFETIME_MS)) return true
     this.decline({ address, reason: Number.isFinite(lastContactMs) ? 'expired' : 'unrelated' }, state, now)
     return false
   }

@@ -112,7 +112,7 @@ export class Successions {
 
   /** Handles a dead message. Pings its author if that is listed at the address of the accused member. */
   verify(message: Dead, now: number): void {
-    const { policy, table, tuning, out } = this.#context
+    const { policy, table, tuning, out, hooks } = this.#context
     const { node, incarnation, from } = message
     if (this.#predecessors?.get(node)?.isAnnounced) return void this.#accept(message, now)
     const successor = policy.provenTakeover ? this.#successorIn(message) : NO_PEER
@@ -120,7 +120,7 @@ export class Successions {
     const to = table.endpoint(successor)
     this.#keep(message)
     // The copy of this packet lets a running process refute, and makes a rebooted host reset the connection.
-    if (this.#context.isConnected(node))
+    if (hooks.isConnected?.(node))
       return out.send(to, [aliveOf(table, successor), { type: 'suspect', incarnation, node, from }], 'probe')
     if (!this.#counts(message)) return
     const seqNo = this.#context.nextSeqNo()
@@ -154,7 +154,7 @@ export class Successions {
       if (successor === NO_PEER) this.#verdicts?.delete(name)
       else if (this.#context.table.endpoint(successor) === endpoint) names.push(name, verdict.from)
     }
-    return names.filter((name, index) => names.indexOf(name) === index && this.#context.isConnected(name))
+    return names.filter((name, index) => names.indexOf(name) === index && this.#context.hooks.isConnected?.(name))
   }
 
   #keep(verdict: Dead): void {
@@ -170,9 +170,9 @@ export class Successions {
 
   /** Whether a dead message is about a suspect that has neither refuted it nor an open connection. */
   #counts({ node, incarnation }: Dead): boolean {
-    const { table } = this.#context
+    const { table, hooks } = this.#context
     const peer = table.find(node)
-    if (peer === NO_PEER || table.status(peer) !== 'suspect' || this.#context.isConnected(node)) return false
+    if (peer === NO_PEER || table.status(peer) !== 'suspect' || hooks.isConnected?.(node)) return false
     return incarnation >= table.incarnation(peer) && incarnation < ACCUSATION_CEILING
   }
 
