@@ -45,11 +45,11 @@ const isExhausted: Outcome = {
 
 /** Tracks application commands that complete asynchronously. */
 export class Commands {
+  readonly leaveNotices: LeaveNotices
   readonly #context: Context
   readonly #localMember: LocalMember
   readonly #addressChanges: AddressChanges
   readonly #pushPulls: PushPulls
-  readonly #leaveNotices: LeaveNotices
   /** How the gossip of the leave message ended, or `undefined` if it has not ended yet. */
   #leaveResult: 'transmitted' | 'superseded' | undefined
   readonly #announcements = new Map<RequestId, Announcement>()
@@ -63,7 +63,7 @@ export class Commands {
     this.#localMember = localMember
     this.#addressChanges = addressChanges
     this.#pushPulls = pushPulls
-    this.#leaveNotices = new LeaveNotices(context, pushPulls, () => this.#settleLeaves())
+    this.leaveNotices = new LeaveNotices(context, pushPulls, () => this.#settleLeaves())
     this.#deadlines = new DeadlineHeap(context.deadlines, deadlineOrder.api)
   }
 
@@ -71,7 +71,7 @@ export class Commands {
   leave(request: RequestId, timeoutMs: number, now: number): void {
     const isFirst = !this.#localMember.hasLeft
     if (isFirst) this.#leaveResult = undefined
-    if (this.#leaveResult && !this.#leaveNotices.isPending)
+    if (this.#leaveResult && !this.leaveNotices.isPending)
       return this.#settle(request, { type: 'leave', result: this.#leaveResult })
     // A peer in the middle of a push/pull with this member must receive the leave message, so wait one probe timeout
     // for it to appear.
@@ -81,7 +81,7 @@ export class Commands {
     if (isFirst) {
       const message = this.#localMember.leave(now, (end) => this.#left(end))
       if (this.#context.policy.directGoodbye)
-        this.#leaveNotices.send(this.#addressChanges.leaveRecipients(), message, now)
+        this.leaveNotices.send(this.#addressChanges.leaveRecipients(), message, now)
     }
     this.settleIfAlone()
   }
@@ -98,7 +98,7 @@ export class Commands {
   rejoin(request: RequestId, now: number): void {
     if (!this.#localMember.hasLeft) return this.#settle(request, { type: 'rejoin', result: 'not-left' })
     if (this.#localMember.isExhausted) return this.#settle(request, isExhausted)
-    this.#leaveNotices.stop()
+    this.leaveNotices.stop()
     this.#localMember.rejoin(now)
     this.#settleLeaves()
     this.#settle(request, { type: 'rejoin', result: 'done' })
@@ -161,7 +161,7 @@ export class Commands {
   /** Handles an ack. Returns true if it acknowledges an application ping or a leave message. */
   acked(seqNo: number, now: number): boolean {
     const ping = this.#pings.get(seqNo)
-    if (!ping) return this.#leaveNotices.confirm(seqNo)
+    if (!ping) return this.leaveNotices.confirm(seqNo)
     this.#pings.delete(seqNo)
     this.#deadlines.remove(ping)
     this.#settle(ping.request, { type: 'ping', result: 'answered', rttMs: now - ping.sentAtMs })
@@ -182,13 +182,8 @@ export class Commands {
 
   /** Called when the number of live members decreases. */
   membersLost(): void {
-    this.#leaveNotices.dropGone()
+    this.leaveNotices.dropGone()
     this.settleIfAlone()
-  }
-
-  /** Handles the timeout for members that have not acknowledged the leave message. */
-  expireLeaveNotices(now: number): void {
-    this.#leaveNotices.expire(now)
   }
 
   /** Settles pending announcements with `no-peers` if there are no other members to gossip to. */
@@ -213,7 +208,7 @@ export class Commands {
   }
 
   stop(): void {
-    this.#leaveNotices.stop()
+    this.leaveNotices.stop()
     this.#announcements.clear()
     this.#pings.clear()
     this.#sends.clear()
@@ -238,7 +233,7 @@ export class Commands {
 
   /** Settles leave requests once the gossip has ended and no direct leave notice is pending. */
   #settleLeaves(): void {
-    if (!this.#leaveResult || this.#leaveNotices.isPending) return
+    if (!this.#leaveResult || this.leaveNotices.isPending) return
     for (const { request, type } of [...this.#announcements.values()])
       if (type === 'leave') this.#announced(request, this.#leaveResult)
   }

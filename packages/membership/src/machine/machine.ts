@@ -89,13 +89,12 @@ export class Machine {
     this.#suspectSeqNo = context.nextSeqNo()
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
-    const { successions, addressChanges } = this.#takeovers
-    this.#pushPulls = new PushPulls(context, this.#changes, successions, options.localState)
+    this.#pushPulls = new PushPulls(context, this.#changes, options.localState)
     this.#inquiries = new Inquiries(context)
     this.#missedRefutations = new MissedRefutations(context, this.#changes, this.#inquiries)
     this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
     this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
-    this.#commands = new Commands(context, this.#localMember, addressChanges, this.#pushPulls)
+    this.#commands = new Commands(context, this.#localMember, this.#takeovers.addressChanges, this.#pushPulls)
   }
 
   /** Handles one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
@@ -407,7 +406,7 @@ export class Machine {
       case 'clusters-meet':
         return this.#clusterMerges.expire()
       case 'leave-notice':
-        return this.#commands.expireLeaveNotices(now)
+        return this.#commands.leaveNotices.expire(now)
     }
   }
 
