@@ -59,8 +59,4 @@ export class MissedRefutations {
       this.#changes.alive(alive, 'push-pull', answeredAt, from)
     })
   }
-
-  stop(): void {
-    this.#inFlight.clear()
-  }
 }

@@ -138,7 +138,8 @@ export class ProbeSweeps {
     const { timeoutMs, intervalMs } = this.#context.tuning.probe
     const missing = this.#missingOf(sweep)
     if (missing.length === 0 || sweep.phase === 'indirect') {
-      this.stop()
+      this.#sweep = undefined
+      this.#continueAt(NEVER)
       if (!sweep.hasLagged && !this.#localMember.hasLeft) this.#judge(sweep, missing, now)
     } else if (sweep.phase === 'direct') {
       sweep.phase = 'stream'
@@ -150,11 +151,6 @@ export class ProbeSweeps {
       this.#sendIndirectPings(sweep, missing)
       this.#searchRelays(missing)
     }
-  }
-
-  stop(): void {
-    this.#sweep = undefined
-    this.#continueAt(NEVER)
   }
 
   #begin(isWanted: (peer: PeerIndex) => boolean, suspectsSilent: boolean, now: number): void {

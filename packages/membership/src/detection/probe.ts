@@ -100,13 +100,6 @@ export class FailureDetector {
     else this.#tickNext(now + (policy.trueStagger ? intervalMs * (0.5 + random()) : intervalMs))
   }
 
-  stop(): void {
-    this.#tickNext(NEVER)
-    this.#probe = undefined
-    this.#settlements.length = 0
-    this.#plan()
-  }
-
   /**
    * Starts the regular probe that is due. If a probe is still in flight, the new one is deferred; at most one is
    * deferred.

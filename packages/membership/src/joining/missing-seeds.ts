@@ -180,7 +180,6 @@ export class MissingSeeds {
 
   stop(): void {
     this.#seeds = new Map()
-    this.#tickNext(NEVER)
   }
 
   #isMissing(address: string, seed: Seed): boolean {

@@ -142,11 +142,6 @@ export class Rejoins {
     this.#contact(contacts[Math.floor(random() * contacts.length)]!)
   }
 
-  stop(): void {
-    this.#tickNext(NEVER)
-    this.contacts.clear()
-  }
-
   #contact(name: string): void {
     const to = this.contacts.endpoint(name)
     const isExpected = (state: PushPull): boolean => {
@@ -236,9 +231,5 @@ export class FailedContacts {
 
   endpoint(name: string): string {
     return this.#byName.get(name)?.endpoint ?? this.#table.endpoint(this.#table.find(name))
-  }
-
-  clear(): void {
-    this.#byName.clear()
   }
 }

@@ -207,14 +207,6 @@ export class Commands {
     this.#announced(waiting.request, 'timeout')
   }
 
-  stop(): void {
-    this.leaveNotices.stop()
-    this.#announcements.clear()
-    this.#pings.clear()
-    this.#sends.clear()
-    this.#deadlines.clear()
-  }
-
   #await(request: Omit<Announcement, keyof Timed>, at: number): void {
     const announcement: Announcement = { ...request, at, order: 0, position: -1 }
     this.#announcements.set(request.request, announcement)

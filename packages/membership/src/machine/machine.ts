@@ -342,25 +342,11 @@ export class Machine {
     for (const part of [this.#detector, this.#gossip, this.#pushPulls]) part.start(now)
   }
 
+  /** A stopped machine takes no input and has no deadline, so only the work that its getters report must be cleared. */
   #stop(): void {
     this.#phase = 'stopped'
     this.#context.suspicions.clear()
-    for (const part of [
-      this.#detector,
-      this.#gossip,
-      this.#pushPulls,
-      this.#reaper,
-      this.#relays,
-      this.#sweeps,
-      this.#takeovers,
-      this.#inquiries,
-      this.#missedRefutations,
-      this.#rejoins,
-      this.#missingSeeds,
-      this.#clusterMerges,
-      this.#commands,
-    ])
-      part.stop()
+    for (const part of [this.#pushPulls, this.#relays, this.#takeovers.addressChanges, this.#missingSeeds]) part.stop()
     this.#context.queue.stop()
   }
 

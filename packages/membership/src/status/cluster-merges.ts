@@ -64,7 +64,7 @@ export class ClusterMerges {
   /** Ends the observation window and reports a merge if there was one. */
   expire(): void {
     const [memberCount, oldCount, members, sinceMs] = [this.#count, this.#oldCount, this.#names, this.#sinceMs]
-    this.stop()
+    this.#reset()
     const { table, out } = this.#context
     if (memberCount < 2 || memberCount < LEAST_SHARE * table.liveCount || this.#returnedAt > sinceMs - HEALING_MS)
       return
@@ -78,7 +78,7 @@ export class ClusterMerges {
     out.push({ kind: 'clusters-merged', other: { memberCount, members, isStarting: oldCount < 2 || ownOldCount < 2 } })
   }
 
-  stop(): void {
+  #reset(): void {
     this.#count = 0
     this.#oldCount = 0
     this.#names = []

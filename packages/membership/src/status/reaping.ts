@@ -48,11 +48,6 @@ export class Reaper {
     if (this.#nextAt === NEVER) this.#tickNext(Math.max(this.#notBefore, at))
   }
 
-  stop(): void {
-    this.#removals.clear()
-    this.#tickNext(NEVER)
-  }
-
   tick(now: number): void {
     const { toTheDeadMs } = this.#context.tuning.gossip
     let next = NEVER

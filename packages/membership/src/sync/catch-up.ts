@@ -66,7 +66,7 @@ export class CatchUp {
     // Ignore an empty result while the next push/pull is already scheduled, because a join performs two in a row.
     if (from === undefined || this.#isDue) return
     this.knownCount = this.#context.table.liveCount
-    if (!isMoving && --this.#left <= 0) return this.stop()
+    if (!isMoving && --this.#left <= 0) return this.#end()
     this.#gapMs = LONGEST_GAP_MS
     this.#arm(now)
   }
@@ -81,13 +81,13 @@ export class CatchUp {
 
   tick(): void {
     const { table } = this.#context
-    if (table.status(table.selfIndex) === 'left') return this.stop()
+    if (table.status(table.selfIndex) === 'left') return this.#end()
     const to = this.#to
     this.#rest()
     this.#exchange(to)
   }
 
-  stop(): void {
+  #end(): void {
     this.#rest()
     this.#left = 0
     this.#gapMs = FIRST_GAP_MS

@@ -36,11 +36,6 @@ export class Gossip {
     if (intervalMs > 0 && nodes > 0) this.#phaseMs = now + (policy.trueStagger ? intervalMs * random() : intervalMs)
   }
 
-  stop(): void {
-    this.#phaseMs = NEVER
-    this.#tickNext(NEVER)
-  }
-
   /** Schedules a round unless one is already scheduled. Call it whenever the queue is not empty. */
   wake(now: number): void {
     if (this.#tickAt !== NEVER || this.#phaseMs === NEVER) return

@@ -57,10 +57,6 @@ export class Inquiries {
     if (address?.length !== 4 && address?.length !== 16) return false
     return formatAddress(address, portOf(this.#context, port)) === endpoint
   }
-
-  stop(): void {
-    this.#inFlight.clear()
-  }
 }
 
 const noBytes = new Uint8Array(0)

@@ -134,7 +134,7 @@ export class PreviousAddress {
     }
     this.#state = 'in-use'
     this.#wasInUse = true
-    this.stop()
+    this.#clearDeadline()
     this.#settle(endpoint)
     return true
   }
@@ -179,7 +179,7 @@ export class PreviousAddress {
     this.#sendLeaveMessages(now)
   }
 
-  stop(): void {
+  #clearDeadline(): void {
     this.#context.deadlines.set(deadlineOrder['previous-address'], NEVER)
   }
 
@@ -211,7 +211,7 @@ export class PreviousAddress {
     // Peers now accept the local member, so pending joins can continue.
     this.#settle(undefined)
     if (--this.#messagesLeft > 0) this.#wait(now)
-    else this.stop()
+    else this.#clearDeadline()
   }
 
   /**
@@ -252,7 +252,7 @@ export class PreviousAddress {
     this.#pingsLeft = PING_ATTEMPTS
     this.#messagesLeft = LEAVE_MESSAGES
     this.#outdated.clear()
-    this.stop()
+    this.#clearDeadline()
     this.#settle(undefined)
   }
 

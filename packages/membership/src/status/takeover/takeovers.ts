@@ -162,11 +162,6 @@ export class Takeovers {
     else if (isNameFree(this.#facts(peer, message, now))) this.#move(peer, message, port, source, now)
   }
 
-  stop(): void {
-    this.addressChanges.stop()
-    this.previousAddress.stop()
-  }
-
   #facts(peer: PeerIndex, claim: CompleteAlive, now: number): ClaimFacts {
     const { table, tuning, policy } = this.#context
     return {
