@@ -1,7 +1,7 @@
 /** The output of the state machine: its effects, and packets filled with messages and queued broadcasts. */
 
-import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, type PacketMessage, Part } from '@hearsay/wire'
-import type { Effect } from '../contract/inputs-effects.ts'
+import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'
+import type { Effect, ExchangeId } from '../contract/inputs-effects.ts'
 import { type Evidence, type MemberEvent, NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
 import type { Policy } from '../contract/policy.ts'
 import type { Tuning } from '../contract/tuning.ts'
@@ -52,6 +52,7 @@ const nothing: Effect[] = []
 /** Collects the effects of one input in order, and puts messages into packets. */
 export class Outbox {
   #effects = nothing
+  #lastExchange = 0
   readonly #space: PacketSpace
   readonly #table: PeerTable
   readonly #queue: BroadcastQueue
@@ -89,6 +90,13 @@ export class Outbox {
     const event: MemberEvent =
       claimedBy === undefined ? { type, member, evidence } : { type, member, evidence, claimedBy }
     this.push({ kind: 'event', event })
+  }
+
+  /** Sends a message on a new stream, and returns the stream's ID. Only a user message gets no reply. */
+  openStream(to: string, message: StreamMessage, timeoutMs: number): ExchangeId {
+    const exchange = ++this.#lastExchange
+    this.push({ kind: 'open-stream', exchange, to, message, expectReply: message.type !== 'user', timeoutMs })
+    return exchange
   }
 
   /** The current transmit limits, which depend on the cluster size. */

@@ -125,16 +125,8 @@ export class Commands {
     if (peer === NO_PEER || !isLive(table, peer))
       return this.#settle(request, { type: 'send', result: 'unknown-member', reason: `no live member is named ${to}` })
     if (reliable) {
-      const exchange = this.#context.nextExchange()
+      const exchange = out.openStream(table.endpoint(peer), { type: 'user', payload }, tuning.streamTimeoutMs)
       this.#sends.set(exchange, request)
-      out.push({
-        kind: 'open-stream',
-        exchange,
-        to: table.endpoint(peer),
-        message: { type: 'user', payload },
-        expectReply: false,
-        timeoutMs: tuning.streamTimeoutMs,
-      })
       return
     }
     if (payload.length + 1 > out.maxPartBytes)

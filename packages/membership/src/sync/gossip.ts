@@ -100,18 +100,9 @@ export class Gossip {
       if (!item) return
       sent.add(item.id)
       if (isWithheld) continue
-      if (item.part.message.type !== 'user') {
-        if (item.sizeBytes <= out.maxPartBytes) out.send(to, [item.part.message], 'gossip')
-        continue
-      }
-      out.push({
-        kind: 'open-stream',
-        exchange: this.#context.nextExchange(),
-        to,
-        message: item.part.message,
-        expectReply: false,
-        timeoutMs: tuning.streamTimeoutMs,
-      })
+      const { message } = item.part
+      if (message.type === 'user') out.openStream(to, message, tuning.streamTimeoutMs)
+      else if (item.sizeBytes <= out.maxPartBytes) out.send(to, [message], 'gossip')
     }
   }
 

@@ -22,10 +22,8 @@ export class Inquiries {
 
   ask(to: string, onAnswer: OnAnswer): void {
     const { out, tuning } = this.#context
-    const exchange = this.#context.nextExchange()
-    this.#inFlight.set(exchange, onAnswer)
     const message: PushPull = { type: 'push-pull', join: false, nodes: [], userState: noBytes, membersOnly: true }
-    out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs: tuning.streamTimeoutMs })
+    this.#inFlight.set(out.openStream(to, message, tuning.streamTimeoutMs), onAnswer)
   }
 
   /**
