@@ -267,7 +267,7 @@ export class FailureDetector {
     const ping = this.#context.ping(name, seqNo)
     const to = table.endpoint(index)
     if (table.status(index) === 'alive' || !research.buddy)
-      out.sendWithBroadcasts(to, ping, 'probe', this.#localMember.introduction())
+      out.sendWithBroadcasts(to, ping, this.#localMember.introduction())
     // Lifeguard's buddy system: a ping to a suspect carries the suspect message, so that it can refute it.
     else out.send(to, [ping, { type: 'suspect', incarnation, node: name, from: self.name }], 'probe')
   }
@@ -297,7 +297,7 @@ export class FailureDetector {
     for (const relay of relays) {
       const nack = (table.versions(relay)?.protocolMax ?? 0) >= 4
       if (nack) probe.expectedNacks++
-      out.sendWithBroadcasts(table.endpoint(relay), { ...request, nack }, 'probe')
+      out.sendWithBroadcasts(table.endpoint(relay), { ...request, nack })
     }
     probe.exchange = pingOnStream(this.#context, target, probe.seqNo, Math.max(1, probe.deadlineMs - now))
   }

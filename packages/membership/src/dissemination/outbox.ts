@@ -135,25 +135,25 @@ export class Outbox {
     else for (const part of parts) this.#packet(to, checksum, [part], lane)
   }
 
-  /** Sends a message, with as many broadcasts as fit. A `companion` is always sent, if necessary in its own packet. */
-  sendWithBroadcasts(to: string, message: PacketMessage, lane: 'probe' | 'gossip', companion?: PacketMessage): void {
+  /** Sends a probe message with the broadcasts that fit. A `companion` is always sent, if necessary by itself. */
+  sendWithBroadcasts(to: string, message: PacketMessage, companion?: PacketMessage): void {
     const supportsChecksum = this.#supportsChecksum(this.#table.findEndpoint(to))
     // memberlist looks up the recipient by using its IP address as the name, which rarely matches.
     const checksum = this.#policy.checkedProbes ? supportsChecksum : this.#supportsChecksum(this.#table.find(ipOf(to)))
     const base = new Part(message)
     const parts = [base]
-    if (!companion && this.#queue.isEmpty) return this.#packet(to, checksum, parts, lane)
+    if (!companion && this.#queue.isEmpty) return this.#packet(to, checksum, parts, 'probe')
     let room = this.#freeBytes(supportsChecksum || checksum) - base.sizeBytes - PART_BYTES
     if (companion) {
       const beside = new Part(companion)
-      if (beside.sizeBytes + PART_BYTES > room) this.#packet(to, checksum, [beside], lane)
+      if (beside.sizeBytes + PART_BYTES > room) this.#packet(to, checksum, [beside], 'probe')
       else {
         parts.push(beside)
         room -= beside.sizeBytes + PART_BYTES
       }
     }
     if (!this.#queue.isEmpty) parts.push(...this.#broadcasts(room, MAX_COMPOUND_PARTS - parts.length))
-    this.#packet(to, checksum, parts, lane)
+    this.#packet(to, checksum, parts, 'probe')
   }
 
   /**

@@ -147,7 +147,7 @@ export class Commands {
     const ping: PendingPing = { at, order: 0, position: -1, request, type: 'ping', seqNo, sentAtMs: now }
     this.#pings.set(seqNo, ping)
     this.#deadlines.add(ping)
-    out.sendWithBroadcasts(address, this.#context.ping(node, seqNo), 'probe')
+    out.sendWithBroadcasts(address, this.#context.ping(node, seqNo))
   }
 
   /** Handles an ack. Returns true if it acknowledges an application ping or a leave message. */
