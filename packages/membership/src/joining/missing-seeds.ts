@@ -3,7 +3,7 @@ import { runsHearsay, stableName, startedAtMs } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
 import type { JoinPurpose } from '../contract/inputs-effects.ts'
 import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
-import type { Context } from '../status/context.ts'
+import { type Context, endpointOf } from '../status/context.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import { type AttemptEnd, attemptPauseMs, type Rejoins, SHARED_BY, SOON_FOR_MS, SOON_MS } from './rejoins.ts'
@@ -215,7 +215,7 @@ export class MissingSeeds {
   #hearsayNamesAt({ nodes }: PushPull, address: string): string[] {
     return Array.from(nodes)
       .filter(({ state, incarnation }) => state === StateNumber.alive && runsHearsay(incarnation))
-      .filter((entry) => this.#inquiries.isAt(entry, address))
+      .filter((entry) => endpointOf(this.#context, entry) === address)
       .map(({ name }) => name)
   }
 
@@ -286,7 +286,7 @@ export class MissingSeeds {
     for (const entry of state.nodes) {
       if (entry.state !== StateNumber.alive) continue
       const peer = table.find(entry.name)
-      if (peer === NO_PEER || !this.#inquiries.isAt(entry, table.endpoint(peer))) return false
+      if (peer === NO_PEER || endpointOf(this.#context, entry) !== table.endpoint(peer)) return false
       if (peer === table.selfIndex) isListed = true
       else if (!isLivePeer(table, peer)) return false
     }
@@ -304,10 +304,10 @@ export class MissingSeeds {
     const idOf = (name: string): string => (isDskitTransport ? stableName(name) : name)
     let hasOthers = false
     for (const entry of state.nodes) {
-      const isSender = this.#inquiries.isAt(entry, address)
+      const isSender = endpointOf(this.#context, entry) === address
       if (isSender && idOf(entry.name) === idOf(formerName)) return false
       const peer = table.find(entry.name)
-      if (peer !== NO_PEER && this.#inquiries.isAt(entry, table.endpoint(peer))) return false
+      if (peer !== NO_PEER && endpointOf(this.#context, entry) === table.endpoint(peer)) return false
       if (isSender || entry.state !== StateNumber.alive) continue
       const startedAt = startedAtMs(entry.incarnation)
       hasOthers ||= startedAt === undefined || startedAt < missingSinceMs + wallOffsetMs() - UNNOTICED_MS

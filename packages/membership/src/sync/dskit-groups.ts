@@ -5,9 +5,9 @@
  */
 import { OrderedMap } from '@hearsay/runtime'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
-import { formatAddress, type NodeState, type PushPull } from '@hearsay/wire'
-import { indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../contract/members.ts'
-import { type Context, portOf } from '../status/context.ts'
+import type { PushPull } from '@hearsay/wire'
+import { hostOf, indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../contract/members.ts'
+import { type Context, endpointOf } from '../status/context.ts'
 import { remember } from '../status/reaping.ts'
 
 /** Probe intervals that usually pass between the last contact with a group and the first suspicion. */
@@ -44,24 +44,20 @@ interface Decline extends DeclinedRejoin {
   readonly isReported: boolean
 }
 
-const endpointOf = (context: Context, { address, port }: NodeState): string =>
-  address?.length === 4 || address?.length === 16 ? formatAddress(address, portOf(context, port)) : ''
-
 /** Returns the servers that a state lists. */
 export function serversIn(context: Context, { nodes }: PushPull): Server[] {
   return Array.from(context.isDskitTransport ? nodes : []).flatMap((node) => {
     const isAlive = node.state === StateNumber.alive
     if (runsHearsay(node.incarnation) || !(isAlive || node.state === StateNumber.suspect)) return []
-    return { name: node.name, endpoint: endpointOf(context, node), isAlive }
+    return { name: node.name, endpoint: endpointOf(context, node) ?? '', isAlive }
   })
 }
 
 /** Whether a server sent this join. A request does not name its sender, so all candidates must be servers. */
 export function isServerJoin(context: Context, request: PushPull, from: string): boolean {
   if (!context.isDskitTransport || !request.join || request.membersOnly) return false
-  const hostOf = (endpoint: string): string => endpoint.replace(/:\d+$/, '')
   const others = [...request.nodes].filter(({ name }) => name !== context.self.name)
-  const atHost = others.filter((node) => hostOf(endpointOf(context, node)) === hostOf(from))
+  const atHost = others.filter((node) => hostOf(endpointOf(context, node) ?? '') === hostOf(from))
   const candidates = atHost.length > 0 ? atHost : others
   return candidates.length > 0 && !candidates.some(({ incarnation }) => runsHearsay(incarnation))
 }

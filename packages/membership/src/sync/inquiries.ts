@@ -1,7 +1,7 @@
 /** Identifies the process at an address without revealing the local cluster. */
-import { formatAddress, type NodeState, type PushPull, type StreamMessage } from '@hearsay/wire'
+import type { NodeState, PushPull, StreamMessage } from '@hearsay/wire'
 import { StateNumber } from '../contract/members.ts'
-import { type Context, portOf } from '../status/context.ts'
+import { type Context, endpointOf } from '../status/context.ts'
 
 /** Receives the state of the process at the address, or `undefined` and the reason if it returned none. */
 type OnAnswer = (state: PushPull | undefined, now: number, reason?: string) => void
@@ -45,15 +45,9 @@ export class Inquiries {
     for (const entry of state.nodes) {
       if (entry.name !== name) continue
       if (entry.state !== StateNumber.alive && entry.state !== StateNumber.left) return undefined
-      return this.isAt(entry, endpoint) ? entry : undefined
+      return endpointOf(this.#context, entry) === endpoint ? entry : undefined
     }
     return undefined
-  }
-
-  /** Whether an entry of a received state has this endpoint. */
-  isAt({ address, port }: NodeState, endpoint: string): boolean {
-    if (address?.length !== 4 && address?.length !== 16) return false
-    return formatAddress(address, portOf(this.#context, port)) === endpoint
   }
 }
 
