@@ -186,9 +186,8 @@ export class Commands {
       if (!isExchanging || !wasAlone) this.#announced(request, 'no-peers')
   }
 
-  /** Handles the earliest request deadline, if it is due. */
+  /** Handles the earliest request deadline. */
   expire(now: number): void {
-    if (this.#deadlines.nextAt > now) return
     const waiting = this.#deadlines.shift()!
     if (waiting.type === 'ping') {
       this.#pings.delete(waiting.seqNo)

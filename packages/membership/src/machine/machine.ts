@@ -350,7 +350,7 @@ export class Machine {
     this.#context.queue.stop()
   }
 
-  /** Handles the first deadline, if it is due. */
+  /** Handles the first deadline, if it is due. The parts rely on that, and do not check it again. */
   #deadline(now: number): void {
     const due = this.#context.deadlines.next
     if (!due || due.at > now) return

@@ -228,8 +228,7 @@ export class StatusChanges {
   /** Declares the suspect dead when its suspicion times out. */
   expireSuspicion(now: number): void {
     const { suspicions, table, self } = this.#context
-    const peer = suspicions.first?.peer
-    if (peer === undefined) return
+    const { peer } = suspicions.first!
     if (!table.has(peer)) return void suspicions.end(peer)
     const incarnation = table.incarnation(peer)
     this.dead({ type: 'dead', incarnation, node: table.name(peer), from: self.name }, 'suspicion-timeout', now)

@@ -26,7 +26,7 @@ export function lacksConfirmers({ table, tuning, research }: Context, suspect: P
 export function probeSuspect(context: Context, seqNo: number, now: number): PeerIndex | undefined {
   const { suspicions, table, self, out } = context
   const peer = suspicions.nextToProbe(now)
-  if (peer === undefined || !table.has(peer)) return undefined
+  if (!table.has(peer)) return undefined
   const node = table.name(peer)
   const accusation: Suspect = { type: 'suspect', incarnation: table.evidence(peer), node, from: self.name }
   out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')

@@ -76,10 +76,9 @@ export class AddressChanges {
     return change
   }
 
-  /** Returns a change whose ping timed out, and which may therefore be applied. */
-  expire(now: number): AddressChange | undefined {
-    const change = this.#deadlines.first
-    if (!change || change.at > now) return undefined
+  /** Returns the change whose ping has timed out, and which may therefore be applied. */
+  expire(): AddressChange {
+    const change = this.#deadlines.first!
     this.#end(change)
     return change
   }

@@ -150,9 +150,7 @@ export class Takeovers {
   /** Moves a name to its new address if it is still free. */
   oldAddressTimedOut(now: number): void {
     const { table, out } = this.#context
-    const change = this.addressChanges.expire(now)
-    if (!change) return
-    const { message, source, evidence } = change
+    const { message, source, evidence } = this.addressChanges.expire()
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
     if (peer === NO_PEER) return this.#members.add(message, port, source, now)
