@@ -42,11 +42,8 @@ class Common {
 function commonOf(alive: Iterable<Versions | null>): { readonly protocol: Common; readonly delegate: Common } {
   const protocol = new Common()
   const delegate = new Common()
-  let latest: Versions | null = null
   for (const versions of alive) {
-    // Skip repeated versions, since consecutive members usually have the same ones.
-    if (versions === null || versions === latest) continue
-    latest = versions
+    if (versions === null) continue
     protocol.add(versions.protocolMin, versions.protocolMax, versions.protocolCurrent)
     delegate.add(versions.delegateMin, versions.delegateMax, versions.delegateCurrent)
   }
