@@ -18,7 +18,7 @@ export class MissedRefutations {
   readonly #changes: StatusChanges
   readonly #inquiries: Inquiries
   /** The recent probes of suspects, by sequence number. */
-  readonly #probes = new OrderedMap<string, { readonly node: string; readonly untilMs: number }>()
+  readonly #probes = new OrderedMap<number, { readonly node: string; readonly untilMs: number }>()
   readonly #inFlight = new Set<string>()
 
   constructor(context: Context, changes: StatusChanges, inquiries: Inquiries) {
@@ -29,14 +29,14 @@ export class MissedRefutations {
 
   /** Records the probe of a suspect. Its ack may come from another address than the advertised one. */
   probed(seqNo: number, node: string, now: number): void {
-    remember(this.#probes, String(seqNo), { node, untilMs: now + this.#context.tuning.streamTimeoutMs }, now)
+    remember(this.#probes, seqNo, { node, untilMs: now + this.#context.tuning.streamTimeoutMs }, now)
   }
 
   /** Returns the suspect that an ack belongs to, if any. Frees expired probes, since no further probe may follow. */
   suspectOf(seqNo: number, now: number): string | undefined {
     const probes = this.#probes
     while (probes.size > 0 && probes.oldest![1].untilMs <= now) probes.delete(probes.oldest![0])
-    return probes.size === 0 ? undefined : probes.get(String(seqNo))?.node
+    return probes.get(seqNo)?.node
   }
 
   /** Called after a packet that acknowledges the probe of a suspect, and may have refuted the suspicion. */

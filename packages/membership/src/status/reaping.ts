@@ -88,16 +88,16 @@ export class Reaper {
 }
 
 /**
- * Stores an entry under a name, then evicts expired entries and the oldest ones above the limit. `untilMs` must never
+ * Stores an entry under a key, then evicts expired entries and the oldest ones above the limit. `untilMs` must never
  * decrease.
  */
-export function remember<Entry extends { readonly untilMs: number }>(
-  entries: OrderedMap<string, Entry>,
-  name: string,
+export function remember<Key, Entry extends { readonly untilMs: number }>(
+  entries: OrderedMap<Key, Entry>,
+  key: Key,
   entry: Entry,
   now: number,
 ): void {
-  entries.set(name, entry)
+  entries.set(key, entry)
   for (const [oldest, { untilMs }] of entries) {
     if (untilMs > now && entries.size <= MAX_TOMBSTONES) break
     entries.delete(oldest)

@@ -50,7 +50,7 @@ export class Successions {
   /** Kept apart from the member table, which has no record of a name that was already suspect at the join. */
   #predecessors: Map<string, Predecessor> | undefined
   /** Dead messages whose author has been pinged, by the sequence number of that ping. */
-  #checks: OrderedMap<string, { readonly message: Dead; readonly untilMs: number }> | undefined
+  #checks: OrderedMap<number, { readonly message: Dead; readonly untilMs: number }> | undefined
   /** The verdicts of successors, by the old name. They are kept while both names are live. */
   #verdicts: Map<string, Dead> | undefined
 
@@ -125,16 +125,16 @@ export class Successions {
     if (!this.#counts(message)) return
     const seqNo = this.#context.nextSeqNo()
     this.#checks ??= new OrderedMap()
-    remember(this.#checks, String(seqNo), { message, untilMs: now + tuning.probe.intervalMs }, now)
+    remember(this.#checks, seqNo, { message, untilMs: now + tuning.probe.intervalMs }, now)
     out.send(to, [this.#context.ping(from, seqNo)], 'probe')
   }
 
   /** Accepts a dead message once its author has answered at the address. Returns true if the ack belongs to a check. */
   acked(seqNo: number, now: number): boolean {
     const { table, out } = this.#context
-    const message = this.#checks?.get(String(seqNo))?.message
+    const message = this.#checks?.get(seqNo)?.message
     if (!message) return false
-    this.#checks?.delete(String(seqNo))
+    this.#checks?.delete(seqNo)
     const successor = this.#successorIn(message)
     if (successor !== NO_PEER && this.#accept(message, now)) out.send(table.endpoint(successor), [message], 'probe')
     return true
