@@ -1,15 +1,15 @@
 // Whether a pair from a stale snapshot returns to the store when a peer's value of its key arrives.
 import { expect, it } from 'vitest'
-import { type HintFacts, type HintVerdict, judgeHint, type MergeResult } from '../src/replication/hint-verdict.ts'
+import { type HintFacts, type HintVerdict, judgeHint, type Revived } from '../src/replication/hint-verdict.ts'
 
 /** The facts that decide a row. The verdict must hold for every value of the others. */
 interface Given extends Partial<Pick<HintFacts, 'isPeerOlder' | 'isPeerOutdated'>> {
   readonly kind: HintFacts['kind']
   readonly hasPeerMore?: boolean
-  readonly results?: readonly MergeResult[]
+  readonly results?: readonly Revived[]
 }
 
-const notRemovable = ['unchanged', 'deleted', 'grow-only'] as const
+const notRemovable = ['nothing', 'grow-only'] as const
 
 const rows: [title: string, given: Given, verdict: HintVerdict][] = [
   ['a saved ring is dropped', { kind: 'soft-state' }, { action: 'drop' }],
@@ -56,7 +56,7 @@ const rows: [title: string, given: Given, verdict: HintVerdict][] = [
   ],
   [
     'a saved value that adds nothing, or leaves the key deleted, is merged into a newer value',
-    { kind: 'value', isPeerOlder: false, results: ['unchanged', 'deleted'] },
+    { kind: 'value', isPeerOlder: false, results: ['nothing'] },
     { action: 'merge' },
   ],
 ]
@@ -69,7 +69,7 @@ it.each(rows)('%s', (_, given, verdict) => {
       for (const hasMore of valuesOf(given.hasPeerMore))
         for (const result of given.results ?? (['removable', ...notRemovable] as const)) {
           const facts = { kind: given.kind, isPeerOlder, isPeerOutdated }
-          const judged = judgeHint({ ...facts, hasPeerMore: () => hasMore, mergeResult: () => result })
+          const judged = judgeHint({ ...facts, hasPeerMore: () => hasMore, wouldRevive: () => result })
           expect(judged, JSON.stringify({ ...facts, hasMore, result })).toEqual(verdict)
         }
 })

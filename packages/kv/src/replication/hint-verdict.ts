@@ -3,11 +3,8 @@
  * stored. The tombstones written since the snapshot may be gone, so what the peer lacks may have been removed.
  */
 
-/**
- * What merging a hint would leave: the stored value `unchanged`, or a changed value that has parts which an edit can
- * remove (`removable`), or else one whose key is `deleted`, or else a `grow-only` one.
- */
-export type MergeResult = 'unchanged' | 'removable' | 'deleted' | 'grow-only'
+/** What a merge of the hint would bring back: a value with parts that an edit can remove, one without, or nothing. */
+export type Revived = 'removable' | 'grow-only' | 'nothing'
 
 /** The functions decode and merge the hint, so they are called only when the verdict depends on them. */
 export interface HintFacts {
@@ -19,7 +16,7 @@ export interface HintFacts {
   readonly isPeerOutdated: boolean
   /** Whether the stored value, which includes the peer's, has anything that the hint lacks. */
   hasPeerMore(): boolean
-  mergeResult(): MergeResult
+  wouldRevive(): Revived
 }
 
 export interface HintVerdict {
@@ -35,7 +32,7 @@ export interface HintVerdict {
   readonly doubt?: 'changed-since' | 'removed-by-others' | 'removed-here' | 'removed-by-peer'
 }
 
-export function judgeHint({ kind, isPeerOlder, isPeerOutdated, hasPeerMore, mergeResult }: HintFacts): HintVerdict {
+export function judgeHint({ kind, isPeerOlder, isPeerOutdated, hasPeerMore, wouldRevive }: HintFacts): HintVerdict {
   // Old heartbeats would bring back instances that have left, and the running ones write their own.
   if (kind === 'soft-state') return { action: 'drop' }
 
@@ -46,17 +43,17 @@ export function judgeHint({ kind, isPeerOlder, isPeerOutdated, hasPeerMore, merg
     return hasPeerMore() ? { action: 'log-deletion', doubt: 'changed-since' } : { action: 'delete' }
   }
 
-  const result = mergeResult()
+  const revived = wouldRevive()
   if (isPeerOlder) {
     // The hint may have the only copy of later writes, so it is merged, although a third member may have removed them.
-    if (result === 'removable') return { action: 'merge', doubt: 'removed-by-others' }
+    if (revived === 'removable') return { action: 'merge', doubt: 'removed-by-others' }
     // What only the peer has may be something that this member removed, and whose tombstone it has purged.
     return isPeerOutdated && hasPeerMore() ? { action: 'merge', doubt: 'removed-here' } : { action: 'merge' }
   }
   // The newer peer may have removed what only the hint has, so the application must decide.
-  if (result === 'removable') return { action: 'withhold' }
+  if (revived === 'removable') return { action: 'withhold' }
   // Even a type that seems to only grow may have explicit tombstones, or a key that an older release deleted.
-  if (result === 'grow-only') return { action: 'merge', doubt: 'removed-by-peer' }
+  if (revived === 'grow-only') return { action: 'merge', doubt: 'removed-by-peer' }
   // The hint adds nothing, or the key ends up deleted, so nothing is revived.
   return { action: 'merge' }
 }
