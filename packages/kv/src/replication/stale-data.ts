@@ -4,7 +4,7 @@ import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { mergeAt } from '../rules/states.ts'
-import { END_OF_TIME, type Incoming, NEVER, type Times } from '../rules/type-rules.ts'
+import { END_OF_TIME, NEVER, type Times } from '../rules/type-rules.ts'
 import { encodeValue } from '../values/msgpack.ts'
 import { register } from '../values/register.ts'
 import { encodePair, type KvPair } from './codec.ts'
@@ -261,14 +261,6 @@ export function withReplacements(correction: Correction, current: Entry | undefi
   const live = replacementsFor(current.visible, state)
   return { ...correction, state: mergeAt(type, state, live, times).state }
 }
-
-/** Converts a correction to an input for `mergeEntry`. */
-export const asIncoming = (correction: Correction): Incoming => ({
-  ...correction,
-  mode: 'merge',
-  writer: undefined,
-  deleted: correction.deletedAt > NEVER,
-})
 
 /**
  * Converts a correction to an ordinary pair, which members of every release understand. Propagates errors from the

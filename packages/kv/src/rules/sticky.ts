@@ -5,17 +5,14 @@
 
 import { asUnixMs } from '../contract/system.ts'
 import type { Incoming, Joined, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'
-import { NEVER, timesAt } from './type-rules.ts'
+import { asIncoming, NEVER, timesAt } from './type-rules.ts'
 
 export const sticky: OrderingRules = {
   isDeletionSticky: true,
   isSwept: false,
   timesOf: (times) => (times.orderNow === times.wallNow ? times : timesAt(times.wallNow)),
   join,
-  deletion: ({ type, state }, _writer, { orderNow }) => {
-    const deletedAt = asUnixMs(Math.floor(orderNow))
-    return { type, state, mode: 'merge', writer: undefined, deleted: true, deletedAt }
-  },
+  deletion: ({ type, state }, _writer, { orderNow }) => asIncoming(type, state, true, asUnixMs(Math.floor(orderNow))),
   deletionTimeOf: ({ deleted, updateTimeMs }) => (deleted ? updateTimeMs : NEVER),
   isDeletedAfterExpiry: ({ deleted }) => deleted,
   isPurgeable: ({ deletedAt }, limit) => deletedAt < limit,

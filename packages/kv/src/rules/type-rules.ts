@@ -109,6 +109,11 @@ export interface Incoming {
   readonly known?: Known | undefined
 }
 
+/** Wraps a state that already has its timestamps, as opposed to a local edit. */
+export function asIncoming(type: AnyValueType, state: unknown, deleted: boolean, deletedAt: UnixMs): Incoming {
+  return { type, state, mode: 'merge', writer: undefined, deleted, deletedAt, known: undefined }
+}
+
 /** The deletions of a key that are recorded outside its entry. A local edit gets a later timestamp than all of them. */
 export interface Known extends KnownDeletions {
   /** The edit's timestamp must be later than this time. */
