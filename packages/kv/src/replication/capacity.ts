@@ -7,7 +7,7 @@ import { hasVisible } from '../rules/states.ts'
 import { LENGTH_BYTES } from './codec.ts'
 import type { EntryTable } from './entries.ts'
 import type { Entry } from './entry.ts'
-import type { KvOutcome } from './inputs-effects.ts'
+import type { Result } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
@@ -18,12 +18,6 @@ export const MAX_SENT_STATE_BYTES = 64 * 1024 * 1024
 const FEWER_KEYS =
   'Write short-lived data with ttlMs, group small values in a lastWriterMap, or delete keys; a deleted key counts until obsoleteEntriesTimeoutMs has passed.'
 const FEWER_BYTES = 'Delete values, write short-lived data with ttlMs, or keep large values in a database.'
-
-/** The reason why the result of a merge is not stored. */
-interface Refusal {
-  readonly outcome: KvOutcome
-  readonly cause?: unknown
-}
 
 /** Decides whether a merge fits into the store. */
 export class Capacity {
@@ -46,7 +40,7 @@ export class Capacity {
   }
 
   /** Rejects a local edit that would exceed the size limit, unless the edit only removes data. */
-  admitEdit({ entry, change }: Merge, addedBytes: number): Refusal | undefined {
+  admitEdit({ entry, change }: Merge, addedBytes: number): Result | undefined {
     try {
       if (entry.deleted || this.#hasCapacity(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
       if (this.makeRoom(entry, addedBytes)) return undefined
@@ -60,7 +54,7 @@ export class Capacity {
   }
 
   /** Admits a new key, evicting an expired one if necessary. Returns a refusal if the key must not be stored. */
-  admitKey(entry: Entry): Refusal | undefined {
+  admitKey(entry: Entry): Result | undefined {
     const isFull = this.#entries.byKey.size >= this.#maxKeys
     // If a new key has only tombstones and does not fit, drop it without evicting another key or logging a warning.
     if (entry.isExpired) return isFull || !this.#fits(entry) ? { outcome: 'unchanged' } : undefined

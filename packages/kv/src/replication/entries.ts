@@ -1,7 +1,7 @@
 /** The table of stored entries, with their expiry and purge schedules and their total size. */
 
 import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { AnyValueType, Trimmed } from '../contract/value-type.ts'
 import { isEmpty } from '../rules/states.ts'
 import type { Times } from '../rules/type-rules.ts'
 import { LENGTH_BYTES } from './codec.ts'
@@ -22,12 +22,6 @@ export interface KeyTombstones {
   readonly remainingCount: number
   /** Tombstones dropped since the key was created. */
   readonly removedTotal: number
-}
-
-/** The number of tombstones that a merge kept in a value, and the number that it dropped. */
-export interface TombstoneCount {
-  readonly remainingCount: number
-  readonly removedCount: number
 }
 
 /** The result of sweeping one key. */
@@ -121,7 +115,7 @@ export class EntryTable {
   }
 
   /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
-  set(entry: Entry, tombstones: TombstoneCount | undefined, addedBytes: number, now: number, wallNow: UnixMs): void {
+  set(entry: Entry, tombstones: Trimmed<unknown> | undefined, addedBytes: number, now: number, wallNow: UnixMs): void {
     // Skip unknown expired keys. A new member receives many of them, and each would add a label value to the tombstone
     // metrics.
     if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
@@ -344,7 +338,7 @@ export class EntryTable {
     this.#unschedule(key)
   }
 
-  #countTombstones(key: string, { remainingCount, removedCount }: TombstoneCount): void {
+  #countTombstones(key: string, { remainingCount, removedCount }: Trimmed<unknown>): void {
     const known = this.tombstones.get(key)
     if (known === undefined && remainingCount + removedCount === 0) return
     this.tombstones.set(key, { remainingCount, removedTotal: (known?.removedTotal ?? 0) + removedCount })

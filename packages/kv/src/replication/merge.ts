@@ -1,10 +1,9 @@
 /** Computes the next version of an entry from a received value or a local edit. */
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { AnyValueType, Trimmed } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { mergeAt } from '../rules/states.ts'
 import type { Incoming, NoMerge, Times } from '../rules/type-rules.ts'
-import type { TombstoneCount } from './entries.ts'
 import { Entry } from './entry.ts'
 
 /** The result of a merge that changed the entry, which must be stored and reported to watchers. */
@@ -23,7 +22,8 @@ export interface Merge {
    * the merge only renewed timestamps.
    */
   readonly watcherChange: unknown
-  readonly tombstones: TombstoneCount | undefined
+  /** The number of tombstones that the merge kept in the value, and the number that it dropped. */
+  readonly tombstones: Trimmed<unknown> | undefined
 }
 
 /**
