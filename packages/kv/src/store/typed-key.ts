@@ -1,6 +1,6 @@
 /** Reads, writes and watches one defined key of a store. */
 import { compareBytes } from '@hearsay/encoding'
-import { droppableIf, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import { droppableIf, shown } from '@hearsay/runtime'
 import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks } from '../contract/options.ts'
@@ -13,6 +13,7 @@ import { checkOptionsOf, DELETES_WHOLE_KEY, type Logging, NO_OPTIONS, warnOfArgu
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
 import type { WatchOptions } from './subscribers.ts'
+import type { WarnOfKey } from './warnings.ts'
 
 type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
 
@@ -85,17 +86,14 @@ interface Store extends Logging {
   watch(key: string, options: WatchOptions): AsyncIterator<unknown>
 }
 
-/** Reports an invalid value that a watcher skipped. */
-type OnSkipped = (key: string, error: unknown) => void
-
 export function bindKey(
   store: Store,
   definition: KeyDefinition<unknown> | CrdtKeyDefinition<unknown>,
-  onSkipped: OnSkipped,
+  warn: WarnOfKey,
 ): TypedKey<unknown> | CrdtKey<unknown> {
   if (typeof definition?.for !== 'function')
     throw new KvError('OPTION_INVALID', `key() takes the result of defineKey(), not ${shown(definition)}`)
-  return 'type' in definition ? crdtKey(store, definition, onSkipped) : valueKey(store, definition, onSkipped)
+  return 'type' in definition ? crdtKey(store, definition, warn) : valueKey(store, definition, warn)
 }
 
 // Only a method call warns, because a callback, as in `.then(key.get)`, receives arguments that are not meant for it.
@@ -108,7 +106,7 @@ const warnOfGet = (store: Store): void =>
 const warnOfDelete = (store: Store): void =>
   warnOfArgument(store, 'key.delete()', `ignores its argument, ${DELETES_WHOLE_KEY}`)
 
-function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, onSkipped: OnSkipped): CrdtKey<State> {
+function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, warn: WarnOfKey): CrdtKey<State> {
   if (store.type(type.codecId) === undefined) store.declare(type)
   const { isDeletionSticky, absent } = rulesOf(type)
   const get = (): State => {
@@ -129,12 +127,12 @@ function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, 
       if (surplus !== undefined && this === key) warnOfDelete(store)
       return store.delete(name)
     },
-    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, onSkipped),
+    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
   return key
 }
 
-function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkipped: OnSkipped): TypedKey<unknown> {
+function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: WarnOfKey): TypedKey<unknown> {
   const type: ValueType<Register<unknown>> = register<unknown>()
   const parsed = (state: Register<unknown> | undefined, subject: string): unknown => {
     const bytes = state?.written?.bytes
@@ -228,7 +226,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
       if (surplus !== undefined && this === key) warnOfDelete(store)
       return store.delete(name)
     },
-    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, onSkipped),
+    watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
   return key
 }
@@ -278,7 +276,7 @@ function watchKey<Value>(
   get: () => Value,
   options: Pick<WatchOptions, 'signal'>,
   surplus: unknown,
-  onSkipped: OnSkipped,
+  warn: WarnOfKey,
 ): AsyncIterableIterator<Value> {
   const usage = '`for await (const value of key.watch({ signal }))`'
   checkOptionsOf(store, 'key.watch()', options, callChecks.keyWatch, usage)
@@ -289,7 +287,7 @@ function watchKey<Value>(
       return { done: false, value: get() }
     } catch (error) {
       // Skip an invalid value instead of throwing, so that one bad write does not end the watch loop on every member.
-      onSkipped(name, error)
+      warn('skipped-value', name, { error: messageOf(error) })
       return undefined
     }
   }
@@ -310,15 +308,4 @@ function watchKey<Value>(
       return this
     },
   }
-}
-
-/** Returns a function that logs a value skipped by a watcher, at most once a minute. */
-export function logSkippedValues(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): OnSkipped {
-  const log = new ThrottledLogger(clock, logger)
-  return (key, error) =>
-    log.warn('skipped value', 'a watcher skipped a value that does not match the definition of its key', {
-      key,
-      error: messageOf(error),
-      code: 'HEARSAY_VALUE_SKIPPED',
-    })
 }
