@@ -1,4 +1,5 @@
 /** Orders the retries of asynchronous updates that conflict on one key. */
+import { deferred } from '@hearsay/runtime/internal'
 import type { KvSystem } from '../contract/system.ts'
 
 /** Maximum time that a retry delays the next one. Its function may hang, or wait for another update of the same key. */
@@ -20,10 +21,7 @@ export class RetryQueues {
   /** Resolves once the earlier retries of `key` have released it, with the function that releases it again. */
   async acquire(key: string): Promise<() => void> {
     const previous = this.#tails.get(key)
-    let resolve = (): void => {}
-    const tail = new Promise<void>((resolveTail) => {
-      resolve = resolveTail
-    })
+    const { promise: tail, resolve } = deferred()
     this.#tails.set(key, tail)
     await previous
     const release = (): void => {

@@ -1,7 +1,7 @@
 /** Reads, writes and watches one defined key of a store. */
 import { compareBytes } from '@hearsay/encoding'
 import { droppableIf, shown } from '@hearsay/runtime'
-import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
+import { isThenable, messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
@@ -217,7 +217,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
               throw new KvError('VALUE_INVALID', `${shown(name)}: the update function returned undefined. ${remedy}`)
             }
             // A synchronous function stays synchronous, so that concurrent updates need no retries.
-            if (typeof Object(next).then !== 'function') return set(next)
+            if (!isThenable(next)) return set(next)
             return Promise.resolve(next).then(set, (error: unknown) => rethrow(error, name, current))
           }, rest)
         },
