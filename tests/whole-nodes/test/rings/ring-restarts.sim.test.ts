@@ -155,6 +155,51 @@ describe('a ring request', () => {
   })
 })
 
+describe('with a member that joined too late to list the crashed owner', () => {
+  /** One retry interval of 50 ms, and the network's delays. */
+  const RETRY_MS = 60
+
+  it('the next owner refuses its ring request until the verdict', async () => {
+    const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
+    const [key] = keysOf(cluster, 2) as [number]
+    cluster.crash(2)
+    await cluster.until(() => cluster.running.every(({ node }) => node.member('w2')?.status === 'suspect'), 10_000)
+    const joiner = await cluster.start(3, { name: 'w3', works: false })
+    expect(joiner.node.member('w2')).toBeUndefined()
+    const { node: next } = cluster.running.find(({ node }) => node.name === joiner.ring.owner(key)?.instance.id)!
+
+    const answer = joiner.ring.request(key, 'run', 'body')
+    await cluster.until(() => next.member('w2')?.status === 'dead', 30_000)
+    expect(next.metrics().messaging.drops.get('not-owner')).toBeGreaterThan(0)
+    expect(cluster.handled).toEqual([])
+    expect(await cluster.finish(answer, RETRY_MS)).toBe(next.name)
+  })
+
+  it.each([
+    ['from', 3],
+    ['to', 0],
+  ])('a ring request %s it waits until the last heartbeat is 4 s old, even after the verdict', async (_, caller) => {
+    const cluster = new RingCluster()
+    const seed = await cluster.start(0, { name: 'w0', works: false })
+    await cluster.start(2, { name: 'w2' })
+    await cluster.until(() => seed.ring.instances().length === 1, 1000)
+    cluster.crash(2)
+    // A new name at the same address causes the verdict at once.
+    await cluster.start(2, { name: 'successor', works: false })
+    await cluster.membershipSettled()
+    const joiner = await cluster.start(3, { name: 'w3' })
+    expect(joiner.node.member('w2')).toBeUndefined()
+    const key = KEYS.find((each) => joiner.ring.owner(each)?.instance.id === 'w2')!
+    await cluster.until(() => seed.ring.owner(key)?.instance.id === 'w3', 1000)
+    const { heartbeatAtMs } = joiner.ring.owner(key)!.instance
+
+    const answer = cluster.workers.get(caller)!.ring.request(key, 'run', 'body')
+    await cluster.wait(heartbeatAtMs + 4000 - 1 - joiner.process.options.system.wallNow())
+    expect(cluster.handled).toEqual([])
+    expect(await cluster.finish(answer, RETRY_MS)).toBe('w3')
+  })
+})
+
 it('a new instance owns its keys on every member that has its ring entry, even before its member is known', async () => {
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   await cluster.start(3, { name: 'w3' })
