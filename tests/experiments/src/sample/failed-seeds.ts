@@ -324,4 +324,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [414464535],
     reason: 'invariant: a new member had to get a value that a rejected write had replaced everywhere',
   },
+  ...['routine --seed SEED', composed].map((command) => ({
+    command,
+    seeds: [720479937],
+    reason: "invariant: no-slow-call ignored that a joiner's request waits for the next owner's verdict",
+  })),
 ]
