@@ -15,7 +15,7 @@ import type { Observation } from '../src/differential/observation.ts'
 import { play, type Tamper } from '../src/differential/play.ts'
 import { describeCampaign, describeFault } from '../src/differential/report.ts'
 import { shrink } from '../src/differential/shrink.ts'
-import type { Sequence, Step } from '../src/differential/steps.ts'
+import type { Entry, Sequence, Step } from '../src/differential/steps.ts'
 
 let go: GoMembers
 beforeAll(() => {
@@ -82,6 +82,37 @@ describe('the comparison', () => {
   test.each(Object.keys(tampers) as Difference['kind'][])('finds a difference in %s', async (kind) => {
     const { failure } = await play(go, everything, tampers[kind])
     expect(failure?.differences.map((each) => each.kind)).toContain(kind)
+  })
+})
+
+describe('a push/pull that lists an unknown member twice, first with versions that both members reject', () => {
+  const listing = (rejected: number, accepted: number): Sequence => {
+    const entry = { node: 'n1', address: '0a000001', port: 7946, state: 0 }
+    const entries: Entry[] = [
+      { ...entry, incarnation: rejected, versions: '000502000000' },
+      { ...entry, incarnation: accepted, versions: USUAL_VERSIONS },
+    ]
+    return { settings: plainSettings, steps: [{ op: 'state', state: { join: false, entries, userState: '' } }] }
+  }
+
+  test('has the allowed difference if the second entry has incarnation 0', async () => {
+    const { failure, allowed } = await play(go, listing(1, 0))
+    expect(failure).toBeUndefined()
+    expect([...allowed.keys()].map(({ id }) => id)).toContain('incarnation-zero')
+  })
+
+  test('does not excuse a record that is made from the rejected entry', async () => {
+    const credulous: Tamper = (said, { op }) =>
+      op === 'state' ? { ...said, state: [...said.state, { ...said.state[0]!, name: 'n1' }] } : said
+    const { failure } = await play(go, listing(1, 0), credulous)
+    expect(failure?.differences).toMatchObject([{ kind: 'record', name: 'n1' }])
+  })
+
+  test('does not excuse a missing record if only the rejected entry has incarnation 0', async () => {
+    const forgetful: Tamper = (said, { op }) =>
+      op === 'state' ? { ...said, state: said.state.filter(({ name }) => name !== 'n1') } : said
+    const { failure } = await play(go, listing(0, 1), forgetful)
+    expect(failure?.differences).toMatchObject([{ kind: 'record', name: 'n1' }])
   })
 })
 

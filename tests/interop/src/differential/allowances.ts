@@ -63,11 +63,22 @@ const isAboutClaim = (difference: Difference, { step, settings }: Case, test: (c
   return name !== undefined && claimsOf(step).some((claim) => claim.node === name && test(claim))
 }
 
-/** Whether the step makes Go record an unknown member that was announced with incarnation 0. */
-function isPhantom(difference: Difference, { step, settings, before }: Case): boolean {
+/**
+ * Whether both members skip an entry of a push/pull because its lowest protocol version is 0. Any other invalid range
+ * makes them reject the whole state.
+ */
+const hasInvalidVersions = ({ versions = '' }: Claimed): boolean => versions.startsWith('00')
+
+/**
+ * If the step makes Go record an unknown member that was announced with incarnation 0, returns that claim and the later
+ * ones about the member. Otherwise, returns none.
+ */
+function phantomClaims(difference: Difference, { step, settings, before }: Case): readonly Claimed[] {
   const name = nameOf(difference, settings.name)
-  if (name === undefined || name === settings.name || before.go.has(name)) return false
-  return claimsOf(step).find(({ kind, node }) => kind === 'alive' && node === name)?.incarnation === 0
+  if (name === undefined || name === settings.name || before.go.has(name)) return []
+  const claims = claimsOf(step).filter(({ node }) => node === name)
+  const first = claims.findIndex((claim) => claim.kind === 'alive' && !hasInvalidVersions(claim))
+  return claims[first]?.incarnation === 0 ? claims.slice(first) : []
 }
 
 /** Whether the step and the prior record together contain both forms of the member's address. */
@@ -125,7 +136,7 @@ export const allowances: readonly Allowance[] = [
       difference.go?.state === 2 &&
       difference.go.incarnation === 0 &&
       !difference.ours &&
-      isPhantom(difference, at),
+      phantomClaims(difference, at).length > 0,
     // Suspicions that start in the same step derive their expected confirmations from the member count, which differs.
     alsoTears: ({ step }) => claimsOf(step).flatMap(({ kind, node }) => (kind === 'suspect' ? [node] : [])),
   },
@@ -133,7 +144,7 @@ export const allowances: readonly Allowance[] = [
     id: 'after-incarnation-zero',
     what: 'Further entries about such a member in the same push/pull find no record.',
     tears: true,
-    explains: (difference, at) => at.step.op !== 'packet' && isPhantom(difference, at),
+    explains: (difference, at) => at.step.op !== 'packet' && phantomClaims(difference, at).length > 1,
   },
   {
     id: 'version-updates',
