@@ -42,8 +42,7 @@ interface Exchange {
   readonly editCount: number
   /** Whether it started after the leave was announced. */
   readonly isFinal: boolean
-  /** Whether the push/pull succeeded, or `undefined` while it is in flight. */
-  isAnswered?: boolean
+  status: 'in-flight' | 'answered' | 'failed'
 }
 
 /** The state of one call of {@link StoreHandover.wait}. */
@@ -238,7 +237,7 @@ export class StoreHandover {
   }
 
   get #isExchanging(): boolean {
-    return this.#exchanges.some(({ isAnswered }) => isAnswered === undefined)
+    return this.#exchanges.some(({ status }) => status === 'in-flight')
   }
 
   #isHeld({ current, trailing, gossipOnly, rejecting }: StoreCopies): boolean {
@@ -257,7 +256,7 @@ export class StoreHandover {
   /** A member that has answered a push/pull and has the codecs. Go members discard values of other codecs. */
   get #keeper(): string | undefined {
     return this.#exchanges.find(
-      ({ member, isAnswered }) => isAnswered && this.#confirmations.hasShownTypes(member, this.#codecIds),
+      ({ member, status }) => status === 'answered' && this.#confirmations.hasShownTypes(member, this.#codecIds),
     )?.member
   }
 
@@ -265,9 +264,9 @@ export class StoreHandover {
   #exchange(members: readonly string[]): void {
     const exchanges = this.#exchanges
     const now = this.#limit.timers.now()
-    const isInFlight = exchanges.some(({ isAnswered, atMs }) => isAnswered === undefined && now - atMs < QUIET_MS)
+    const isInFlight = exchanges.some(({ status, atMs }) => status === 'in-flight' && now - atMs < QUIET_MS)
     if (this.#keeper || isInFlight) return
-    const answered = exchanges.find(({ isAnswered }) => isAnswered)
+    const answered = exchanges.find(({ status }) => status === 'answered')
     const attempts = (name: string): number => exchanges.filter(({ member }) => member === name).length
     const [member] = (answered ? [answered.member] : members).toSorted(
       (a, b) =>
@@ -277,10 +276,11 @@ export class StoreHandover {
     )
     if (member === undefined || attempts(member) >= ATTEMPTS) return
     const isFinal = this.#isFinal
-    const exchange: Exchange = { member, isFinal, editCount: this.#replicator.dissemination.editCount, atMs: now }
+    const { editCount } = this.#replicator.dissemination
+    const exchange: Exchange = { member, isFinal, editCount, atMs: now, status: 'in-flight' }
     exchanges.push(exchange)
     const answer = isFinal ? this.#members.exchangeAfterLeave(member) : this.#members.exchangeWith(member)
-    void answer.catch(() => false).then((isAnswered) => (exchange.isAnswered = isAnswered))
+    void answer.catch(() => false).then((isAnswered) => (exchange.status = isAnswered ? 'answered' : 'failed'))
   }
 
   /**
@@ -295,9 +295,7 @@ export class StoreHandover {
   }
 
   #hasFailedPushPulls(name: string): boolean {
-    return (
-      this.#exchanges.filter(({ member, isAnswered }) => member === name && isAnswered === false).length >= ATTEMPTS
-    )
+    return this.#exchanges.filter(({ member, status }) => member === name && status === 'failed').length >= ATTEMPTS
   }
 
   /** Ignores transfers that began long after `sinceMs`, so that a steady stream of them cannot prolong the wait. */
