@@ -2,12 +2,15 @@
 import { expect, it } from 'vitest'
 import {
   INCOMPLETE_REPAIRS,
+  judgeConfirmation,
   judgeCopy,
   judgeLoss,
+  judgePushPull,
   judgeRoute,
   judgeStore,
   judgeWait,
   NO_STORE_AFTER_MS,
+  type Poll,
   QUIET_MS,
   QUIET_WITH_KEEPER_MS,
   STALL_MS,
@@ -69,26 +72,66 @@ it.each<Row<typeof judgeStore>>([
   expect(judgeStore({ ...ordinary, isRejected: false, hasKeeper: false, ...facts })).toBe(outcome)
 })
 
-it.each<Row<typeof judgeWait>>([
-  ['a large transfer', 'await-transfer', { isTransferring: true, isConfirmationDue: true, quietMs: STALL_MS }],
-  ['a confirmation due', 'await-confirmation', { isConfirmationDue: true, quietMs: STALL_MS - 1 }],
-  ['a confirmation overdue', 'stalled', { isConfirmationDue: true, quietMs: STALL_MS }],
+/** A row for a decision of one poll. Its last value is the decision's time in milliseconds. Default 0. */
+type PollRow<Judge extends (poll: Poll, ms: number) => string> = [string, ReturnType<Judge>, Partial<Poll>, number?]
+
+/** Nobody has the store, and nothing is in flight. */
+const idle: Poll = {
+  isHeld: false,
+  hasKeeper: false,
+  hasOnlyBuiltInTypes: true,
+  isTransferring: false,
+  idleMs: Infinity,
+  isPeerAwaited: false,
+  isPeerReachable: false,
+  pushPullAgeMs: undefined,
+  hasUnsentWrites: false,
+  mayBeJoined: false,
+}
+const reachablePeer = { isPeerAwaited: true, isPeerReachable: true }
+
+it.each<Row<typeof judgeConfirmation>>([
+  ['a held store', 'needless', { ...reachablePeer, isHeld: true, pushPullAgeMs: 0 }],
+  ['a reachable peer', 'pass-due', reachablePeer],
+  ['a reachable peer and a push/pull in flight', 'pass-due', { ...reachablePeer, pushPullAgeMs: 0 }],
+  ['a refusing peer, just after progress', 'pass-due', { isPeerAwaited: true, idleMs: QUIET_MS - 1 }],
+  ['a refusing peer, without progress', 'unavailable', { isPeerAwaited: true, idleMs: QUIET_MS }],
+  ['a push/pull in flight', 'push-pull-due', { pushPullAgeMs: STALL_MS }],
+  ['progress, but nobody to ask', 'unavailable', { idleMs: 0 }],
+])('a confirmation with %s is %s', (_, outcome, facts) => {
+  expect(judgeConfirmation({ ...idle, ...facts })).toBe(outcome)
+})
+
+it.each<PollRow<typeof judgePushPull>>([
+  ['no peer to wait for', 'start', {}],
+  ['a keeper', 'needless', { hasKeeper: true }],
+  ['a held store of built-in types', 'needless', { isHeld: true }],
+  ['a held store with other types', 'start', { ...reachablePeer, isHeld: true, hasOnlyBuiltInTypes: false }],
+  ['a large transfer', 'link-busy', { isTransferring: true }],
+  ['a recent push/pull in flight', 'link-busy', { pushPullAgeMs: QUIET_MS - 1 }],
+  ['an old push/pull in flight', 'start', { pushPullAgeMs: QUIET_MS }],
+  ['a pass due, early in the wait', 'pass-first', reachablePeer, QUIET_MS - 1],
+  ['a pass that makes progress', 'pass-first', { ...reachablePeer, idleMs: QUIET_MS - 1 }, STALL_MS],
+  ['a pass without progress', 'start', reachablePeer, QUIET_MS],
+])('the decision on a push/pull with %s is %s', (_, outcome, facts, waitedMs = 0) => {
+  expect(judgePushPull({ ...idle, ...facts }, waitedMs)).toBe(outcome)
+})
+
+it.each<PollRow<typeof judgeWait>>([
+  ['a large transfer', 'await-transfer', { ...reachablePeer, isTransferring: true }, STALL_MS],
+  ['a pass due', 'await-confirmation', reachablePeer, STALL_MS - 1],
+  ['a push/pull due', 'await-confirmation', { pushPullAgeMs: 0 }, STALL_MS - 1],
+  ['a slow pass that makes progress', 'await-confirmation', { ...reachablePeer, idleMs: STALL_MS - 1 }, STALL_MS],
+  ['a confirmation overdue', 'stalled', reachablePeer, STALL_MS],
   ['nobody to hand over to', 'done', { hasUnsentWrites: true }],
   ['a possible joiner, and a store that is not held', 'await-data', { mayBeJoined: true }],
   ['a possible joiner, and a held store', 'done', { mayBeJoined: true, isHeld: true }],
   ['unsent writes, and a held store', 'await-data', { hasUnsentWrites: true, isHeld: true }],
-  ['a push/pull in flight', 'await-data', { isExchanging: true, isHeld: true, quietMs: QUIET_MS - 1 }],
-  ['an idle push/pull', 'quiet', { isExchanging: true, isHeld: true, quietMs: QUIET_MS }],
-  [
-    'idle writes and a keeper',
-    'quiet',
-    { hasUnsentWrites: true, isHeld: true, hasKeeper: true, quietMs: QUIET_WITH_KEEPER_MS },
-  ],
-])('a wait with %s gives %s', (_, outcome, facts) => {
-  const idle = { isTransferring: false, isConfirmationDue: false, isExchanging: false, hasUnsentWrites: false }
-  expect(judgeWait({ ...idle, quietMs: 0, isHeld: false, mayBeJoined: false, hasKeeper: false, ...facts })).toBe(
-    outcome,
-  )
+  ['a push/pull in flight', 'await-data', { pushPullAgeMs: 0, isHeld: true }, QUIET_MS - 1],
+  ['an idle push/pull', 'quiet', { pushPullAgeMs: 0, isHeld: true }, QUIET_MS],
+  ['idle writes and a keeper', 'quiet', { hasUnsentWrites: true, isHeld: true, hasKeeper: true }, QUIET_WITH_KEEPER_MS],
+])('a wait with %s gives %s', (_, outcome, facts, elapsedMs = 0) => {
+  expect(judgeWait({ ...idle, ...facts }, elapsedMs)).toBe(outcome)
 })
 
 it.each<Row<typeof judgeLoss>>([

@@ -31,12 +31,12 @@ export interface StoreCopies {
   readonly rejecting: readonly string[]
   /** The members that can confirm only by a push/pull, such as Go members. */
   readonly gossipOnly: readonly string[]
-  /** The peers whose copy is unconfirmed, or whose types are not known yet. */
-  readonly lacking: readonly string[]
-  /** The other peers whose copy is trailing. */
+  /** The peers whose copy is trailing, and whose types are known. */
   readonly trailing: readonly string[]
-  /** The peers whose connection has failed. */
-  readonly refusing: readonly string[]
+  /** The trailing peers, after those whose copy is unconfirmed or whose types are not known yet. */
+  readonly awaited: readonly string[]
+  /** Whether the connection of an awaited peer works, or has not failed yet. */
+  readonly isAnyReachable: boolean
 }
 
 export class Confirmations implements HandoverObserver {
@@ -132,14 +132,18 @@ export class Confirmations implements HandoverObserver {
       .filter(
         (name) => !departures.isLeaving(name) && routeTo(name) === 'comparison' && this.#copyOf(name) !== 'rejecting',
       )
+    const lacking = peers.filter((name) => this.#copyOf(name) === 'unconfirmed' || !areTypesKnown(name))
+    const trailing = peers.filter((name) => this.#copyOf(name) === 'trailing' && areTypesKnown(name))
+    const awaited = [...lacking, ...trailing]
+    const isRefusing = (name: string): boolean => links.find(name)?.status === 'down' || this.#recordOf(name).isRefusing
     return {
       staying,
       current: staying.filter((name) => this.#copyOf(name) === 'current'),
       rejecting: staying.filter((name) => this.#copyOf(name) === 'rejecting'),
       gossipOnly: staying.filter((name) => routeTo(name) === 'push-pull'),
-      lacking: peers.filter((name) => this.#copyOf(name) === 'unconfirmed' || !areTypesKnown(name)),
-      trailing: peers.filter((name) => this.#copyOf(name) === 'trailing' && areTypesKnown(name)),
-      refusing: peers.filter((name) => links.find(name)?.status === 'down' || this.#recordOf(name).isRefusing),
+      trailing,
+      awaited,
+      isAnyReachable: !awaited.every(isRefusing),
     }
   }
 

@@ -69,28 +69,59 @@ export function judgeStore(facts: {
   return facts.hasKeeper && !facts.isRejected ? 'pushed' : 'not-held'
 }
 
-/** Decides whether to keep waiting. The outcomes that begin with `await` do. */
-export function judgeWait(facts: {
+/** What one poll of a waiting handover has found. */
+export interface Poll {
+  /** Whether other members have all of the store; see {@link judgeStore}. */
+  readonly isHeld: boolean
+  readonly hasKeeper: boolean
+  readonly hasOnlyBuiltInTypes: boolean
   /** Whether a large push/pull is worth waiting for. */
   readonly isTransferring: boolean
-  /** Whether the store is not held, and a comparison or a push/pull may still confirm it. */
-  readonly isConfirmationDue: boolean
-  /** Time without progress since the confirmation became due or, if none is due, since the handover began. */
-  readonly quietMs: number
-  readonly isExchanging: boolean
-  readonly isHeld: boolean
+  /** Time since a large transfer last made progress, or `Infinity` if none has. */
+  readonly idleMs: number
+  /** Whether a peer has yet to confirm the store, and whether one of these peers does not refuse connections. */
+  readonly isPeerAwaited: boolean
+  readonly isPeerReachable: boolean
+  /** Time since the latest push/pull in flight started, if there is one. */
+  readonly pushPullAgeMs: number | undefined
   /** Whether earlier writes have not been sent yet, and a member stays that could receive them. */
   readonly hasUnsentWrites: boolean
   readonly mayBeJoined: boolean
-  readonly hasKeeper: boolean
-}): 'await-transfer' | 'await-confirmation' | 'await-data' | 'stalled' | 'quiet' | 'done' {
+}
+
+/** Decides whether a confirmation is due. The outcomes that end with `due` say by which route. */
+export function judgeConfirmation(poll: Poll): 'needless' | 'pass-due' | 'push-pull-due' | 'unavailable' {
+  if (poll.isHeld) return 'needless'
+  // A member that refuses connections has probably crashed, unless a transfer has just been interrupted.
+  if (poll.isPeerAwaited && (poll.isPeerReachable || poll.idleMs < QUIET_MS)) return 'pass-due'
+  return poll.pushPullAgeMs === undefined ? 'unavailable' : 'push-pull-due'
+}
+
+/** Decides whether to offer the store to a member without a connection. `waitedMs` is the age of the current wait. */
+export function judgePushPull(poll: Poll, waitedMs: number): 'needless' | 'link-busy' | 'pass-first' | 'start' {
+  // A Go member cannot keep hearsay's own types, but should get its own even if a hearsay member holds them.
+  if (poll.hasKeeper || (poll.isHeld && poll.hasOnlyBuiltInTypes)) return 'needless'
+  // Transfers, earlier push/pulls and passes get the link first.
+  if (poll.isTransferring || (poll.pushPullAgeMs ?? Infinity) < QUIET_MS) return 'link-busy'
+  return judgeConfirmation(poll) === 'pass-due' && Math.min(waitedMs, poll.idleMs) < QUIET_MS ? 'pass-first' : 'start'
+}
+
+/**
+ * Decides whether to keep waiting. The outcomes that begin with `await` do. `elapsedMs` is the time since a
+ * confirmation became due or, if none is due, since the handover began.
+ */
+export function judgeWait(
+  poll: Poll,
+  elapsedMs: number,
+): 'await-transfer' | 'await-confirmation' | 'await-data' | 'stalled' | 'quiet' | 'done' {
   // A large push/pull has its own timeout.
-  if (facts.isTransferring) return 'await-transfer'
-  if (facts.isConfirmationDue) return facts.quietMs >= STALL_MS ? 'stalled' : 'await-confirmation'
+  if (poll.isTransferring) return 'await-transfer'
+  const quietMs = Math.min(elapsedMs, poll.idleMs)
+  if (judgeConfirmation(poll).endsWith('due')) return quietMs >= STALL_MS ? 'stalled' : 'await-confirmation'
   // The only member that could take over the store may have connected without having sent its request yet.
-  const isInFlight = facts.isExchanging || (facts.isHeld ? facts.hasUnsentWrites : facts.mayBeJoined)
+  const isInFlight = poll.pushPullAgeMs !== undefined || (poll.isHeld ? poll.hasUnsentWrites : poll.mayBeJoined)
   if (!isInFlight) return 'done'
-  return facts.quietMs >= (facts.hasKeeper ? QUIET_WITH_KEEPER_MS : QUIET_MS) ? 'quiet' : 'await-data'
+  return quietMs >= (poll.hasKeeper ? QUIET_WITH_KEEPER_MS : QUIET_MS) ? 'quiet' : 'await-data'
 }
 
 /** Decides whether to report a loss. Only `lost` is reported. */

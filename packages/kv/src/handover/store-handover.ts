@@ -7,7 +7,7 @@ import { pause, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
 import type { DirectReplicator } from '../peers/direct-replicator.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import { Confirmations, type StoreCopies } from './confirmations.ts'
-import { judgeLoss, judgeStore, judgeWait, QUIET_MS, STALL_MS } from './decisions.ts'
+import { judgeConfirmation, judgeLoss, judgePushPull, judgeStore, judgeWait, QUIET_MS, STALL_MS } from './decisions.ts'
 
 /** Limit on the bytes that count as progress, as a multiple of the store's size. */
 const MAX_STATE_COPIES = 4
@@ -57,18 +57,6 @@ interface Wait {
   isFlushed: boolean
 }
 
-/** What one poll has found. */
-interface Status {
-  readonly now: number
-  readonly copies: StoreCopies
-  /** Whether other members have all of the store. */
-  readonly isHeld: boolean
-  /** Whether a large push/pull is worth waiting for. */
-  readonly isTransferring: boolean
-  /** The connected members whose confirmation is still needed. */
-  readonly unconfirmed: readonly string[]
-}
-
 /** Whether a type is one of hearsay's own, which no Go member can keep. */
 const isBuiltIn = (codecId: string): boolean => codecId.startsWith('hearsay.')
 
@@ -111,12 +99,7 @@ export class StoreHandover {
     const wait = this.#beginWait()
     // mutant: hand-over-store
     while (!this.#store.closing.aborted && this.#limit.atMost(POLL_MS) > 0) {
-      const status = this.#readStatus(wait)
-      this.#recordProgress(wait, status)
-      this.#requestComparisons(wait, status)
-      if (this.#needsPushPull(wait, status)) this.#exchange(status.copies.gossipOnly)
-      this.#trackConfirmation(status)
-      if (!this.#judgeWait(wait, status).startsWith('await')) return
+      if (!this.#poll(wait).startsWith('await')) return
       await pause(timers, this.#limit.atMost(POLL_MS), signal)
     }
   }
@@ -181,63 +164,50 @@ export class StoreHandover {
     return wait
   }
 
-  #readStatus({ sinceMs }: Wait): Status {
+  /** Requests the confirmations that are missing, and decides whether to keep waiting for them. */
+  #poll(wait: Wait): ReturnType<typeof judgeWait> {
     const now = this.#limit.timers.now()
     const copies = this.#confirmations.copies()
     if (this.#isFinal) this.#discardUnreliable(copies)
     const isHeld = this.#isHeld(copies)
-    const unconfirmed = isHeld ? [] : [...copies.lacking, ...copies.trailing]
-    return { now, copies, isHeld, unconfirmed, isTransferring: this.#isTransferring(sinceMs, isHeld) }
-  }
-
-  #recordProgress(wait: Wait, { now, isTransferring }: Status): void {
+    const isTransferring = this.#isTransferring(wait.sinceMs, isHeld, now)
     const { bulkBytes } = this.#replicator
     if (isTransferring || Math.min(bulkBytes, wait.maxBulkBytes) > wait.bulkBytes) this.#progressAtMs = now
     wait.bulkBytes = bulkBytes
+    this.#requestPasses(wait, isHeld ? [] : copies.awaited, now)
+    const poll = {
+      isHeld,
+      hasKeeper: Boolean(this.#keeper),
+      hasOnlyBuiltInTypes: this.#codecIds.every(isBuiltIn),
+      isTransferring,
+      idleMs: now - this.#progressAtMs,
+      isPeerAwaited: copies.awaited.length > 0,
+      isPeerReachable: copies.isAnyReachable,
+      pushPullAgeMs: this.#pushPullAgeMs(now),
+      hasUnsentWrites: !wait.isFlushed && copies.staying.length > 0,
+      mayBeJoined: this.#members.mayBeJoined,
+    }
+    if (judgePushPull(poll, now - wait.sinceMs) === 'start') {
+      this.#exchange(copies.gossipOnly, now)
+      poll.pushPullAgeMs = this.#pushPullAgeMs(now)
+    }
+    if (judgeConfirmation(poll).endsWith('due')) this.#awaitedSinceMs ??= now
+    else this.#awaitedSinceMs = undefined
+    return judgeWait(poll, now - (this.#awaitedSinceMs ?? this.#startedAtMs))
   }
 
   /** Periodically asks connected members to compare their stores with this one, which is how they confirm it. */
-  #requestComparisons(wait: Wait, { now, unconfirmed }: Status): void {
+  #requestPasses(wait: Wait, members: readonly string[], now: number): void {
     // A comparison during a transfer would send the same data again.
     if (now === this.#progressAtMs) wait.comparedAtMs = now
     if (now - wait.comparedAtMs < COMPARE_EVERY_MS) return
     wait.comparedAtMs = now
-    this.#confirmations.request(unconfirmed)
+    this.#confirmations.request(members)
   }
 
-  /** A member that refuses connections has probably crashed, unless a transfer has just been interrupted. */
-  #expectsComparison({ now, copies, unconfirmed }: Status): boolean {
-    return unconfirmed.some((name) => !copies.refusing.includes(name) || now - this.#progressAtMs < QUIET_MS)
-  }
-
-  /** Whether to offer the store to a member without a connection. Transfers and comparisons get the link first. */
-  #needsPushPull({ sinceMs }: Wait, status: Status): boolean {
-    if (status.isTransferring) return false
-    if (status.isHeld && this.#codecIds.every(isBuiltIn)) return false
-    return !this.#expectsComparison(status) || status.now - Math.max(sinceMs, this.#progressAtMs) >= QUIET_MS
-  }
-
-  /** Starts the stall timeout when a confirmation becomes outstanding, and clears it when none is. */
-  #trackConfirmation(status: Status): void {
-    if (this.#expectsComparison(status) || (this.#isExchanging && !status.isHeld)) this.#awaitedSinceMs ??= status.now
-    else this.#awaitedSinceMs = undefined
-  }
-
-  #judgeWait({ isFlushed }: Wait, { now, copies, isHeld, isTransferring }: Status): ReturnType<typeof judgeWait> {
-    return judgeWait({
-      isTransferring,
-      isConfirmationDue: this.#awaitedSinceMs !== undefined,
-      quietMs: now - Math.max(this.#awaitedSinceMs ?? this.#startedAtMs, this.#progressAtMs),
-      isExchanging: this.#isExchanging,
-      isHeld,
-      hasUnsentWrites: !isFlushed && copies.staying.length > 0,
-      mayBeJoined: this.#members.mayBeJoined,
-      hasKeeper: Boolean(this.#keeper),
-    })
-  }
-
-  get #isExchanging(): boolean {
-    return this.#exchanges.some(({ status }) => status === 'in-flight')
+  #pushPullAgeMs(now: number): number | undefined {
+    const latest = this.#exchanges.findLast(({ status }) => status === 'in-flight')
+    return latest && now - latest.atMs
   }
 
   #isHeld({ current, trailing, gossipOnly, rejecting }: StoreCopies): boolean {
@@ -260,12 +230,9 @@ export class StoreHandover {
     )?.member
   }
 
-  /** Starts a push/pull with the next of these members, unless one has the store, or a recent one is in flight. */
-  #exchange(members: readonly string[]): void {
+  /** Starts a push/pull with the member that has answered one, or else with the next of these members. */
+  #exchange(members: readonly string[], now: number): void {
     const exchanges = this.#exchanges
-    const now = this.#limit.timers.now()
-    const isInFlight = exchanges.some(({ status, atMs }) => status === 'in-flight' && now - atMs < QUIET_MS)
-    if (this.#keeper || isInFlight) return
     const answered = exchanges.find(({ status }) => status === 'answered')
     const attempts = (name: string): number => exchanges.filter(({ member }) => member === name).length
     const [member] = (answered ? [answered.member] : members).toSorted(
@@ -299,8 +266,7 @@ export class StoreHandover {
   }
 
   /** Ignores transfers that began long after `sinceMs`, so that a steady stream of them cannot prolong the wait. */
-  #isTransferring(sinceMs: number, isHeld: boolean): boolean {
-    const now = this.#limit.timers.now()
+  #isTransferring(sinceMs: number, isHeld: boolean, now: number): boolean {
     const isNeeded = ({ progressAtMs }: Transfer): boolean =>
       !isHeld || (!this.#isFinal && now - progressAtMs < QUIET_MS)
     return this.#members
