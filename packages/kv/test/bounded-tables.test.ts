@@ -35,7 +35,7 @@ describe('anti-entropy', () => {
       digests: { update: () => [], of: () => [] },
       unapplied: { differsByTime: () => false },
     } as unknown as ComparedStore
-    const machine = new AntiEntropy({ store, receiptOffset: 0, random: () => 0 })
+    const machine = new AntiEntropy({ store, random: () => 0 })
     const run = (inputs: ComparisonInput[], atMs = 0) => {
       const effects = inputs.flatMap((input) => machine.handle(input, atMs, now))
       while (machine.isWorking) effects.push(...machine.handle({ kind: 'work' }, atMs, now))

@@ -1,7 +1,7 @@
-// A pass of a handover over a store that is too large for one comparison. The store is a stand-in.
+// A pass of a handover over a store that is too large for one comparison. The store and its peers are stand-ins.
 import { expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
-import { Coverage } from '../src/handover/coverage.ts'
+import { Confirmations } from '../src/handover/confirmations.ts'
 import { register } from '../src/index.ts'
 import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_COMPARED_KEYS } from '../src/peers/anti-entropy.ts'
 import { decodeStoreMessage } from '../src/peers/messages.ts'
@@ -20,14 +20,14 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
     digests: { update: () => [], of: () => sums(1) },
     unapplied: { wanted: new Map() },
   } as unknown as ComparedStore
-  const machine = new AntiEntropy({ store, receiptOffset: 0, random: () => 0 })
+  const machine = new AntiEntropy({ store, random: () => 0 })
   const run = (input: ComparisonInput) => {
     const effects = [...machine.handle(input, 0, asUnixMs(0))]
     while (machine.isWorking) effects.push(...machine.handle({ kind: 'work' }, 0, asUnixMs(0)))
     return effects
   }
   const compared: number[] = []
-  /** Runs one comparison, and returns whether it has confirmed the store. */
+  /** Runs one comparison, and returns whether it has ended the pass. */
   const compare = (): boolean => {
     run({ kind: 'urgent', members: ['peer'] })
     const types = new Map([[digestOf(register.codecId), sums(2)]])
@@ -36,10 +36,11 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
       if (message?.kind === 'keys') compared.push(...message.buckets.map(({ bucket }) => bucket))
     }
     const effects = run({ kind: 'message', member: 'peer', message: { kind: 'differences', places: new Set() } })
-    return effects.some(({ kind }) => kind === 'in-sync')
+    return effects.some(({ kind }) => kind === 'covered')
   }
   run({ kind: 'members', names: ['peer'] })
-  run({ kind: 'handover', coverage: new Coverage() })
+  const peers = { holders: () => [], beginHandover: () => {} } as never
+  run({ kind: 'passes', passes: new Confirmations(peers, []) })
   expect([compare(), compare()]).toEqual([false, true])
   expect(compared).toEqual([...sums(0).keys()])
 })

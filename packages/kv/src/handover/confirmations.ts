@@ -1,8 +1,11 @@
-/** Asks the other members to confirm the store of a leaving member, and records what is known about their copies. */
+/**
+ * Asks the other members to confirm the store of a leaving member, and records what is known about their copies. A
+ * connected member confirms through a pass: comparisons that together cover every key, with a receipt for each repair.
+ */
 import type { DirectReplicator, HandoverEvent, HandoverObserver } from '../peers/direct-replicator.ts'
+import { MAX_COMPARED_TYPES } from '../peers/messages.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'
-import { Coverage } from './coverage.ts'
 import { judgeCopy, judgeRoute } from './decisions.ts'
 
 /** Number of replies after which a member is known to lack a type. The first may answer an earlier comparison. */
@@ -21,6 +24,10 @@ class MemberRecord {
   replies = 0
   /** The codec ids in its latest answer to a push/pull. */
   readonly shownCodecIds = new Set<string>()
+  /** The buckets that the current pass has compared. */
+  readonly coveredBuckets = new Set<string>()
+  /** Whether it lacks a value despite the repairs of the current pass. */
+  hasMissedValue = false
 }
 
 /** The members that stay. A peer is one that the store has selected, can compare with, and that is not rejecting. */
@@ -40,8 +47,12 @@ export interface StoreCopies {
 }
 
 export class Confirmations implements HandoverObserver {
+  /**
+   * The types in use at the latest request. A reply omits both equal and undeclared types, so only a reported
+   * difference proves that the member has declared a type.
+   */
+  probedCodecs: readonly number[]
   readonly #replicator: DirectReplicator
-  readonly #coverage = new Coverage()
   readonly #records = new Map<string, MemberRecord>()
   /** The members that have received the whole store, and will be asked to confirm it once their backlog has drained. */
   readonly #unasked: Set<string>
@@ -52,9 +63,9 @@ export class Confirmations implements HandoverObserver {
   constructor(replicator: DirectReplicator, codecIds: readonly string[]) {
     this.#replicator = replicator
     this.#codecs = codecIds.map(digestOf)
-    this.#coverage.probedCodecs = this.#codecs
+    this.probedCodecs = this.#codecs
     this.#unasked = new Set(replicator.holders())
-    replicator.beginHandover(this, this.#coverage)
+    replicator.beginHandover(this)
     this.progressed()
   }
 
@@ -70,7 +81,7 @@ export class Confirmations implements HandoverObserver {
 
   /** Starts comparisons, which repair the other stores and show that they are complete. */
   request(members: readonly string[]): void {
-    this.#coverage.probedCodecs = this.#codecs
+    this.probedCodecs = this.#codecs
     // A comparison would send the deletion log a second time.
     this.#replicator.compareNow(members.filter((name) => this.#recordOf(name).logTransfers === 0))
   }
@@ -86,21 +97,43 @@ export class Confirmations implements HandoverObserver {
     const record = this.#recordOf(member)
     if (event === 'acknowledged' || event === 'refused') record.isRefusing = event === 'refused'
     else if (event === 'replied') record.replies++
+    else if (event === 'value-missed') record.hasMissedValue = true
+    else if (event === 'repair-failed') record.coveredBuckets.clear()
     else if (event === 'log-started') record.logTransfers++
     else if (event === 'log-ended') record.logTransfers--
     else if (event === 'deletion-rejected') record.hasRejectedDeletion = true
-    else record.confirmedEdits = undefined
   }
 
-  compared(member: string, confirmedEdits: number | undefined): void {
-    const record = this.#recordOf(member)
-    const isInSync = confirmedEdits !== undefined
-    record.confirmedEdits = isInSync ? Math.max(confirmedEdits, record.confirmedEdits ?? -1) : undefined
+  connected(members: readonly string[]): void {
+    for (const [member, record] of this.#records) {
+      if (members.includes(member)) continue
+      record.coveredBuckets.clear()
+      record.hasMissedValue = false
+    }
+  }
+
+  hasCovered(member: string, bucket: string): boolean {
+    return this.#records.get(member)?.coveredBuckets.has(bucket) ?? false
+  }
+
+  roundEnded(member: string, isCut: boolean, buckets: readonly string[]): void {
+    const { coveredBuckets } = this.#recordOf(member)
+    if (isCut) for (const bucket of buckets) coveredBuckets.add(bucket)
+    else coveredBuckets.clear()
+  }
+
+  passEnded(member: string, editCount: number): boolean {
+    const record = this.#renewedRecordOf(member)
+    // Types beyond the limit of one comparison have not been checked.
+    const isInSync = !record.hasMissedValue && this.probedCodecs.length < MAX_COMPARED_TYPES
+    record.confirmedEdits = isInSync ? Math.max(editCount, record.confirmedEdits ?? -1) : undefined
     record.incompleteRepairs = isInSync ? 0 : record.incompleteRepairs + 1
+    record.hasMissedValue = false
+    return isInSync
   }
 
   pushPullAnswered(member: string, state: Uint8Array): void {
-    const { shownCodecIds } = this.#recordOf(member)
+    const { shownCodecIds } = this.#renewedRecordOf(member)
     shownCodecIds.clear()
     const reader = new FullStateReader(state, MAX_STATE_PAIRS)
     for (let pair = reader.next(); pair; pair = reader.next()) shownCodecIds.add(pair.codecId)
@@ -157,6 +190,13 @@ export class Confirmations implements HandoverObserver {
       confirmedEdits,
       editCount: this.#replicator.dissemination.editCount,
     })
+  }
+
+  /** A member that receives the store again after a restart or a missed change loses its earlier confirmation. */
+  #renewedRecordOf(member: string): MemberRecord {
+    const record = this.#recordOf(member)
+    if (!this.#replicator.hadStore(member)) record.confirmedEdits = undefined
+    return record
   }
 
   #recordOf(member: string): MemberRecord {

@@ -1,13 +1,12 @@
 /**
- * Anti-entropy (Demers et al., 1987) as a state machine without I/O: finds the keys on which two stores differ, and
- * sends each store what it lacks. The stores compare digests of all values, then of the buckets that differ, then of
- * the keys in those buckets. Each message is answered from the current contents of the store, so the responder is
- * stateless, and leads only to a message of the next kind.
+ * Anti-entropy (Demers et al., 1987) as a state machine without I/O: finds the keys on which two stores differ, so
+ * that `repairs.ts` can send each what it lacks. The stores compare digests of all values, then of the buckets that
+ * differ, then of the keys in those buckets. Each message is answered from the current contents of the store, so the
+ * responder is stateless, and leads only to a message of the next kind.
  */
 
 import { asUnixMs, randomBelow, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
-import { encodeFullState } from '../replication/codec.ts'
 import type { DeletionLog } from '../replication/deletion-log.ts'
 import {
   type BucketDigests,
@@ -24,13 +23,9 @@ import {
   type BucketKeys,
   type BucketsMessage,
   type DifferencesMessage,
-  encodeBatch,
   encodeStoreMessage,
-  FIRST_REPAIR_RECEIPT,
   type KeysMessage,
   MAX_COMPARED_TYPES,
-  MAX_PAIR_BYTES,
-  type ReceiptMessage,
   type TotalsMessage,
 } from './messages.ts'
 import type { UnappliedPairs } from './unapplied-pairs.ts'
@@ -50,12 +45,10 @@ const MAX_NEW_MEMBERS = 2
 const MAX_QUESTIONS = 4096
 /** Maximum number of keys compared in one round. The next round continues with the rest. */
 export const MAX_COMPARED_KEYS = 16_384
-/** A round that reached the key limit still counts as complete below this many differences, except during a leave. */
+/** A round that reached the key limit still counts as complete below this many differences, except in a pass. */
 const FEW_DIFFERENCES = MAX_COMPARED_KEYS / 100
-/** Time after which a leaving member repeats an unfinished comparison, since the member may have restarted. */
+/** Time after which an unfinished urgent comparison may be repeated, since the member may have restarted. */
 const URGENT_ROUND_MS = 2000
-/** Maximum bytes of values in one anti-entropy message, unless a single value is larger. */
-const MAX_MESSAGE_BYTES = 64 * 1024
 /** A value that changed within this time may differ only because the change is still in flight. */
 const SETTLED_AFTER_MS = 2000
 /** Minimum interval between follow-up comparisons for recently changed keys. */
@@ -90,22 +83,13 @@ export interface ComparedStore {
   freeKeys(): number
 }
 
-/** What a leaving member's comparisons have covered. `handover/coverage.ts` implements it. */
-export interface HandoverCoverage {
-  /**
-   * The types for which a leaving member deliberately sends mismatching totals. A reply omits both equal and undeclared
-   * types, so only a reported difference proves that the member has declared a type.
-   */
+/** A pass is a series of comparisons with one member that covers every key. `handover/confirmations.ts` tracks them. */
+export interface Passes {
+  /** The types for which deliberately mismatching totals are sent. */
   readonly probedCodecs: readonly number[]
-  has(member: string, bucket: string): boolean
-  add(member: string, buckets: readonly string[]): void
-  /** Makes the next comparison with the member start from the first bucket. */
-  clear(member: string): void
-  /** Records that the member has rejected a value, or that one could not be sent. */
-  markIncomplete(member: string): void
-  endPass(member: string): 'in-sync' | 'incomplete'
-  /** Forgets all other members. */
-  retain(members: ReadonlySet<string>): void
+  hasCovered(member: string, bucket: string): boolean
+  /** A comparison of these buckets has ended. If it was cut at the key limit, the pass continues. */
+  roundEnded(member: string, isCut: boolean, buckets: readonly string[]): void
 }
 
 type ComparisonMessage = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
@@ -123,14 +107,12 @@ export type ComparisonInput =
   | { readonly kind: 'rejected' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
-  /** This member is leaving. From now on, comparisons skip no difference, and repairs need a receipt. */
-  | { readonly kind: 'handover'; readonly coverage: HandoverCoverage }
-  /** The handover needs to compare with all of `members` now. */
+  /** From now on, comparisons are part of passes, and skip no difference. */
+  | { readonly kind: 'passes'; readonly passes: Passes }
+  /** Compares with all of `members` now, concurrently. */
   | { readonly kind: 'urgent'; readonly members: readonly string[] }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
-  | { readonly kind: 'receipt'; readonly member: string; readonly message: ReceiptMessage }
-  | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
-  | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
+  | { readonly kind: 'send-failed' | 'repair-failed'; readonly member: string }
   /** Performs one step of the pending work; see {@link AntiEntropy.isWorking}. */
   | { readonly kind: 'work' }
   | { readonly kind: 'deadline' }
@@ -143,17 +125,10 @@ export type ComparisonEffect =
   | { readonly kind: 'compared'; readonly member: string; readonly differences: number }
   /** A comparison has started locally. It covers at least the changes so far. */
   | { readonly kind: 'started'; readonly member: string }
-  /** The final sync of a leave has ended, but the member still lacks a value that it rejected or never received. */
-  | { readonly kind: 'incomplete'; readonly member: string }
-  /**
-   * A locally started comparison has covered the whole store, and the member has acknowledged its repairs. During a
-   * leave, it has also confirmed that it has merged them.
-   */
-  | { readonly kind: 'in-sync'; readonly member: string }
-  /** Whole values were sent to repair a member. */
-  | { readonly kind: 'repaired'; readonly member: string; readonly count: number }
-  /** A value is too large to be sent over a connection. */
-  | { readonly kind: 'too-large' }
+  /** Whole values must be sent to a member. */
+  | { readonly kind: 'repair'; readonly member: string; readonly entries: readonly Entry[] }
+  /** Locally started comparisons have covered the whole store. The member has it once its repairs are complete. */
+  | { readonly kind: 'covered'; readonly member: string }
 
 /** A comparison started by this store. */
 interface Round {
@@ -161,26 +136,12 @@ interface Round {
   readonly endsAt: number
   /** Whether some differing buckets were deferred to the next comparison. */
   isCut: boolean
-  /** The buckets whose key digests were sent during the leave. The reply then includes recently changed keys. */
+  /** The buckets whose key digests were sent as part of a pass. The reply then includes recently changed keys. */
   asked?: readonly string[] | undefined
-}
-
-/** The whole values still to be sent to a member. */
-interface Repair {
-  entries: Entry[]
-  /** The message in flight, until it is acknowledged. */
-  payload: Uint8Array | undefined
-  /** Whether the member has the whole store once it has acknowledged these values. */
-  isLast?: boolean
-  /** The receipt id that the message in flight awaits, or 0 if an acknowledgement is enough. */
-  receipt?: number
-  /** When the receipt of an acknowledged message counts as lost. */
-  receiptDueAt?: number | undefined
 }
 
 interface Options {
   readonly store: ComparedStore
-  readonly receiptOffset: number
   /** Returns a uniform random number in [0, 1). Default: `Math.random`. */
   readonly random?: (() => number) | undefined
 }
@@ -202,11 +163,8 @@ export class AntiEntropy {
   /** Members for which changes were lost. */
   readonly #lossy = new Set<string>()
   #round: Round | undefined
-  /** The comparisons of a leaving member, which run concurrently. */
   readonly #urgentRounds = new Map<string, Round>()
-  /** Set once this member is leaving. */
-  #handover: HandoverCoverage | undefined
-  #nextReceipt: number
+  #passes: Passes | undefined
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /**
@@ -215,7 +173,6 @@ export class AntiEntropy {
    */
   readonly #requests = new Map<string, { readonly member: string; readonly request: ComparisonMessage | undefined }>()
   #work: Iterator<void, void> | undefined
-  readonly #repairs = new Map<string, Repair>()
   /** Number of repair attempts and time of the last one, keyed by member, key hash and the two differing digests. */
   readonly #attempts = new Map<string, { readonly count: number; readonly at: number }>()
   /** For each member, the number of keys that still differ after their values were exchanged. */
@@ -230,8 +187,7 @@ export class AntiEntropy {
   #wallNow = asUnixMs(0)
   #effects: ComparisonEffect[] = []
 
-  constructor({ store, random, receiptOffset }: Options) {
-    this.#nextReceipt = FIRST_REPAIR_RECEIPT + receiptOffset
+  constructor({ store, random }: Options) {
     this.#store = store
     this.#random = random
   }
@@ -264,10 +220,8 @@ export class AntiEntropy {
       case 'clock-stepped':
         this.#startOver()
         break
-      case 'handover':
-        // A round from before the leave may have skipped differences, so its repairs cannot confirm the handover.
-        for (const repair of this.#repairs.values()) repair.isLast = false
-        this.#handover = input.coverage
+      case 'passes':
+        this.#passes = input.passes
         break
       case 'urgent':
         for (const member of input.members) this.#compareNow(member)
@@ -275,12 +229,14 @@ export class AntiEntropy {
       case 'message':
         this.#enqueue(input.member, input.message)
         break
-      case 'receipt':
-        this.#merged(input.member, input.message)
+      case 'send-failed':
+        if (this.#round?.member === input.member) this.#failRound()
         break
-      case 'confirmed':
-      case 'failed':
-        this.#sent(input)
+      case 'repair-failed':
+        // The member may have counted attempts for values that were never delivered.
+        this.#lossy.add(input.member)
+        this.#due.add(input.member)
+        this.#compareSoon()
         break
       case 'work':
         this.#doWork()
@@ -311,9 +267,8 @@ export class AntiEntropy {
     const before = new Set(this.#names)
     const now = new Set(names)
     this.#names = names
-    for (const table of [this.#due, this.#lossy, this.#repairs, this.#urgentRounds])
+    for (const table of [this.#due, this.#lossy, this.#urgentRounds])
       for (const name of table.keys()) if (!now.has(name)) table.delete(name)
-    this.#handover?.retain(now)
     for (const name of before) if (!now.has(name)) this.#forgetDifferences(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
@@ -375,10 +330,8 @@ export class AntiEntropy {
   }
 
   #compareNow(member: string): void {
-    if (this.#now >= (this.#repairs.get(member)?.receiptDueAt ?? Infinity)) this.#failRepair(member)
     const isRunning = this.#now < (this.#urgentRounds.get(member)?.endsAt ?? 0)
-    // A comparison during a repair would find the same differences again.
-    if (isRunning || this.#repairs.has(member) || !this.#names.includes(member)) return
+    if (isRunning || !this.#names.includes(member)) return
     const { isCut = false, asked } = this.#roundWith(member) ?? {}
     this.#urgentRounds.set(member, { member, endsAt: this.#now + URGENT_ROUND_MS, isCut, asked })
     this.#enqueue(member, undefined)
@@ -442,13 +395,8 @@ export class AntiEntropy {
     const { isCut } = round
     this.#urgentRounds.delete(member)
     this.#effects.push({ kind: 'compared', member, differences })
-    if (isCut) this.#handover?.add(member, round.asked ?? [])
-    else this.#handover?.clear(member)
-    if (!isCut || (differences < FEW_DIFFERENCES && this.#handover === undefined)) {
-      const repair = this.#repairs.get(member)
-      if (repair) repair.isLast = true
-      else this.#endPass(member)
-    }
+    this.#passes?.roundEnded(member, isCut, round.asked ?? [])
+    if (!isCut || (differences < FEW_DIFFERENCES && !this.#passes)) this.#effects.push({ kind: 'covered', member })
     if (this.#round?.member !== member) return
     const { unapplied } = this.#store
     const wantedCount = unapplied.wanted.size
@@ -463,35 +411,6 @@ export class AntiEntropy {
       this.#gapMs = Math.min(2 * this.#gapMs, COMPARE_INTERVAL_MS)
     }
     this.#endRound()
-  }
-
-  #sent({ kind, member, payload }: Extract<ComparisonInput, { readonly kind: 'confirmed' | 'failed' }>): void {
-    const repair = this.#repairs.get(member)
-    if (repair?.payload === payload) {
-      if (kind === 'failed') this.#failRepair(member)
-      else if (repair.receipt) repair.receiptDueAt = this.#now + URGENT_ROUND_MS
-      else this.#continueRepair(member, repair)
-    } else if (kind === 'failed' && this.#round?.member === member) this.#failRound()
-  }
-
-  #merged(member: string, { receipt, refused }: ReceiptMessage): void {
-    const repair = this.#repairs.get(member)
-    if (repair?.receipt !== receipt) return
-    if (refused.length > 0) this.#handover?.markIncomplete(member)
-    this.#continueRepair(member, repair)
-  }
-
-  #failRepair(member: string): void {
-    this.#repairs.delete(member)
-    this.#handover?.clear(member)
-    // The member may have counted attempts for values that were never delivered.
-    this.#lossy.add(member)
-    this.#due.add(member)
-    this.#compareSoon()
-  }
-
-  #endPass(member: string): void {
-    this.#effects.push({ kind: this.#handover?.endPass(member) ?? 'in-sync', member })
   }
 
   #doWork(): void {
@@ -512,7 +431,7 @@ export class AntiEntropy {
         this.#effects.push({ kind: 'started', member })
         const totals = new Map<number, number>()
         for (const [codec, sums] of this.#nextTypes(yield* this.#sums()))
-          totals.set(codec, addDigests(totalOf(sums), this.#handover?.probedCodecs.includes(codec) ? 1 : 0))
+          totals.set(codec, addDigests(totalOf(sums), this.#passes?.probedCodecs.includes(codec) ? 1 : 0))
         if (this.#store.log) totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
       }
@@ -532,9 +451,9 @@ export class AntiEntropy {
         return yield* this.#answerKeys(member, request)
       case 'differences': {
         const selected = yield* selectEntries(this.#store.entries(), (_, place) => request.places.has(place))
-        this.#repair(member, this.#sendable(selected))
-        // A reply to a request from before the leave omits the keys that have changed recently.
-        if (this.#handover && this.#roundWith(member)?.asked === undefined) return
+        this.#repair(member, selected)
+        // A reply to a request from before the pass omits the keys that have changed recently.
+        if (this.#passes && this.#roundWith(member)?.asked === undefined) return
         return this.#compared(member, request.places.size)
       }
     }
@@ -547,14 +466,14 @@ export class AntiEntropy {
     return new Map(this.#store.types().map(({ codecId }) => [digestOf(codecId), digests.of(codecId)]))
   }
 
-  /** Selects the types of one comparison. If they do not all fit, they take turns, and those of a leave come first. */
+  /** Selects the types of one comparison. If they do not all fit, they take turns, and probed ones come first. */
   #nextTypes(sums: ReadonlyMap<number, BucketSums>): (readonly [number, BucketSums])[] {
     // One slot is reserved for the deletion log.
     const count = MAX_COMPARED_TYPES - 1
     const all = [...sums]
     if (all.length <= count) return all
     const first = (count * this.#typeTurn++) % all.length
-    const rank = (codec: number): number => (this.#handover?.probedCodecs.includes(codec) ? 0 : 1)
+    const rank = (codec: number): number => (this.#passes?.probedCodecs.includes(codec) ? 0 : 1)
     return [...all.slice(first), ...all.slice(0, first)].sort(([a], [b]) => rank(a) - rank(b)).slice(0, count)
   }
 
@@ -567,7 +486,7 @@ export class AntiEntropy {
     const wanted: (BucketKeys & { readonly digests: Map<number, number> })[] = []
     for (const [codec, theirs] of types)
       for (const [bucket, sum] of (own.get(codec) ?? []).entries())
-        if (sum !== theirs[bucket] && !this.#handover?.has(member, `${codec} ${bucket}`))
+        if (sum !== theirs[bucket] && !this.#passes?.hasCovered(member, `${codec} ${bucket}`))
           wanted.push({ codec, bucket, digests: new Map() })
     if (wanted.length === 0) return this.#compared(member, 0)
     const bucketFor = this.#bucketFinder(wanted)
@@ -584,7 +503,7 @@ export class AntiEntropy {
     const buckets: BucketKeys[] = []
     let keyCount = 0
     // Start at a random bucket, so that the key limit does not always exclude the same ones.
-    const first = this.#handover ? 0 : randomBelow(wanted.length, this.#random)
+    const first = this.#passes ? 0 : randomBelow(wanted.length, this.#random)
     for (const each of [...wanted.slice(first), ...wanted.slice(0, first)]) {
       if (buckets.length > 0 && keyCount + each.digests.size > MAX_COMPARED_KEYS) break
       keyCount += each.digests.size
@@ -592,8 +511,8 @@ export class AntiEntropy {
     }
     const round = this.#roundWith(member)
     if (round) round.isCut = buckets.length < wanted.length
-    if (round && this.#handover) round.asked = buckets.map(({ codec, bucket }) => `${codec} ${bucket}`)
-    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member) || this.#handover !== undefined, buckets })
+    if (round && this.#passes) round.asked = buckets.map(({ codec, bucket }) => `${codec} ${bucket}`)
+    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member) || this.#passes !== undefined, buckets })
   }
 
   *#answerKeys(member: string, { isLossy, buckets }: KeysMessage): Generator<void, void> {
@@ -622,7 +541,10 @@ export class AntiEntropy {
     // The member may have departed while its request was queued.
     if (!this.#names.includes(member)) this.#forgetDifferences(member)
     this.#send(member, { kind: 'differences', places })
-    this.#repair(member, this.#sendable(selected.filter(({ place }) => places.has(place))))
+    this.#repair(
+      member,
+      selected.filter(({ place }) => places.has(place)),
+    )
   }
 
   /** Defers a key to the next comparison with this member. Returns false if it has been deferred too often. */
@@ -675,51 +597,13 @@ export class AntiEntropy {
     return (codecId, place) => byCodecId.get(codecId)?.get(bucketOf(place))
   }
 
-  #sendable(selected: readonly { readonly entry: Entry }[]): Entry[] {
+  #repair(member: string, selected: readonly { readonly entry: Entry }[]): void {
     const codecs = new Set(this.#store.types().map(({ codecId }) => codecId))
-    return selected.map(({ entry }) => entry).filter(({ type }) => codecs.has(type.codecId))
+    const entries = selected.map(({ entry }) => entry).filter(({ type }) => codecs.has(type.codecId))
+    if (entries.length > 0) this.#effects.push({ kind: 'repair', member, entries })
   }
 
   #send(member: string, message: ComparisonMessage): void {
     this.#effects.push({ kind: 'send', member, payload: encodeStoreMessage(message) })
-  }
-
-  /** Sends whole values to a member, with one message in flight at a time. */
-  #repair(member: string, entries: readonly Entry[]): void {
-    if (entries.length === 0) return
-    const repair = this.#repairs.get(member) ?? { entries: [], payload: undefined }
-    this.#repairs.set(member, repair)
-    repair.entries = [...new Set([...repair.entries, ...entries])]
-    if (repair.payload === undefined) this.#continueRepair(member, repair)
-  }
-
-  #continueRepair(member: string, repair: Repair): void {
-    const pairs: Uint8Array[] = []
-    let bytes = 0
-    let count = 0
-    for (const entry of repair.entries) {
-      if (bytes >= MAX_MESSAGE_BYTES) break
-      count++
-      try {
-        const { pair } = entry
-        if (pair.length > MAX_PAIR_BYTES) this.#effects.push({ kind: 'too-large' })
-        else pairs.push(pair)
-        bytes += pair.length
-      } catch {
-        // Skip a value that cannot be encoded.
-      }
-    }
-    repair.entries.splice(0, count)
-    if (pairs.length < count) this.#handover?.markIncomplete(member)
-    if (pairs.length === 0) {
-      if (repair.entries.length > 0) return this.#continueRepair(member, repair)
-      if (repair.isLast) this.#endPass(member)
-      return void this.#repairs.delete(member)
-    }
-    repair.receipt = this.#handover ? this.#nextReceipt++ : 0
-    repair.receiptDueAt = undefined
-    repair.payload = encodeBatch(encodeFullState(pairs), { isWhole: true, isRouted: false, receipt: repair.receipt })
-    this.#effects.push({ kind: 'repaired', member, count: pairs.length })
-    this.#effects.push({ kind: 'send', member, payload: repair.payload })
   }
 }

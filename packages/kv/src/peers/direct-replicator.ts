@@ -12,7 +12,7 @@ import {
   type ComparedStore,
   type ComparisonEffect,
   type ComparisonInput,
-  type HandoverCoverage,
+  type Passes,
 } from './anti-entropy.ts'
 import { Departures } from './departures.ts'
 import { Dissemination, type OnSettled } from './dissemination.ts'
@@ -21,7 +21,6 @@ import {
   type BucketsMessage,
   decodeStoreMessage,
   encodeStoreMessage,
-  FIRST_REPAIR_RECEIPT,
   type LogBucketsMessage,
   MAX_PAIR_BYTES,
   type PairsMessage,
@@ -30,6 +29,7 @@ import {
   type TotalsMessage,
 } from './messages.ts'
 import { PeerLinks } from './peer-links.ts'
+import { Repairs } from './repairs.ts'
 
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250
@@ -72,24 +72,27 @@ export interface DirectReplicatorOptions {
 /**
  * - `acknowledged`, `refused`: a message to the member has arrived, or could not be sent.
  * - `replied`: it has answered a comparison.
+ * - `value-missed`, `repair-failed`: a repair has left out a value, or was abandoned.
  * - `log-started`, `log-ended`: a transfer of the deletion log to it.
  * - `deletion-rejected`: it has rejected the deletion of data that it still has.
- * - `new-copy`: it has received the whole store for the first time, or after a restart or a missed change.
  */
 export type HandoverEvent =
   | 'acknowledged'
   | 'refused'
   | 'replied'
+  | 'value-missed'
+  | 'repair-failed'
   | 'log-started'
   | 'log-ended'
   | 'deletion-rejected'
-  | 'new-copy'
 
 /** Receives what the replicator learns during a leave. `handover/confirmations.ts` implements it. */
-export interface HandoverObserver {
+export interface HandoverObserver extends Passes {
   observe(member: string, event: HandoverEvent): void
-  /** A pass over the whole store has ended. `confirmedEdits` is `undefined` if the member still lacks a value. */
-  compared(member: string, confirmedEdits: number | undefined): void
+  /** The set of connected members has changed. */
+  connected(members: readonly string[]): void
+  /** A pass that began after `editCount` local edits has ended. Returns whether it has left nothing out. */
+  passEnded(member: string, editCount: number): boolean
   /** `state` is borrowed. */
   pushPullAnswered(member: string, state: Uint8Array): void
   /** A backlog of local changes may have drained. */
@@ -105,6 +108,7 @@ export class DirectReplicator {
   readonly links: PeerLinks
   readonly #comparisons: AntiEntropy
   readonly #comparisonDriver: Driver<ComparisonInput, ComparisonEffect>
+  readonly #repairs: Repairs
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
   /** The members that are known to have received the whole store, with their incarnation at that time. */
@@ -122,7 +126,7 @@ export class DirectReplicator {
     const { system, store, counters } = options
     this.departures = new Departures(options.host, system)
     const receiptOffset = receiptOffsetAt(system.wallNow())
-    this.#comparisons = new AntiEntropy({ store, random: system.random, receiptOffset })
+    this.#comparisons = new AntiEntropy({ store, random: system.random })
     this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
       {
         handle: (input, now) => this.#comparisons.handle(input, now, system.wallNow()),
@@ -131,6 +135,20 @@ export class DirectReplicator {
       { perform: (effect) => this.#performComparison(effect), afterEffects: () => this.#work() },
       system,
     )
+    this.#repairs = new Repairs({
+      system,
+      counters,
+      receiptOffset,
+      post: (member, payload, onEnd) => this.#post(member, payload, onEnd),
+      onComplete: (member) => this.#storeCompared(member),
+      onMissed: (member) => this.#handover?.observe(member, 'value-missed'),
+      onFailed: (member) => {
+        this.#handover?.observe(member, 'repair-failed')
+        this.#comparisonDriver.input({ kind: 'repair-failed', member })
+      },
+      onLateFailure: (member) => this.#comparisonDriver.input({ kind: 'send-failed', member }),
+      onOversized: () => (this.dissemination.hasOversizedValue = true),
+    })
     this.links = new PeerLinks({
       ...options,
       transmit: (member, payload) => this.#transmit(member, payload),
@@ -166,13 +184,12 @@ export class DirectReplicator {
 
   /** Called with a member's answer to a push/pull. `state` is borrowed. */
   pushPullAnswered(member: string, state: Uint8Array): void {
-    this.#holdsStore(member)
     this.#handover?.pushPullAnswered(member, state)
+    this.#holdsStore(member)
   }
 
   /** Records that a member has received the whole store, which does not prove that it has accepted it. */
   #holdsStore(member: string): void {
-    if (!this.hadStore(member)) this.#handover?.observe(member, 'new-copy')
     this.#holders.set(member, this.options.host.incarnationOf?.(member))
     this.dissemination.markDelivered()
   }
@@ -189,18 +206,19 @@ export class DirectReplicator {
   }
 
   /** Records the result of a comparison of the whole store. Nothing else confirms a handover. */
-  #storeCompared(member: string, isInSync: boolean): void {
+  #storeCompared(member: string): void {
     const editCount = this.#comparedEdits.get(member) ?? -1
     this.#comparedEdits.delete(member)
-    if (isInSync) this.#holdsStore(member)
-    this.#handover?.compared(member, isInSync ? editCount : undefined)
+    if (this.#handover?.passEnded(member, editCount) ?? true) this.#holdsStore(member)
   }
 
   /** Sends the leave notice. It precedes every later confirmation, so two leaving members never rely on each other. */
-  beginHandover(observer: HandoverObserver, coverage: HandoverCoverage): void {
+  beginHandover(observer: HandoverObserver): void {
     this.#handover = observer
     for (const member of this.links.connected()) this.#post(member, LEAVE_NOTICE)
-    this.#comparisonDriver.input({ kind: 'handover', coverage })
+    // A comparison from before the leave may have skipped differences, so its repairs cannot confirm the handover.
+    this.#repairs.requireReceipts()
+    this.#comparisonDriver.input({ kind: 'passes', passes: observer })
   }
 
   get isHandingOver(): boolean {
@@ -209,7 +227,9 @@ export class DirectReplicator {
 
   /** Starts a comparison with each of these members at once. Call it after {@link beginHandover}. */
   compareNow(members: readonly string[]): void {
-    this.#comparisonDriver.input({ kind: 'urgent', members })
+    for (const member of members) this.#repairs.expire(member)
+    // A comparison during a repair would find the same differences again.
+    this.#comparisonDriver.input({ kind: 'urgent', members: members.filter((name) => !this.#repairs.has(name)) })
   }
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
@@ -255,8 +275,7 @@ export class DirectReplicator {
     else if (message.kind === 'leaving') this.departures.noticeArrived(member)
     else if ('receipt' in message) {
       this.links.receiptArrived(member, message)
-      if (this.#handover && message.receipt >= FIRST_REPAIR_RECEIPT)
-        this.#comparisonDriver.input({ kind: 'receipt', member, message })
+      this.#repairs.receiptArrived(member, message)
       this.#handover?.progressed()
     } else if (message.kind === 'log-records') this.options.mergeLog(message.records)
     else if (message.kind === 'log-buckets') this.#sendLog(member, message)
@@ -316,6 +335,7 @@ export class DirectReplicator {
     this.links.close()
     this.dissemination.close()
     this.#comparisonDriver.stop()
+    this.#repairs.retain([])
     this.#checkSent()
   }
 
@@ -357,9 +377,9 @@ export class DirectReplicator {
     const answers = answerLogBuckets(store.log, message)
     // A handover that begins later does not track this transfer.
     const handover = this.#handover
-    const sent: Promise<'confirmed' | 'failed'>[] = []
+    const sent: Promise<boolean>[] = []
     const finish = async (): Promise<void> => {
-      if ((await Promise.all(sent)).includes('failed')) this.#holders.delete(member)
+      if ((await Promise.all(sent)).includes(false)) this.#holders.delete(member)
       handover?.observe(member, 'log-ended')
     }
     handover?.observe(member, 'log-started')
@@ -383,7 +403,10 @@ export class DirectReplicator {
 
   #connected(added: string | undefined): void {
     for (const member of this.#behind) if (!this.links.find(member)) this.#behind.delete(member)
-    this.#comparisonDriver.input({ kind: 'members', names: this.links.connected() })
+    const names = this.links.connected()
+    this.#repairs.retain(names)
+    this.#handover?.connected(names)
+    this.#comparisonDriver.input({ kind: 'members', names })
     if (added === undefined) return
     if (this.#handover) this.#post(added, LEAVE_NOTICE)
     this.dissemination.connected(added)
@@ -428,21 +451,21 @@ export class DirectReplicator {
   }
 
   /** Sends a message outside the send window, and reports the outcome to `onEnd`. */
-  #post(member: string, payload: Uint8Array, onEnd?: (kind: 'confirmed' | 'failed') => void): void {
+  #post(member: string, payload: Uint8Array, onEnd?: (isAcknowledged: boolean) => void): void {
     if (this.#isClosed) return
     this.#transmit(member, payload).then(
-      () => onEnd?.('confirmed'),
-      () => onEnd?.('failed'),
+      () => onEnd?.(true),
+      () => onEnd?.(false),
     )
   }
 
   #performComparison(effect: ComparisonEffect): void {
     const { counters } = this.options
     switch (effect.kind) {
-      case 'send': {
-        const { member, payload } = effect
-        return this.#post(member, payload, (kind) => this.#comparisonDriver.input({ kind, member, payload }))
-      }
+      case 'send':
+        return this.#post(effect.member, effect.payload, (isAcknowledged) => {
+          if (!isAcknowledged) this.#comparisonDriver.input({ kind: 'send-failed', member: effect.member })
+        })
       case 'compared':
         counters.comparisons++
         counters.comparedDifferences += effect.differences
@@ -453,15 +476,10 @@ export class DirectReplicator {
         if (!this.#comparedEdits.has(effect.member))
           this.#comparedEdits.set(effect.member, this.dissemination.editCount)
         return
-      case 'in-sync':
-      case 'incomplete':
-        return this.#storeCompared(effect.member, effect.kind === 'in-sync')
-      case 'repaired':
-        counters.repairedPairs += effect.count
-        return
-      case 'too-large':
-        this.dissemination.hasOversizedValue = true
-        return
+      case 'repair':
+        return this.#repairs.add(effect.member, effect.entries)
+      case 'covered':
+        return this.#repairs.complete(effect.member)
     }
   }
 
