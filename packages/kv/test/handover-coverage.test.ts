@@ -1,7 +1,7 @@
 // A pass of a handover over a store that is too large for one comparison. The store and its peers are stand-ins.
 import { expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
-import { Confirmations } from '../src/handover/confirmations.ts'
+import { Confirmations, type HandoverPeers } from '../src/handover/confirmations.ts'
 import { register } from '../src/index.ts'
 import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_COMPARED_KEYS } from '../src/peers/anti-entropy.ts'
 import { decodeStoreMessage } from '../src/peers/messages.ts'
@@ -39,7 +39,7 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
     return effects.some(({ kind }) => kind === 'covered')
   }
   run({ kind: 'members', names: ['peer'] })
-  const peers = { holders: () => [], beginHandover: () => {} } as never
+  const peers = { holders: () => [], beginHandover: () => {} } as unknown as HandoverPeers
   run({ kind: 'passes', passes: new Confirmations(peers, []) })
   expect([compare(), compare()]).toEqual([false, true])
   expect(compared).toEqual([...sums(0).keys()])

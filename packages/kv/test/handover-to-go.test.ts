@@ -22,7 +22,8 @@ it.each([
   const pair = { key: 'ring', value: new Uint8Array(), codecId: 'ringDesc', deleted: false, updateTimeMs: asUnixMs(0) }
   const replicator = {
     bulkBytes: 0,
-    options: { system: timers, host: { memberNames: () => ['peer', ...rejecting] } },
+    system: timers,
+    memberNames: () => ['peer', ...rejecting],
     links: { overlay: { has: (name: string) => name !== 'peer', peerNames: none }, find: () => undefined },
     dissemination: { editCount: 0 },
     departures: { missing: none, isLeaving: () => false },

@@ -2,14 +2,29 @@
  * Asks the other members to confirm the store of a leaving member, and records what is known about their copies. A
  * connected member confirms through a pass: comparisons that together cover every key, with a receipt for each repair.
  */
-import type { DirectReplicator, HandoverEvent, HandoverObserver } from '../peers/direct-replicator.ts'
+import type { HandoverEvent, HandoverObserver } from '../peers/direct-replicator.ts'
 import { MAX_COMPARED_TYPES } from '../peers/messages.ts'
+import type { PeerLinks } from '../peers/peer-links.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'
 import { judgeCopy, judgeRoute } from './decisions.ts'
 
 /** Number of replies after which a member is known to lack a type. The first may answer an earlier comparison. */
 const REPLIES_WITHOUT_TYPE = 3
+
+/** The parts of `DirectReplicator` that {@link Confirmations} uses. */
+export interface HandoverPeers {
+  readonly system: { now(): number }
+  readonly links: Pick<PeerLinks, 'overlay' | 'hasGossipOnlyMember' | 'find'>
+  readonly departures: { isLeaving(member: string): boolean }
+  readonly dissemination: { readonly editCount: number }
+  memberNames(): readonly string[]
+  holders(): Iterable<string>
+  hadStore(member: string): boolean
+  isSendingTo(member: string): boolean
+  beginHandover(observer: HandoverObserver): void
+  compareNow(members: readonly string[]): void
+}
 
 /** What a member has done during the leave. {@link judgeCopy} describes the fields that it reads. */
 class MemberRecord {
@@ -52,7 +67,7 @@ export class Confirmations implements HandoverObserver {
    * difference proves that the member has declared a type.
    */
   probedCodecs: readonly number[]
-  readonly #replicator: DirectReplicator
+  readonly #replicator: HandoverPeers
   readonly #records = new Map<string, MemberRecord>()
   /** The members that have received the whole store, and will be asked to confirm it once their backlog has drained. */
   readonly #unasked: Set<string>
@@ -60,7 +75,7 @@ export class Confirmations implements HandoverObserver {
   #codecs: readonly number[]
 
   /** Asks the members that had the store to confirm it, because they may have crashed, or missed others' changes. */
-  constructor(replicator: DirectReplicator, codecIds: readonly string[]) {
+  constructor(replicator: HandoverPeers, codecIds: readonly string[]) {
     this.#replicator = replicator
     this.#codecs = codecIds.map(digestOf)
     this.probedCodecs = this.#codecs
@@ -152,14 +167,14 @@ export class Confirmations implements HandoverObserver {
   }
 
   copies(): StoreCopies {
-    const { links, departures, options } = this.#replicator
+    const { links, departures, system } = this.#replicator
     const { overlay, hasGossipOnlyMember } = links
-    const now = options.system.now()
+    const now = system.now()
     const routeTo = (name: string) =>
       judgeRoute({ isInOverlay: overlay.has(name), link: links.find(name), hasGossipOnlyMember, now })
     const areTypesKnown = (name: string): boolean =>
       this.haveTypes([name]) || this.#recordOf(name).replies >= REPLIES_WITHOUT_TYPE
-    const staying = (options.host.memberNames?.() ?? overlay.members).filter((name) => !departures.isLeaving(name))
+    const staying = this.#replicator.memberNames().filter((name) => !departures.isLeaving(name))
     const peers = overlay
       .peerNames()
       .filter(

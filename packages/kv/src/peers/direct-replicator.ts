@@ -102,10 +102,11 @@ export interface HandoverObserver extends Passes {
 export class DirectReplicator {
   readonly dissemination: Dissemination
   readonly departures: Departures
+  readonly system: KvSystem
   /** The total size of the large messages that members have acknowledged. It grows while a backlog or repair drains. */
   bulkBytes = 0
-  readonly options: DirectReplicatorOptions
   readonly links: PeerLinks
+  readonly #options: DirectReplicatorOptions
   readonly #comparisons: AntiEntropy
   readonly #comparisonDriver: Driver<ComparisonInput, ComparisonEffect>
   readonly #repairs: Repairs
@@ -122,8 +123,9 @@ export class DirectReplicator {
   #isClosed = false
 
   constructor(options: DirectReplicatorOptions) {
-    this.options = options
+    this.#options = options
     const { system, store, counters } = options
+    this.system = system
     this.departures = new Departures(options.host, system)
     const receiptOffset = receiptOffsetAt(system.wallNow())
     this.#comparisons = new AntiEntropy({ store, random: system.random })
@@ -177,7 +179,7 @@ export class DirectReplicator {
   membersChanged(): void {
     this.links.membersChanged()
     if (this.#holders.size + this.#comparedEdits.size === 0) return
-    const names = new Set(this.options.peers.names())
+    const names = new Set(this.#options.peers.names())
     for (const table of [this.#holders, this.#comparedEdits])
       for (const member of table.keys()) if (!names.has(member)) table.delete(member)
   }
@@ -190,8 +192,13 @@ export class DirectReplicator {
 
   /** Records that a member has received the whole store, which does not prove that it has accepted it. */
   #holdsStore(member: string): void {
-    this.#holders.set(member, this.options.host.incarnationOf?.(member))
+    this.#holders.set(member, this.#options.host.incarnationOf?.(member))
     this.dissemination.markDelivered()
+  }
+
+  /** Returns the other members that are alive or suspect. */
+  memberNames(): readonly string[] {
+    return this.#options.host.memberNames?.() ?? this.links.overlay.members
   }
 
   /** Returns the members that have received the whole store, although they may have restarted since. */
@@ -202,7 +209,7 @@ export class DirectReplicator {
   /** Whether the current process of a member has received the whole store, and has missed no change since. */
   hadStore(member: string): boolean {
     // A new incarnation may be a new process.
-    return this.#holders.has(member) && this.#holders.get(member) === this.options.host.incarnationOf?.(member)
+    return this.#holders.has(member) && this.#holders.get(member) === this.#options.host.incarnationOf?.(member)
   }
 
   /** Records the result of a comparison of the whole store. Nothing else confirms a handover. */
@@ -251,14 +258,14 @@ export class DirectReplicator {
 
   /** Requests confirmation from members that they have merged a pair. One that is too large is left to push/pulls. */
   requestConfirmation(members: readonly string[], pair: PairToConfirm, onSettled: OnSettled): void {
-    if (!this.options.maySend(pair.codecId)) return
+    if (!this.#options.maySend(pair.codecId)) return
     if (pair.payload.length > MAX_PAIR_BYTES) this.dissemination.hasOversizedValue = true
     else this.dissemination.requestConfirmation(members, pair, onSettled)
   }
 
   /** Handles a message from a member. `payload` is borrowed. */
   received(payload: Uint8Array, member: string): void {
-    const { counters } = this.options
+    const { counters } = this.#options
     // Older releases, which do not relay, send an empty message as their handshake.
     if (payload.length === 0) return this.#greetedBy(member, false)
     counters.peerMessagesReceived++
@@ -277,7 +284,7 @@ export class DirectReplicator {
       this.links.receiptArrived(member, message)
       this.#repairs.receiptArrived(member, message)
       this.#handover?.progressed()
-    } else if (message.kind === 'log-records') this.options.mergeLog(message.records)
+    } else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
     else if (message.kind === 'log-buckets') this.#sendLog(member, message)
     else {
       if (message.kind === 'totals' || message.kind === 'buckets') this.#recordTypes(member, message)
@@ -296,7 +303,7 @@ export class DirectReplicator {
       this.requestConfirmation([member], { key: item.key, codecId, payload: item.payload }, (_, isAccepted) => {
         if (isAccepted === false) this.#handover?.observe(member, 'deletion-rejected')
       })
-    else if (member !== undefined || this.links.hasGossipOnlyMember) this.options.gossip(item)
+    else if (member !== undefined || this.links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 
   /**
@@ -358,7 +365,7 @@ export class DirectReplicator {
   }
 
   #compareLogs(member: string, { totals }: TotalsMessage): void {
-    const { store, mergeLog, idle } = this.options
+    const { store, mergeLog, idle } = this.#options
     const total = totals.get(LOG_CODEC)
     if (total === undefined) return mergeLog(undefined)
     // Wait for pending merges, because a partly merged log would differ and be sent again.
@@ -372,7 +379,7 @@ export class DirectReplicator {
    * Sends the differing log records, one message per event loop turn. The next comparison makes up for a lost message.
    */
   #sendLog(member: string, message: LogBucketsMessage): void {
-    const { store, system, idle } = this.options
+    const { store, system, idle } = this.#options
     if (store.log === undefined) return
     const answers = answerLogBuckets(store.log, message)
     // A handover that begins later does not track this transfer.
@@ -427,14 +434,14 @@ export class DirectReplicator {
         if (receipt > 0) this.#post(member, encodeStoreMessage({ kind, receipt, refused: refused! }))
       })
     if (!this.dissemination.relay(message, member, whenMerged, () => answer('relayed'))) answer('receipt')
-    this.options.merge(message, member, (positions) => {
+    this.#options.merge(message, member, (positions) => {
       refused = positions
       for (const run of afterMerge) run()
     })
   }
 
   #transmit(member: string, payload: Uint8Array): Promise<void> {
-    const { counters, peers } = this.options
+    const { counters, peers } = this.#options
     counters.peerMessagesSent++
     counters.peerMessagesSentBytes += payload.length
     const { length } = payload
@@ -460,7 +467,7 @@ export class DirectReplicator {
   }
 
   #performComparison(effect: ComparisonEffect): void {
-    const { counters } = this.options
+    const { counters } = this.#options
     switch (effect.kind) {
       case 'send':
         return this.#post(effect.member, effect.payload, (isAcknowledged) => {
@@ -491,7 +498,7 @@ export class DirectReplicator {
   }
 
   #sliceWhenMerged(): void {
-    const { host, system, idle } = this.options
+    const { host, system, idle } = this.#options
     // During a join, a comparison would find the incoming state missing and transfer it a second time over the same
     // link.
     if (host.isReceivingState?.()) this.#cancelPoll = system.arm(STATE_POLL_MS, () => this.#sliceWhenMerged())
@@ -500,7 +507,7 @@ export class DirectReplicator {
 
   #slice(): void {
     if (this.#isClosed) return
-    const { system, sliceMs } = this.options
+    const { system, sliceMs } = this.#options
     const until = system.now() + sliceMs
     do this.#comparisonDriver.input({ kind: 'work' })
     while (this.#comparisons.isWorking && system.now() < until)
