@@ -51,10 +51,10 @@ it.each<Row<typeof judgeCopy>>([
   ],
   ['lacks a value after one repair', 'unconfirmed', { incompleteRepairs: 1, confirmedEdits: undefined }],
   ['has restarted since it confirmed', 'unconfirmed', { hadStore: false }],
-  ['is still receiving the deletion log', 'unconfirmed', { isReceivingLog: true }],
+  ['is still receiving the deletion log', 'unconfirmed', { logTransfers: 1 }],
   ['confirmed before the latest edit', 'trailing', { editCount: 1 }],
 ])('the copy of a member that %s is %s', (_, outcome, facts) => {
-  const ordinary = { hasRejectedDeletion: false, incompleteRepairs: 0, hadStore: true, isReceivingLog: false }
+  const ordinary = { hasRejectedDeletion: false, incompleteRepairs: 0, hadStore: true, logTransfers: 0 }
   expect(judgeCopy({ ...ordinary, confirmedEdits: 0, editCount: 0, ...facts })).toBe(outcome)
 })
 

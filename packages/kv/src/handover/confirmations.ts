@@ -31,10 +31,9 @@ class MemberRecord {
   confirmedEdits: number | undefined
   incompleteRepairs = 0
   hasRejectedDeletion = false
+  logTransfers = 0
   /** Whether the latest message could not be sent to it. */
   isRefusing = false
-  /** The number of transfers of the deletion log that it has not acknowledged in full. */
-  logTransfers = 0
   /** The number of comparisons that it has answered since the latest new type came into use. */
   replies = 0
   /** The codec ids in its latest answer to a push/pull. */
@@ -196,15 +195,8 @@ export class Confirmations implements HandoverObserver {
   }
 
   #copyOf(member: string): ReturnType<typeof judgeCopy> {
-    const { hasRejectedDeletion, incompleteRepairs, confirmedEdits, logTransfers } = this.#recordOf(member)
-    return judgeCopy({
-      hasRejectedDeletion,
-      incompleteRepairs,
-      hadStore: this.#replicator.hadStore(member),
-      isReceivingLog: logTransfers > 0,
-      confirmedEdits,
-      editCount: this.#replicator.dissemination.editCount,
-    })
+    const { editCount } = this.#replicator.dissemination
+    return judgeCopy({ ...this.#recordOf(member), hadStore: this.#replicator.hadStore(member), editCount })
   }
 
   /** A member that receives the store again after a restart or a missed change loses its earlier confirmation. */

@@ -35,7 +35,8 @@ export function judgeCopy(facts: {
   readonly incompleteRepairs: number
   /** Whether its current process has received the whole store, and has missed no change since. */
   readonly hadStore: boolean
-  readonly isReceivingLog: boolean
+  /** The number of transfers of the deletion log that it has not acknowledged in full. */
+  readonly logTransfers: number
   /** The number of local edits that it has confirmed during the leave, if it has confirmed the store. */
   readonly confirmedEdits: number | undefined
   readonly editCount: number
@@ -43,7 +44,7 @@ export function judgeCopy(facts: {
   // It would reject the same data again, so waiting for it cannot help.
   if (facts.hasRejectedDeletion || facts.incompleteRepairs >= INCOMPLETE_REPAIRS) return 'rejecting'
   // A confirmation does not cover a restart, a dropped change or the deletion log.
-  if (facts.confirmedEdits === undefined || !facts.hadStore || facts.isReceivingLog) return 'unconfirmed'
+  if (facts.confirmedEdits === undefined || !facts.hadStore || facts.logTransfers > 0) return 'unconfirmed'
   return facts.confirmedEdits === facts.editCount ? 'current' : 'trailing'
 }
 
