@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
 import { StoreHandover } from '../src/handover/store-handover.ts'
 import type { KvStore } from '../src/index.ts'
-import type { HandoverObserver } from '../src/peers/direct-replicator.ts'
+import type { DirectReplicator, HandoverObserver } from '../src/peers/direct-replicator.ts'
 import { encodeFullState, encodePair } from '../src/replication/codec.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
@@ -36,7 +36,6 @@ it.each([
     },
   }
   const store = {
-    replicator,
     closing: { aborted: false },
     stateBytes: 1,
     replicatedCodecIds: codecs,
@@ -56,7 +55,7 @@ it.each([
     member: () => ({ status: 'alive', incarnation }),
   }
   const limit = { timers, atMost: (ms: number) => ms, allows: done } as unknown as TimeLimit
-  const handover = StoreHandover.begin(store, members, limit)!
+  const handover = new StoreHandover(store, replicator as unknown as DirectReplicator, members, limit)
   await Promise.all([handover.wait(), timers.advance(100)])
   replicator.dissemination.editCount += lateEdits
   await Promise.all([handover.finish(), timers.advance(100)])

@@ -79,18 +79,14 @@ export class StoreHandover {
   /** The member that confirmed all local edits by a push/pull before the leave was announced. */
   #earlierKeeper: string | undefined
 
-  /** Starts the handover at the beginning of a leave, if the store is replicated. `limit` holds the user's timeouts. */
-  static begin(store: KvStore, members: HandoverMembers, limit: TimeLimit): StoreHandover | undefined {
-    return store.replicator && new StoreHandover(store, members, limit)
-  }
-
-  private constructor(store: KvStore, members: HandoverMembers, limit: TimeLimit) {
+  /** Starts the handover at the beginning of a leave, and sends the leave notice. `limit` holds the user's timeouts. */
+  constructor(store: KvStore, replicator: DirectReplicator, members: HandoverMembers, limit: TimeLimit) {
     this.#store = store
-    this.#replicator = store.replicator!
+    this.#replicator = replicator
     this.#members = members
     this.#limit = limit
     this.#startedAtMs = limit.timers.now()
-    this.#confirmations = new Confirmations(this.#replicator, store.replicatedCodecIds())
+    this.#confirmations = new Confirmations(replicator, store.replicatedCodecIds())
   }
 
   /** Waits until a member that stays has the store, and the writes so far have been sent. */

@@ -153,7 +153,8 @@ export class StoreReplication implements Replication {
     const isLimited = flushTimeoutMs !== 0 && flushTimeoutMs !== leaveDefaults.flushTimeoutMs
     const transferLimit = isLimited ? limit.part(flushTimeoutMs) : limit
     // Peers reject a member whose name is in use, so there is nobody to hand the store to.
-    const handover = isNameInUse ? undefined : StoreHandover.begin(store, memberlist, transferLimit)
+    const replicator = isNameInUse ? undefined : store.replicator
+    const handover = replicator && new StoreHandover(store, replicator, memberlist, transferLimit)
     const stored = handover?.wait() ?? Promise.resolve()
     await shutdown?.drain(stored, flushLimit)
     // Handlers and listeners may have written during the drain.
