@@ -59,6 +59,11 @@ export class PeerLink {
   isStalled = false
   /** Whether the member can relay broadcasts, or `undefined` if that is not known yet. */
   canRelay: boolean | undefined
+  /** Time of the next handshake, or `Infinity` if none is scheduled. */
+  retryAt = 0
+  /** The number of failures since the link was last up, and the time of the first. */
+  failureCount = 0
+  failingSince: number | undefined
   readonly #timeout: AckTimeout
   readonly #transmit: (pending: Pending) => void
   #queue = new Fifo<Pending>()

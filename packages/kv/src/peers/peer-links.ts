@@ -52,18 +52,10 @@ export interface PeerLinksOptions {
   readonly onOverflow: (member: string) => void
 }
 
-/** The retry state of a link. */
-interface Retry {
-  /** Time of the next handshake, or `Infinity` if none is scheduled. */
-  at: number
-  attempts: number
-  failingSince: number | undefined
-}
-
 export class PeerLinks {
   readonly #options: PeerLinksOptions
   readonly #system: KvSystem
-  readonly #links = new Map<string, { readonly link: PeerLink; readonly retry: Retry }>()
+  readonly #links = new Map<string, PeerLink>()
   /** Links with deliveries in flight. */
   readonly #busy = new Set<PeerLink>()
   /** The start time of each first handshake that counts towards {@link MAX_OPENING_LINKS}, oldest first. */
@@ -113,14 +105,14 @@ export class PeerLinks {
 
   /** Returns the members whose links are up. */
   connected(): string[] {
-    return [...this.#links.values()].filter(({ link }) => link.status === 'up').map(({ link }) => link.member)
+    return [...this.#links.values()].filter(({ status }) => status === 'up').map(({ member }) => member)
   }
 
   /**
    * Returns the link to a member. Links exist for selected peers, and for members that messages were exchanged with.
    */
   find(member: string): PeerLink | undefined {
-    return this.#links.get(member)?.link
+    return this.#links.get(member)
   }
 
   /**
@@ -128,22 +120,21 @@ export class PeerLinks {
    * unreachable or its queue is full.
    */
   send(member: string, delivery: Delivery): boolean {
-    const known = this.#links.get(member) ?? (this.#overlay.has(member) ? this.#add(member) : undefined)
-    if (known === undefined || this.#isClosed) return false
-    const { link, retry } = known
+    const link = this.#links.get(member) ?? (this.#overlay.has(member) ? this.#add(member) : undefined)
+    if (link === undefined || this.#isClosed) return false
     if (link.isUsable) return this.#enqueue(link, delivery)
     // Only selected peers are retried on a timer. Other members are retried on demand.
-    if (link.status === 'down' && retry.at <= this.#system.now()) this.#greet(member)
+    if (link.status === 'down' && link.retryAt <= this.#system.now()) this.#greet(link)
     return false
   }
 
   /** Handles a member's handshake, which implies that a connection to it is open. */
   greetedBy(member: string, canRelay: boolean): void {
     if (!this.overlay.has(member)) return
-    const { link } = this.#links.get(member) ?? this.#add(member)
+    const link = this.#links.get(member) ?? this.#add(member)
     link.canRelay = canRelay
     link.hasStore = true
-    if (link.status !== 'up' && !link.isBusy) this.#greet(member)
+    if (link.status !== 'up' && !link.isBusy) this.#greet(link)
   }
 
   receiptArrived(member: string, receipt: ReceiptMessage): void {
@@ -165,7 +156,7 @@ export class PeerLinks {
     this.#otherCount = host.memberNames?.().length ?? this.#memberCount - 1
     const overlay = new Overlay(host.name ?? '', host.isGossipOnly ? [] : peers.names(), this.#overlay)
     this.#overlay = overlay
-    const gone = [...this.#links.values()].map(({ link }) => link).filter(({ member }) => !overlay.has(member))
+    const gone = [...this.#links.values()].filter(({ member }) => !overlay.has(member))
     for (const { member } of gone) this.#links.delete(member)
     for (const member of overlay.peerNames()) if (!this.#links.has(member)) this.#add(member)
     for (const link of gone) {
@@ -177,30 +168,29 @@ export class PeerLinks {
     onConnected()
   }
 
-  #add(member: string): { readonly link: PeerLink; readonly retry: Retry } {
+  #add(member: string): PeerLink {
     const link: PeerLink = new PeerLink(member, this.#ackTimeout, (pending) => this.#transmit(link, pending))
     const delayMs = member < (this.#options.host.name ?? '') ? SECOND_GREETER_DELAY_MS : 0
-    const known = { link, retry: { at: this.#system.now() + delayMs, attempts: 0, failingSince: undefined } }
-    this.#links.set(member, known)
-    return known
+    link.retryAt = this.#system.now() + delayMs
+    this.#links.set(member, link)
+    return link
   }
 
   #greetPeers(): void {
     const now = this.#system.now()
     for (const [link, since] of this.#opening) if (since + OPENING_MS <= now) this.#opening.delete(link)
     for (const member of this.overlay.peerNames()) {
-      const { link, retry } = this.#links.get(member)!
+      const link = this.#links.get(member)!
       const mustWait = link.status === 'new' && !link.isBusy && this.#opening.size >= MAX_OPENING_LINKS
-      if (retry.at > now) this.#greetings.setBy(retry.at)
+      if (link.retryAt > now) this.#greetings.setBy(link.retryAt)
       else if (mustWait) this.#greetings.setBy(this.#opening.values().next().value! + OPENING_MS)
-      else this.#greet(member)
+      else this.#greet(link)
     }
   }
 
   /** Sends the handshake message, which opens the connection and detects whether the member can relay. */
-  #greet(member: string): void {
-    const { link, retry } = this.#links.get(member)!
-    retry.at = Number.POSITIVE_INFINITY
+  #greet(link: PeerLink): void {
+    link.retryAt = Number.POSITIVE_INFINITY
     if (this.#isClosed || (!link.isUsable && link.isBusy)) return
     if (link.status === 'new' && this.#overlay.peers.length > FEW_PEERS) this.#opening.set(link, this.#system.now())
     const onEnd = (): void => {
@@ -210,8 +200,8 @@ export class PeerLinks {
       // Assume that the member cannot relay until its `relayed` receipt arrives, which may be after the
       // acknowledgement.
       link.canRelay ??= false
-      if (!link.canRelay) retry.at = Math.min(retry.at, this.#system.now() + UPGRADE_CHECK_MS)
-      this.#greetings.setBy(retry.at)
+      if (!link.canRelay) link.retryAt = Math.min(link.retryAt, this.#system.now() + UPGRADE_CHECK_MS)
+      this.#greetings.setBy(link.retryAt)
     }
     this.#enqueue(link, { payload: GREETING, receipt: 0, relayHops: 0, onEnd })
   }
@@ -251,7 +241,8 @@ export class PeerLinks {
     link.acknowledged(pending, now)
     this.#watch(link)
     if (status === 'up') return
-    Object.assign(this.#links.get(member)!.retry, { attempts: 0, failingSince: undefined })
+    link.failureCount = 0
+    link.failingSince = undefined
     if (status === 'unsupported') this.#countUnsupported()
     this.#options.onConnected(member)
   }
@@ -259,15 +250,14 @@ export class PeerLinks {
   #failed(link: PeerLink, error: unknown): void {
     const { status, member } = link
     const { code, message = String(error) } = Object(error) as { readonly code?: unknown; readonly message?: string }
-    const { retry } = this.#links.get(member)!
     const now = this.#system.now()
-    if (code === 'NOT_SUPPORTED') retry.at = now + UPGRADE_CHECK_MS
+    if (code === 'NOT_SUPPORTED') link.retryAt = now + UPGRADE_CHECK_MS
     else {
-      retry.at = now + this.#backoffMs(retry.attempts++)
-      retry.failingSince ??= now
-      if (now - retry.failingSince >= REPORT_AFTER_MS) this.#options.peers.onUnreachable?.(member, message)
+      link.retryAt = now + this.#backoffMs(link.failureCount++)
+      link.failingSince ??= now
+      if (now - link.failingSince >= REPORT_AFTER_MS) this.#options.peers.onUnreachable?.(member, message)
     }
-    this.#greetings.setBy(retry.at)
+    this.#greetings.setBy(link.retryAt)
     link.fail(code === 'NOT_SUPPORTED' ? 'unsupported' : 'down')
     this.#watch(link)
     if (status === 'unsupported' || link.status === 'unsupported') this.#countUnsupported()
@@ -281,7 +271,7 @@ export class PeerLinks {
   }
 
   #countUnsupported(): void {
-    this.#unsupportedCount = [...this.#links.values()].filter(({ link }) => link.status === 'unsupported').length
+    this.#unsupportedCount = [...this.#links.values()].filter(({ status }) => status === 'unsupported').length
   }
 
   #watch(link: PeerLink): void {
@@ -300,14 +290,13 @@ export class PeerLinks {
     this.#graceUntil = now + graceMs
     for (const link of [...this.#busy]) {
       const outcome = link.expire(now - graceMs, now)
-      const retry = this.#links.get(link.member)?.retry
-      if (retry === undefined) continue
+      if (!this.#links.has(link.member)) continue
       if (outcome === 'lost') this.#failed(link, new Error('a batch of changes was not acknowledged in time'))
       else if (outcome === 'overdue') {
         this.#options.counters.peerTimeouts++
         // Schedule a handshake with a relay that has stopped sending receipts. It is used again once it responds.
-        if (link.canRelay === false) retry.at = Math.min(retry.at, now + FIRST_RETRY_MS)
-        this.#greetings.setBy(retry.at)
+        if (link.canRelay === false) link.retryAt = Math.min(link.retryAt, now + FIRST_RETRY_MS)
+        this.#greetings.setBy(link.retryAt)
       }
       this.#watch(link)
     }
