@@ -56,10 +56,7 @@ export class SentChanges {
     const { key, names, version, class: broadcastClass, payload } = item
     this.#queued[broadcastClass]++
     this.queuedBytes += payload.length
-    let isQueued = true
     const onFinished = (end: KvBroadcastEnd): void => {
-      if (!isQueued) return
-      isQueued = false
       this.#queued[broadcastClass]--
       this.queuedBytes -= payload.length
       if (end === 'pruned') this.#dropped(broadcastClass, payload.length)
