@@ -33,6 +33,7 @@ describe('anti-entropy', () => {
       entries: () => entries,
       types: () => [register],
       digests: { update: () => [], of: () => [] },
+      log: { sums: () => [] },
       unapplied: { differsByTime: () => false },
     } as unknown as ComparedStore
     const machine = new AntiEntropy({ store, random: () => 0 })

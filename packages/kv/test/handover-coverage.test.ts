@@ -18,6 +18,7 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
     entries: () => entries,
     types: () => [register],
     digests: { update: () => [], of: () => sums(1) },
+    log: { sums: () => sums(0) },
     unapplied: { wanted: new Map() },
   } as unknown as ComparedStore
   const machine = new AntiEntropy({ store, random: () => 0 })

@@ -77,7 +77,7 @@ export interface ComparedStore {
   /** Types whose values may be sent. */
   types(): readonly AnyValueType[]
   /** The deletion log. This module sends only its digest; `log-sync.ts` exchanges the records. */
-  readonly log?: DeletionLog | undefined
+  readonly log: DeletionLog
   readonly unapplied: UnappliedPairs
   /** The number of new keys that the store would accept. */
   freeKeys(): number
@@ -432,7 +432,7 @@ export class AntiEntropy {
         const totals = new Map<number, number>()
         for (const [codec, sums] of this.#nextTypes(yield* this.#sums()))
           totals.set(codec, addDigests(totalOf(sums), this.#passes?.probedCodecs.includes(codec) ? 1 : 0))
-        if (this.#store.log) totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
+        totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
       }
       case 'totals': {

@@ -370,7 +370,7 @@ export class DirectReplicator {
     if (total === undefined) return mergeLog(undefined)
     // Wait for pending merges, because a partly merged log would differ and be sent again.
     void idle().then(() => {
-      const answer = store.log && answerLogTotal(store.log, total)
+      const answer = answerLogTotal(store.log, total)
       if (answer) this.#post(member, encodeStoreMessage(answer))
     })
   }
@@ -380,7 +380,6 @@ export class DirectReplicator {
    */
   #sendLog(member: string, message: LogBucketsMessage): void {
     const { store, system, idle } = this.#options
-    if (store.log === undefined) return
     const answers = answerLogBuckets(store.log, message)
     // A handover that begins later does not track this transfer.
     const handover = this.#handover
