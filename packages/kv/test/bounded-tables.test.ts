@@ -36,7 +36,7 @@ describe('anti-entropy', () => {
       log: { sums: () => [] },
       unapplied: { differsByTime: () => false },
     } as unknown as ComparedStore
-    const machine = new AntiEntropy({ store, random: () => 0 })
+    const machine = new AntiEntropy(store, () => 0)
     const run = (inputs: ComparisonInput[], atMs = 0) => {
       const effects = inputs.flatMap((input) => machine.handle(input, atMs, now))
       while (machine.isWorking) effects.push(...machine.handle({ kind: 'work' }, atMs, now))

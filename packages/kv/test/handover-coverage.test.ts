@@ -21,7 +21,7 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
     log: { sums: () => sums(0) },
     unapplied: { wanted: new Map() },
   } as unknown as ComparedStore
-  const machine = new AntiEntropy({ store, random: () => 0 })
+  const machine = new AntiEntropy(store, () => 0)
   const run = (input: ComparisonInput) => {
     const effects = [...machine.handle(input, 0, asUnixMs(0))]
     while (machine.isWorking) effects.push(...machine.handle({ kind: 'work' }, 0, asUnixMs(0)))

@@ -140,12 +140,6 @@ interface Round {
   asked?: readonly string[] | undefined
 }
 
-interface Options {
-  readonly store: ComparedStore
-  /** Returns a uniform random number in [0, 1). Default: `Math.random`. */
-  readonly random?: (() => number) | undefined
-}
-
 /** Whether a value expires or awaits its purge, which each member does by its own clock. */
 const isEnding = ({ expiresAt, deleted }: Entry): boolean => expiresAt !== undefined || deleted
 
@@ -187,7 +181,8 @@ export class AntiEntropy {
   #wallNow = asUnixMs(0)
   #effects: ComparisonEffect[] = []
 
-  constructor({ store, random }: Options) {
+  /** `random` returns a uniform random number in [0, 1). Default: `Math.random`. */
+  constructor(store: ComparedStore, random?: () => number) {
     this.#store = store
     this.#random = random
   }

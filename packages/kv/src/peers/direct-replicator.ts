@@ -128,7 +128,7 @@ export class DirectReplicator {
     this.system = system
     this.departures = new Departures(options.host, system)
     const receiptOffset = receiptOffsetAt(system.wallNow())
-    this.#comparisons = new AntiEntropy({ store, random: system.random })
+    this.#comparisons = new AntiEntropy(store, system.random)
     this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
       {
         handle: (input, now) => this.#comparisons.handle(input, now, system.wallNow()),
