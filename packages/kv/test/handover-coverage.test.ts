@@ -1,11 +1,13 @@
-// A pass of a handover over a store that is too large for one comparison. The store and its peers are stand-ins.
+// The passes of a handover. The store and its peers are stand-ins.
 import { expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
 import { Confirmations, type HandoverPeers } from '../src/handover/confirmations.ts'
 import { register } from '../src/index.ts'
 import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_COMPARED_KEYS } from '../src/peers/anti-entropy.ts'
-import { decodeStoreMessage } from '../src/peers/messages.ts'
+import { decodeStoreMessage, MAX_COMPARED_TYPES } from '../src/peers/messages.ts'
 import { BUCKETS, digestOf } from '../src/replication/digests.ts'
+
+const peers = { holders: () => [], beginHandover: () => {}, hadStore: () => true } as unknown as HandoverPeers
 
 it('a pass compares each bucket once, and ends although every bucket keeps differing', () => {
   const entries = Array.from({ length: 1.5 * MAX_COMPARED_KEYS }, (_, key) => ({
@@ -40,8 +42,32 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
     return effects.some(({ kind }) => kind === 'covered')
   }
   run({ kind: 'members', names: ['peer'] })
-  const peers = { holders: () => [], beginHandover: () => {} } as unknown as HandoverPeers
   run({ kind: 'passes', passes: new Confirmations(peers, []) })
   expect([compare(), compare()]).toEqual([false, true])
   expect(compared).toEqual([...sums(0).keys()])
+})
+
+it.each<[string, (confirmations: Confirmations) => void]>([
+  ['its last comparison', (confirmations) => confirmations.roundEnded('peer', false, [])],
+  ['a failed repair', (confirmations) => confirmations.observe('peer', 'repair-failed')],
+  ['a lost connection', (confirmations) => confirmations.connected([])],
+])('a pass starts from the first bucket after %s', (_, interrupt) => {
+  const confirmations = new Confirmations(peers, [])
+  confirmations.roundEnded('peer', true, ['bucket'])
+  confirmations.connected(['peer'])
+  expect(confirmations.hasCovered('peer', 'bucket')).toBe(true)
+  interrupt(confirmations)
+  expect(confirmations.hasCovered('peer', 'bucket')).toBe(false)
+})
+
+it('a missed value keeps only the current pass from confirming the store', () => {
+  const confirmations = new Confirmations(peers, [])
+  confirmations.observe('peer', 'value-missed')
+  expect([confirmations.passEnded('peer', 0), confirmations.passEnded('peer', 0)]).toEqual([false, true])
+})
+
+it('a pass does not confirm a store whose types do not fit into one comparison', () => {
+  const codecIds = Array.from({ length: MAX_COMPARED_TYPES }, (_, index) => `type ${index}`)
+  expect(new Confirmations(peers, codecIds.slice(1)).passEnded('peer', 0)).toBe(true)
+  expect(new Confirmations(peers, codecIds).passEnded('peer', 0)).toBe(false)
 })
