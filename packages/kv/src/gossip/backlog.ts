@@ -1,4 +1,5 @@
 /** Buffers changes while the gossip queue is full. */
+import { OrderedMap } from '@hearsay/runtime'
 import type { KvBroadcastEnd, QueuedBroadcast } from '../contract/delegate.ts'
 
 /**
@@ -12,11 +13,8 @@ const TURNS = 8
 
 interface Waiting {
   readonly item: QueuedBroadcast
-  readonly name: string
   /** The number of calls of {@link Backlog.resetNewBytes} before the change was added. */
   readonly generation: number
-  /** False once the change has been sent, superseded or dropped. */
-  isWaiting: boolean
 }
 
 /**
@@ -24,10 +22,7 @@ interface Waiting {
  * oldest, so that none starves. A change supersedes a queued change to the same parts of the same key.
  */
 export class Backlog {
-  /** Changes in arrival order, starting at `#first`. Includes removed changes until the next compaction. */
-  #all: Waiting[] = []
-  #first = 0
-  readonly #byName = new Map<string, Waiting>()
+  readonly #byName = new OrderedMap<string, Waiting>()
   #bytes = 0
   #turn = 0
   #generation = 0
@@ -46,20 +41,13 @@ export class Backlog {
 
   add(item: QueuedBroadcast): void {
     const name = JSON.stringify([item.class, item.key, ...item.names])
-    const waiting = { item, name, generation: this.#generation, isWaiting: true }
-    const older = this.#byName.get(name)
-    if (older) this.#remove(older)
-    this.#byName.set(name, waiting)
-    this.#all.push(waiting)
+    const older = this.#remove(name)
+    this.#byName.set(name, { item, generation: this.#generation })
     this.#bytes += item.payload.length
     if (item.class === 'local') this.#newBytes += item.payload.length
-    older?.item.onFinished('superseded')
+    older?.onFinished('superseded')
     while (this.#byName.size > MAX_WAITING_CHANGES || (this.#bytes > MAX_WAITING_CHANGE_BYTES && this.#byName.size > 1))
       this.#oldest()?.onFinished('pruned')
-    if (this.#all.length > 2 * this.#byName.size + 1024) {
-      this.#all = this.#all.filter(({ isWaiting }) => isWaiting)
-      this.#first = 0
-    }
   }
 
   /** Removes and returns the next change to gossip. */
@@ -75,31 +63,22 @@ export class Backlog {
   }
 
   #newest(): QueuedBroadcast | undefined {
-    while (this.#all.length > this.#first) {
-      const last = this.#all.pop()!
-      if (last.isWaiting) return this.#remove(last)
-    }
-    return undefined
+    const { newest } = this.#byName
+    return newest && this.#remove(newest[0])
   }
 
   #oldest(): QueuedBroadcast | undefined {
-    while (this.#all.length > this.#first) {
-      const first = this.#all[this.#first++]!
-      if (first.isWaiting) return this.#remove(first)
-    }
-    return undefined
+    const { oldest } = this.#byName
+    return oldest && this.#remove(oldest[0])
   }
 
-  #remove(waiting: Waiting): QueuedBroadcast {
-    const { item, name } = waiting
-    waiting.isWaiting = false
+  #remove(name: string): QueuedBroadcast | undefined {
+    const waiting = this.#byName.get(name)
+    if (waiting === undefined) return undefined
+    const { item, generation } = waiting
     this.#byName.delete(name)
     this.#bytes -= item.payload.length
-    if (item.class === 'local' && waiting.generation === this.#generation) this.#newBytes -= item.payload.length
-    if (this.#byName.size === 0) {
-      this.#all = []
-      this.#first = 0
-    }
+    if (item.class === 'local' && generation === this.#generation) this.#newBytes -= item.payload.length
     return item
   }
 }
