@@ -1,5 +1,5 @@
-import { EventStream, shown, whenAborted } from '@hearsay/runtime'
-import { cancellable, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+import { EventStream, shown } from '@hearsay/runtime'
+import { cancellable, pause, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { InstanceState, type InstanceStateName, sameTokens, stateNumber } from '../instances/instance-desc.ts'
 import type { MemberMarks } from '../instances/marks.ts'
@@ -357,22 +357,10 @@ function until(
       if (isTrue()) return
       const left = deadline - system.now()
       if (left <= 0) throw new RingError('WAIT_TIMED_OUT', `timed out after ${timeoutMs} ms waiting until ${what}`)
-      await pause(Math.min(pauseMs, left), system, signal)
+      await pause(system, Math.min(pauseMs, left), signal)
     }
   })
 }
-
-/** Resolves after `ms`, or earlier if the signal aborts. */
-const pause = (ms: number, system: Pick<RingSystem, 'arm'>, signal: AbortSignal | undefined): Promise<void> =>
-  new Promise((resolve) => {
-    const disarm = system.arm(ms, end, true)
-    const stopListening = signal && whenAborted(signal, end)
-    function end(): void {
-      disarm()
-      stopListening?.()
-      resolve()
-    }
-  })
 
 /** Options of {@link Readiness}. */
 export interface ReadinessOptions {

@@ -1,7 +1,7 @@
 /** Sends a request to a key's owner, and retries it if the key has moved. */
 
-import { droppableIf, whenAborted } from '@hearsay/runtime'
-import { assertOptions, type Checks, checkedLater, codeOf, must } from '@hearsay/runtime/internal'
+import { droppableIf } from '@hearsay/runtime'
+import { assertOptions, type Checks, checkedLater, codeOf, must, pause } from '@hearsay/runtime/internal'
 import { emptyRing, invalidOptions } from '../errors.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
@@ -97,14 +97,6 @@ async function requestWithRetries(
     // outcome.
     const neededMs = codeOf(failure) === 'NOT_OWNER' ? 2 * RETRY_MS : RETRY_MS
     if (signal?.aborted || until - system.now() < neededMs) throw failure
-    await new Promise<void>((resolve) => {
-      const end = (): void => {
-        disarm()
-        stopListening?.()
-        resolve()
-      }
-      const disarm = system.arm(RETRY_MS, end, true)
-      const stopListening = signal && whenAborted(signal, end)
-    })
+    await pause(system, RETRY_MS, signal)
   }
 }
