@@ -113,7 +113,6 @@ describe('a token conflict between instances', () => {
           const entries = now.map(({ entry }) => entry)
           const former = {
             ownership: resolveTokens(then.map(({ entry }) => entry)),
-            claimed: then.map(({ entry }) => entry.tokens),
             positions: Int32Array.from(now, ({ name }) => then.findIndex((other) => other.name === name)),
           }
           const comparable = ({ lost, change: _, ...settled }: TokenOwnership) => ({

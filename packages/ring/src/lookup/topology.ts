@@ -181,7 +181,6 @@ export class Topology implements OwnedTokens {
 /** The topology of a whole ring. It records the entries' contents in order to check whether it is still valid. */
 class WholeTopology extends Topology {
   readonly settled: TokenOwnership
-  readonly claimed: readonly Uint32Array[]
   readonly isLeaving: Uint8Array
 
   constructor(live: readonly NamedInstance[], former?: WholeTopology) {
@@ -189,11 +188,7 @@ class WholeTopology extends Topology {
     const names = live.map((instance) => instance[0])
     const ownership = resolveTokens(
       entries,
-      former && {
-        ownership: former.settled,
-        claimed: former.claimed,
-        positions: formerPositions(names, former.names),
-      },
+      former && { ownership: former.settled, positions: formerPositions(names, former.names) },
     )
     const zones = [...new Set(entries.map(({ zone }) => zone))].sort(compareText)
     const zoneNumbers = new Map(zones.map((zone, index) => [zone, index]))
@@ -211,20 +206,20 @@ class WholeTopology extends Topology {
       () => ownership,
     )
     this.settled = ownership
-    this.claimed = entries.map(({ tokens }) => tokens)
     this.isLeaving = new Uint8Array(entries.map(isLeaving))
     if (former && ownership.change) this.succeed(former, ownership.change)
   }
 
   isValidFor(live: readonly NamedInstance[]): boolean {
     if (live.length !== this.names.length) return false
-    const isContested = this.settled.lost.tokens.length > 0
+    const { claimed, lost } = this.settled
+    const isContested = lost.tokens.length > 0
     for (let at = 0; at < live.length; at++) {
       const [name, entry] = live[at]!
       if (
         name !== this.names[at] ||
         // Comparing by identity is enough, because merging reuses the array of an equal token list.
-        entry.tokens !== this.claimed[at] ||
+        entry.tokens !== claimed[at] ||
         entry.zone !== this.zones[this.zoneOf[at]!] ||
         Number(entry.registeredTimestamp) !== this.registeredAtS[at] ||
         Number(entry.readOnly) !== this.isReadOnly[at] ||
@@ -274,6 +269,8 @@ export function formerPositions(names: readonly string[], former: readonly strin
 
 /** The owner of every token in a ring, after conflict resolution. */
 export interface TokenOwnership extends OwnedTokens {
+  /** The tokens listed in each instance's entry, before conflict resolution. */
+  readonly claimed: readonly Uint32Array[]
   /** The tokens that each instance holds. An instance that lost none shares its entry's array. */
   readonly held: readonly Uint32Array[]
   /** The tokens that an instance lists but lost in a conflict, each with the position of that instance. */
@@ -285,8 +282,6 @@ export interface TokenOwnership extends OwnedTokens {
 /** The token ownership before some instances changed. */
 export interface FormerOwnership {
   readonly ownership: TokenOwnership
-  /** The tokens listed in each instance's entry, before conflict resolution. */
-  readonly claimed: readonly Uint32Array[]
   /** The former position of each current instance, or -1 for a new one. */
   readonly positions: Int32Array
 }
@@ -311,7 +306,7 @@ export function resolveTokens(instances: readonly InstanceDesc[], former?: Forme
     return winner
   })
   const change = since && lost.length === 0 ? { removed: without, added: claims.tokens } : undefined
-  return { ...settled, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
+  return { ...settled, claimed, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
 }
 
 /**
@@ -348,7 +343,8 @@ function allClaims(claimed: readonly Uint32Array[]): Claims {
  * Returns the tokens to remove and add in an incremental update, or `undefined` if too many changed. Tokens that lost
  * an earlier conflict are added again, because they may win now.
  */
-function changesSince({ ownership, claimed: before, positions }: FormerOwnership, claimed: readonly Uint32Array[]) {
+function changesSince({ ownership, positions }: FormerOwnership, claimed: readonly Uint32Array[]) {
+  const before = ownership.claimed
   const places = new Int32Array(before.length).fill(-1)
   const changed: number[] = []
   for (let index = 0; index < claimed.length; index++) {
