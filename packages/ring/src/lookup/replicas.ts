@@ -35,12 +35,12 @@ export interface ReplicationSet {
  * fail. Throws {@link RingError} EMPTY_RING or NOT_ENOUGH_REPLICAS.
  */
 export function wholeRingSet(
-  topology: Topology,
   roster: Roster,
   roles: Uint8Array,
   { key, replicationFactor, zoneAwareness }: ViewRules,
 ): ReplicationSet {
-  if (topology.held.every(({ length }) => length === 0)) throw emptyRing(key, 'no instance with tokens')
+  const { zones, zoneOf, holdingCount } = roster.topology
+  if (holdingCount === 0) throw emptyRing(key, 'no instance with tokens')
   if (!zoneAwareness) {
     const instances = servingInstances(roster, roles)
     const needed = Math.max(roster.size, replicationFactor) - Math.floor(replicationFactor / 2)
@@ -50,16 +50,12 @@ export function wholeRingSet(
   }
   const failing = new Set<number>()
   for (let position = 0; position < roles.length; position++)
-    if ((roles[position]! & Role.SERVES) === 0) failing.add(topology.zoneOf[position]!)
-  const allowed = Math.floor(Math.min(topology.zones.length, replicationFactor) / 2)
+    if ((roles[position]! & Role.SERVES) === 0) failing.add(zoneOf[position]!)
+  const allowed = Math.floor(Math.min(zones.length, replicationFactor) / 2)
   if (failing.size > allowed)
-    throw tooManyUnhealthy(
-      `at most ${allowed} of ${topology.zones.length} zones may have unavailable instances`,
-      roster,
-      roles,
-    )
+    throw tooManyUnhealthy(`at most ${allowed} of ${zones.length} zones may have unavailable instances`, roster, roles)
   return {
-    instances: servingInstances(roster, roles, (position) => !failing.has(topology.zoneOf[position]!)),
+    instances: servingInstances(roster, roles, (position) => !failing.has(zoneOf[position]!)),
     maxErrors: 0,
     maxUnavailableZones: allowed - failing.size,
   }

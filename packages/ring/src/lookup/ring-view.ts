@@ -149,7 +149,7 @@ export class RingView {
    * zone-aware) may fail. Throws {@link RingError} EMPTY_RING, or NOT_ENOUGH_REPLICAS if some key might lack a quorum.
    */
   replicationSet(operation: Operation): ReplicationSet {
-    return wholeRingSet(this.#topology, this.#roster, rolesFor(this.#roster, operation), this.#rules)
+    return wholeRingSet(this.#roster, rolesFor(this.#roster, operation), this.#rules)
   }
 
   /** Returns the subring of instances whose state can serve an operation, regardless of heartbeats. */
