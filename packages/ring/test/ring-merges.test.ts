@@ -42,7 +42,7 @@ function warningsOf(story: Story): unknown[] {
   const arrive = (id: string, ageSeconds: number) => {
     tell('join', id)
     value = value.with([[id, new InstanceDesc({ id, timestamp: 100_000, registeredTimestamp: 100_000 - ageSeconds })]])
-    merges.storeChanged({ key: 'ring', value })
+    merges.storeChanged('ring', value)
   }
   for (const id of ['a1', 'a2']) arrive(id, ownAgeSeconds)
   tell('fail', 'a2')

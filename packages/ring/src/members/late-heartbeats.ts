@@ -5,7 +5,7 @@
  */
 
 import { markIn } from '../instances/marks.ts'
-import { RingDesc } from '../instances/ring-desc.ts'
+import type { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import type { DeadMembers, MemberEvent } from './dead-members.ts'
 
@@ -41,8 +41,8 @@ export class LateHeartbeats {
     this.#plan()
   }
 
-  storeChanged(key: string, value: unknown): void {
-    if (value instanceof RingDesc) this.#rings.set(key, value)
+  storeChanged(key: string, ring: RingDesc | undefined): void {
+    if (ring) this.#rings.set(key, ring)
     else this.#rings.delete(key)
     this.#plan()
   }

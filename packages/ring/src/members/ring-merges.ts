@@ -84,21 +84,13 @@ export class RingMerges {
     this.#scheduleWarning()
   }
 
-  storeChanged({
-    key,
-    value,
-    deleted,
-  }: {
-    readonly key: string
-    readonly value: unknown
-    readonly deleted?: boolean
-  }): void {
-    if (deleted || !(value instanceof RingDesc)) return void this.#rings.delete(key)
+  storeChanged(key: string, ring: RingDesc | undefined): void {
+    if (ring === undefined) return void this.#rings.delete(key)
     const before = this.#rings.get(key) ?? RingDesc.empty
     // Heartbeats, which are nearly all changes, add no instance.
-    if (value.size > before.size && this.#isSettled) {
+    if (ring.size > before.size && this.#isSettled) {
       const unknownIds: string[] = []
-      value.forEachUnlike(before, (id, instance, known) => {
+      ring.forEachUnlike(before, (id, instance, known) => {
         if (known === undefined && isOld(instance) && unknownIds.length < MAX_NAMED) unknownIds.push(id)
       })
       if (unknownIds.length > 0) {
@@ -107,7 +99,7 @@ export class RingMerges {
         this.#scheduleWarning()
       }
     }
-    this.#rings.set(key, value)
+    this.#rings.set(key, ring)
   }
 
   close(): void {

@@ -142,12 +142,13 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     if (event.member.name === memberlist.name) own.resume()
   }
   const ringWatchers = new Set<(key: string) => void>()
-  const onChange = (change: StoreChange): void => {
-    merges.storeChanged(change)
-    late?.storeChanged(change.key, change.deleted ? undefined : change.value)
-    if (!(change.value instanceof RingDesc)) return
-    if (writesMarks) own.checkSoon(change.key)
-    for (const watcher of ringWatchers) watcher(change.key)
+  const onChange = ({ key, value, deleted }: StoreChange): void => {
+    const ring = value instanceof RingDesc && !deleted ? value : undefined
+    merges.storeChanged(key, ring)
+    late?.storeChanged(key, ring)
+    if (!(value instanceof RingDesc)) return
+    if (writesMarks) own.checkSoon(key)
+    for (const watcher of ringWatchers) watcher(key)
   }
   // An instance whose member is unknown counts as dead, so the existing members and rings are replayed first.
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
