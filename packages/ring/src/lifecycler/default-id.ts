@@ -13,7 +13,7 @@ import type { RingOptions } from '../options/ring-options.ts'
 export function defaultIdConflict(
   options: RingOptions,
   ring: RingDesc,
-  savedTokens: Uint32Array | undefined,
+  savedTokens: Uint32Array,
 ): RingError | undefined {
   const { key, instance, deaths } = options
   const entry = ring.get(instance.id)

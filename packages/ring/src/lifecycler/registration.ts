@@ -7,6 +7,7 @@ import {
   droppable,
   type ProblemFields,
   type ProblemLogger,
+  type Some,
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
@@ -161,20 +162,17 @@ export class Registration {
 
   async #start(): Promise<void> {
     const { key, store, system = nodeSystem, instance, hasRandomId, isNamedAfterHost, deaths } = this.#options
-    let savedTokens: Uint32Array | undefined
-    let saved: SavedTokens | undefined
+    let saved: Some<SavedTokens> | undefined
     try {
       // Without a tokens file nothing is awaited, so the first write is already in flight when `join` returns.
-      if (this.#tokenSaver && isNamedAfterHost) {
-        saved = await this.#tokenSaver.loadOfAnyId(instance.id)
-        savedTokens = saved?.tokens
-      } else if (this.#tokenSaver) savedTokens = await this.#tokenSaver.load()
+      if (this.#tokenSaver && isNamedAfterHost) saved = await this.#tokenSaver.loadOfAnyId(instance.id)
+      else if (this.#tokenSaver) saved = { tokens: await this.#tokenSaver.load() }
     } catch (cause) {
       // Fail the join if the tokens file cannot be loaded, because joining would overwrite a file that may still be
       // needed.
       this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${stringOf(cause)}`, { cause }))
     }
-    const tokens = savedTokens ?? new Uint32Array(0)
+    const tokens = saved?.tokens ?? new Uint32Array(0)
     const cluster = hasRandomId || (isNamedAfterHost && tokens.length > 0) ? deaths?.marks?.cluster : undefined
     if (cluster && !this.isOver) {
       this.#predecessors = new Predecessors(this.#options, this.#join, cluster, tokens, saved?.instance)
@@ -199,7 +197,7 @@ export class Registration {
       withOwnTombstones: (ring, stored) => {
         // Id conflicts are checked inside the edit, because a remote store may not have been read before the first
         // edit.
-        if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, savedTokens)
+        if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, tokens)
         if (this.#idConflict) throw this.#idConflict
         let current = withTombstoneOf(instance.id, ring, stored)
         if (this.#isLeaving) return current
