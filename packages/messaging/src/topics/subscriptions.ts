@@ -49,7 +49,13 @@ export class Subscriptions {
     this.#onChange = onChange
     const busy = new Set<Subscriber>()
     this.#shared = {
-      ...{ system, counters, reports, busy, queuedBytes: 0, drainByMs: undefined, hasDiscarded: false },
+      system,
+      counters,
+      reports,
+      busy,
+      queuedBytes: 0,
+      drainByMs: undefined,
+      hasDiscarded: false,
       name: host.name,
       runningCalls: 0,
       contexts: this.contexts,
