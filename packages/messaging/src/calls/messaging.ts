@@ -488,13 +488,10 @@ export class Messaging {
 
   /** @internal Returns the encoded frames for a member that are unacknowledged although their calls have resolved. */
   releasedFrames(member: string): Uint8Array[] {
-    const frames: Uint8Array[] = []
-    this.#machine.peer(member)?.session.filter((segment) => {
-      const { traffic, isStale, calls } = segment
-      if (traffic === 'retained' && (isStale || calls.some(isReleased))) frames.push(segment.bytes)
-      return true
-    })
-    return frames
+    const segments = this.#machine.peer(member)?.session.segments() ?? []
+    return segments
+      .filter(({ traffic, isStale, calls }) => traffic === 'retained' && (isStale || calls.some(isReleased)))
+      .map(({ bytes }) => bytes)
   }
 
   /** @internal Returns the notice that tells a member, without a connection, that it lacks messages of this process. */

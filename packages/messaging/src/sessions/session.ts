@@ -159,14 +159,19 @@ export class Session<Call> {
     this.outbox.filter(decide)
   }
 
-  /** Whether any segment that is queued or unacknowledged passes a test. */
-  has(test: (segment: Segment<Call>) => boolean): boolean {
-    let isFound = false
+  /** The segments that are queued or unacknowledged, oldest first. */
+  segments(): Segment<Call>[] {
+    const segments: Segment<Call>[] = []
     this.filter((segment) => {
-      isFound ||= test(segment)
+      segments.push(segment)
       return true
     })
-    return isFound
+    return segments
+  }
+
+  /** Whether any segment that is queued or unacknowledged passes a test. */
+  has(test: (segment: Segment<Call>) => boolean): boolean {
+    return this.segments().some(test)
   }
 
   /** The IDs of the unanswered requests whose segments pass a test. */
@@ -179,12 +184,8 @@ export class Session<Call> {
    * new one.
    */
   takeLate(): boolean {
-    let isFound = false
-    this.filter((segment) => {
-      isFound ||= segment.isLate && !segment.isStale
-      segment.isLate = false
-      return true
-    })
+    const isFound = this.has(({ isLate, isStale }) => isLate && !isStale)
+    for (const segment of this.segments()) segment.isLate = false
     return isFound
   }
 
