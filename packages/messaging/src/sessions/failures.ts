@@ -14,21 +14,27 @@ export interface Failure {
   readonly keepsLate?: boolean
 }
 
-/** Failed calls, grouped by the problem to report. */
-class FailedCalls<Call> {
-  readonly #calls = new Map<SendProblem, Call[]>()
-
-  /** Moves the calls of a segment into this collection. */
-  add(problem: SendProblem, segment: Segment<Call>): void {
-    if (segment.calls.length === 0) return
-    const calls = this.#calls.get(problem) ?? []
+/**
+ * Fails the calls of each segment for which `problemFor` returns a problem, and discards the segment. If the problem is
+ * `retained`, the segment instead stays queued for the same process. Returns one effect for each problem.
+ */
+function failSegments<Call>(
+  session: Session<Call>,
+  problemFor: (segment: Segment<Call>) => SendProblem | undefined,
+  detail = '',
+): ConnectionsEffect<Call>[] {
+  const failed = new Map<SendProblem, Call[]>()
+  session.filter((segment) => {
+    const problem = problemFor(segment)
+    if (problem === undefined) return true
+    const calls = failed.get(problem) ?? []
     for (const call of segment.calls.splice(0)) calls.push(call)
-    this.#calls.set(problem, calls)
-  }
-
-  effects(member: string, detail = ''): ConnectionsEffect<Call>[] {
-    return Array.from(this.#calls, ([problem, calls]) => ({ kind: 'not-taken', calls, member, problem, detail }))
-  }
+    if (calls.length > 0) failed.set(problem, calls) // mutant: tell-lost
+    if (problem === 'retained') segment.isStale = true
+    return problem === 'retained'
+  })
+  const { member } = session
+  return Array.from(failed, ([problem, calls]) => ({ kind: 'not-taken', calls, member, problem, detail }))
 }
 
 /**
@@ -37,28 +43,17 @@ class FailedCalls<Call> {
  */
 export function failSession<Call>(session: Session<Call>, failure: Failure): ConnectionsEffect<Call>[] {
   const { problem, detail, retains, keepsLate = false } = failure
-  const failed = new FailedCalls<Call>()
-  const kept = new Set<Segment<Call>>()
-  let hasLostReplies = false
-  session.filter((segment) => {
-    const { traffic, sequence, offset } = segment
-    if (keepsLate && segment.isLate && sequence + offset === 0 && traffic !== 'reply') {
-      kept.add(segment)
-      return true
-    }
-    if (traffic === 'retained' && retains && (session.features.hasHeaders || !segment.needsHeaders)) {
-      segment.isStale = true
-      failed.add('retained', segment)
-      return true
-    }
-    hasLostReplies ||= traffic === 'reply'
-    failed.add(problemOf(segment, problem), segment) // mutant: tell-lost
-    return false
-  })
-  const effects = failed.effects(session.member, detail)
-  const asked = session.requestIds((segment) => !kept.has(segment))
+  const awaitsNextDial = (segment: Segment<Call>): boolean => keepsLate && segment.isLate && isUnsentCall(segment)
+  const problemFor = (segment: Segment<Call>): SendProblem | undefined => {
+    if (awaitsNextDial(segment)) return undefined
+    const isSupported = session.features.hasHeaders || !segment.needsHeaders
+    return segment.traffic === 'retained' && retains && isSupported ? 'retained' : problemOf(segment, problem)
+  }
+  const losesReplies = session.has(({ traffic }) => traffic === 'reply')
+  const effects = failSegments(session, problemFor, detail)
+  const asked = session.requestIds((segment) => !awaitsNextDial(segment))
   const hasRequests = asked.length + session.answering.size > 0
-  if (hasRequests || hasLostReplies) session.addNotice({ resetAt: session.received }) // mutant: tell-reset
+  if (hasRequests || losesReplies) session.addNotice({ resetAt: session.received }) // mutant: tell-reset
   if (hasRequests) effects.push(endRequests(session, asked, problem === 'gone'))
   return effects
 }
@@ -68,28 +63,18 @@ export function failSession<Call>(session: Session<Call>, failure: Failure): Con
  * it. Broadcasts stay queued.
  */
 export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
-  const failed = new FailedCalls<Call>()
-  session.filter((segment) => {
-    if (segment.sequence > 0 || !isMessage(segment.traffic)) return true
-    segment.isStale = segment.traffic === 'retained'
-    failed.add(segment.isStale ? 'retained' : 'stalled', segment)
-    return segment.isStale
+  return failSegments(session, ({ sequence, traffic }) => {
+    if (sequence > 0 || !isMessage(traffic)) return undefined
+    return traffic === 'retained' ? 'retained' : 'stalled'
   })
-  return failed.effects(session.member)
 }
 
 /** Discards the queued frames that must not arrive without their headers, and fails their calls. */
 export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
-  const failed = new FailedCalls<Call>()
-  const discarded = new Set<Segment<Call>>()
-  session.filter((segment) => {
-    if (!segment.needsHeaders) return true
-    discarded.add(segment)
-    failed.add('no-headers', segment)
-    return false
-  })
-  for (const id of session.requestIds((segment) => discarded.has(segment))) session.asked.delete(id)
-  return failed.effects(session.member)
+  const pending = new Set(session.segments())
+  for (const id of session.requestIds((segment) => segment.needsHeaders && pending.has(segment)))
+    session.asked.delete(id)
+  return failSegments(session, ({ needsHeaders }) => (needsHeaders ? 'no-headers' : undefined))
 }
 
 /**
@@ -101,25 +86,23 @@ export function replacedProcess<Call>({ process, session }: Peer<Call>): Replace
   return process && { ...process, lacksBroadcasts: session.has(isLost) }
 }
 
-const suitsSuccessor = ({ traffic, sequence, offset, isStale }: Segment<unknown>): boolean =>
-  sequence + offset === 0 && traffic !== 'reply' && !isStale
+/** Whether a segment is wholly unsent, and is not a reply. */
+const isUnsentCall = ({ traffic, sequence, offset }: Segment<unknown>): boolean =>
+  sequence + offset === 0 && traffic !== 'reply'
+
+const suitsSuccessor = (segment: Segment<unknown>): boolean => isUnsentCall(segment) && !segment.isStale
 
 /**
  * Resets a session for a new process of the member. Keeps only unsent frames that were not meant specifically for the
  * previous process.
  */
 export function restartSession<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
-  const failed = new FailedCalls<Call>()
-  const kept = new Set<Segment<Call>>()
-  session.filter((segment) => {
-    const keeps = suitsSuccessor(segment)
-    if (keeps) kept.add(segment)
-    else failed.add(problemOf(segment, 'connection-lost'), segment)
-    return keeps
-  })
+  const effects = failSegments(session, (segment) =>
+    suitsSuccessor(segment) ? undefined : problemOf(segment, 'connection-lost'),
+  )
   session.restart()
-  const asked = session.requestIds((segment) => !kept.has(segment))
-  return [...failed.effects(session.member), endRequests(session, asked, false)]
+  const asked = session.requestIds((segment) => !suitsSuccessor(segment))
+  return [...effects, endRequests(session, asked, false)]
 }
 
 /** Fails the outgoing requests in `asked`, and abandons the session's incoming requests. */
