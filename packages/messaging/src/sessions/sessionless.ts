@@ -3,7 +3,7 @@
  * nothing, so each connection has its own {@link Session}, which ends with it, and epochs keep frames in order across
  * connections. Only `Connections.#opened` refers to this file.
  */
-import { type BatchWriter, Flow, type FramesRead, isInOrder, readFrames } from '../wire/frames.ts'
+import { type BatchWriter, Flow, type FramesRead, readFrames } from '../wire/frames.ts'
 import { Connection } from './connection.ts'
 import { failSession } from './failures.ts'
 import type { ConnectionsEffect, SendProblem } from './inputs-effects.ts'
@@ -70,3 +70,9 @@ export class SessionlessConnection<Call> extends Connection<Call> {
     this.#epoch = undefined
   }
 }
+
+/**
+ * Whether a frame must be delivered in order. Answers and cancellations are matched to their requests by ID instead.
+ */
+const isInOrder = ({ kind }: FramesRead['frames'][number]): boolean =>
+  kind === 'messages' || kind === 'request' || kind === 'store'

@@ -488,12 +488,6 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
   bytes[at + 3] = value
 }
 
-/**
- * Whether a frame must be delivered in order. Answers and cancellations are matched to their requests by ID instead.
- */
-export const isInOrder = ({ kind }: Frame | ChunkFrame): boolean =>
-  kind === 'message' || kind === 'messages' || kind === 'request' || kind === 'store'
-
 /** Copies the bytes of a frame that will be sent later, because the caller may reuse its buffer. */
 export function withOwnBody<F extends Frame>(frame: F): F {
   if (!('body' in frame)) return frame
