@@ -288,13 +288,13 @@ export class Messaging {
     this.#store = store
     this.#callbacks.defaults = store.defaults
     this.#machine.watchesProcesses = true
-    if (!store.isGossipOnly) this.#streams.offerStore()
+    if (!store.isGossipOnly) this.#streams.handshake.offerStore()
   }
 
   /** Offers clock frames on later connections, and routes them to `clocks`. */
   attachClocks(clocks: ClocksPort): void {
     this.#clocks = clocks
-    this.#streams.offerClocks()
+    this.#streams.handshake.offerClocks()
   }
 
   /** Writes a clock frame immediately, or drops it if the member has no suitable connection. */
@@ -496,7 +496,7 @@ export class Messaging {
 
   /** @internal Returns the notice that tells a member, without a connection, that it lacks messages of this process. */
   notice(kind: NoticeKind): Uint8Array {
-    return this.#streams.notice(kind)
+    return this.#streams.handshake.notice(kind)
   }
 
   /** @internal Returns the members with an open connection on which no acknowledgement is long overdue. */
