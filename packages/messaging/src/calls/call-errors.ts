@@ -3,10 +3,20 @@ import { shown } from '@hearsay/runtime'
 import { isRequestDefinition } from '@hearsay/runtime/internal'
 import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
 import type { SendProblem } from '../sessions/inputs-effects.ts'
-import { type FailureFrame, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from '../wire/frames.ts'
+import { MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from '../wire/frames.ts'
 
 /** The error that is sent to the caller in place of a handler's answer. */
-export type HandlerError = Pick<FailureFrame, 'code' | 'cause' | 'message'>
+export class Refusal {
+  readonly code: string
+  readonly cause: string
+  readonly message: string
+
+  constructor(code: string, cause: string, message: string) {
+    this.code = code
+    this.cause = cause
+    this.message = message
+  }
+}
 
 /** The error codes that another member may respond with. Later versions may add more. */
 const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
@@ -22,19 +32,15 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
  * The error response of a leaving member. It uses NO_HANDLER because older releases ignore the cause, and their ring
  * requests retry only after that code.
  */
-export const leavingRefusal: HandlerError = { code: 'NO_HANDLER', cause: 'LEAVING', message: 'the member is leaving' }
+export const leavingRefusal = new Refusal('NO_HANDLER', 'LEAVING', 'the member is leaving')
 
 /**
  * The error response of a member that does not own the request's ring key. Only callers that support this code send
  * ring keys.
  */
-export const notOwnerRefusal: HandlerError = {
-  code: 'NOT_OWNER',
-  cause: '',
-  message: 'the member does not own the key',
-}
+export const notOwnerRefusal = new Refusal('NOT_OWNER', '', 'the member does not own the key')
 
-export function failureError(member: string, name: string, { code, cause, message }: HandlerError): MessagingError {
+export function failureError(member: string, name: string, { code, cause, message }: Refusal): MessagingError {
   if (code === leavingRefusal.code && cause === leavingRefusal.cause)
     return new MessagingError(
       'UNKNOWN_MEMBER',

@@ -11,7 +11,7 @@ import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame,
 import { type MessageHeaders, noHeaders } from '../wire/headers.ts'
 import type { RequestHeaders } from '../wire/request-headers.ts'
 import type { BatchClock } from './batch-clock.ts'
-import { type HandlerError, InvalidBody, KeyMoved, leavingRefusal, notOwnerRefusal, tooLong } from './call-errors.ts'
+import { InvalidBody, KeyMoved, leavingRefusal, notOwnerRefusal, Refusal, tooLong } from './call-errors.ts'
 import type { RequestContext } from './call-types.ts'
 
 /** The body of a request or notification, with its headers. */
@@ -98,19 +98,6 @@ export class Answering implements RequestContext {
     this.#isAborted = true
     const controller = this.#abort
     if (controller) detached(() => controller.abort())
-  }
-}
-
-/** The failure that is returned in place of an answer. */
-export class Refusal implements HandlerError {
-  readonly code: string
-  readonly cause: string
-  readonly message: string
-
-  constructor(code: string, cause: string, message: string) {
-    this.code = code
-    this.cause = cause
-    this.message = message
   }
 }
 
@@ -239,7 +226,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   answer(source: Source, { id, name, format, body, headers, ringKey }: RequestFrame): void {
     if (name !== '' && this.#host.refusesRequests()) {
       this.#host.counters.drop('leaving')
-      return this.#host.answer(source, { kind: 'failure', id, ...leavingRefusal })
+      return this.#send(source, id, leavingRefusal)
     }
     const context = new Answering(source.member, headers, source.sender, false, ringKey)
     const outcome = this.call(name, { format, bytes: body }, context)
@@ -375,9 +362,8 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
    * the owner.
    */
   #notOwner(): Refusal {
-    const { code, cause, message } = notOwnerRefusal
     this.#host.counters.drop('not-owner')
-    return new Refusal(code, cause, message)
+    return notOwnerRefusal
   }
 
   #refuse(call: Call, code: MessagingErrorCode, message: string, cause = '', fault?: unknown): Refusal {
