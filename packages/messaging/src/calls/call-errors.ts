@@ -1,7 +1,7 @@
 /** The errors with which messages and requests fail. */
 import { shown } from '@hearsay/runtime'
 import { isRequestDefinition } from '@hearsay/runtime/internal'
-import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
+import { invalidArgument, MessagingError } from '../errors.ts'
 import type { SendProblem } from '../sessions/inputs-effects.ts'
 import { MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from '../wire/frames.ts'
 
@@ -19,14 +19,7 @@ export class Refusal {
 }
 
 /** The error codes that another member may respond with. Later versions may add more. */
-const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
-  NO_HANDLER: 'NO_HANDLER',
-  TOO_MANY_REQUESTS: 'TOO_MANY_REQUESTS',
-  ABORTED: 'ABORTED',
-  TOO_LARGE: 'TOO_LARGE',
-  BODY_INVALID: 'BODY_INVALID',
-  MEMBER_SLOW: 'MEMBER_SLOW',
-}
+const remoteCodes = ['NO_HANDLER', 'TOO_MANY_REQUESTS', 'ABORTED', 'TOO_LARGE', 'BODY_INVALID', 'MEMBER_SLOW'] as const
 
 /**
  * The error response of a leaving member. It uses NO_HANDLER because older releases ignore the cause, and their ring
@@ -51,7 +44,7 @@ export function failureError(member: string, name: string, { code, cause, messag
       'NOT_OWNER',
       `${member} does not own the key in its own view of the ring, so the handler of ${shown(name)} did not run. Retry. If this persists, check the members' clocks and their access to the ring's store. Members of an older release also need the same ring options.`,
     )
-  const known = Object.hasOwn(remoteCodes, code) ? remoteCodes[code]! : 'HANDLER_FAILED'
+  const known = remoteCodes.find((each) => each === code) ?? 'HANDLER_FAILED'
   if (known === 'NO_HANDLER')
     return new MessagingError(known, `${member} has no handler for ${shown(name)}. Register one there with handle().`)
   const text = `${shown(name)} at ${member} failed: ${message}`
