@@ -8,7 +8,7 @@ import type { Body } from '../wire/bodies.ts'
 import { Format, type MessagesFrame, messageBytes, requestBytes, writeMessage, writeRequest } from '../wire/frames.ts'
 
 /** A batch contains calls of only one kind, because each kind has its own result type. */
-export type GroupKind = 'send' | 'notify' | 'retained' | 'broadcast'
+type GroupKind = 'send' | 'notify' | 'retained' | 'broadcast'
 
 export interface Group {
   readonly kind: GroupKind

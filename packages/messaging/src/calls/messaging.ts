@@ -200,7 +200,7 @@ export class Messaging {
   /** Like {@link send}, but reports the result to `call` instead of allocating a promise. */
   post(member: string, body: Body, call: Call, signal?: AbortSignal): void {
     this.#counters.messagesSent++
-    this.#sender.post('send', member, undefined, body, call, signal)
+    this.#sender.post(member, undefined, body, call, signal)
   }
 
   /**
@@ -243,7 +243,7 @@ export class Messaging {
   ): void {
     this.#counters.requestsSent++
     if (isRetained(call)) this.#machine.countBroadcast()
-    this.#sender.post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
+    this.#sender.post(member, name, body, call, signal)
   }
 
   /** Like {@link addToBatch}, for a notification. */

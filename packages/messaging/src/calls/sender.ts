@@ -12,7 +12,6 @@ import { abortedBy, departedError, sendError, tooLarge } from './call-errors.ts'
 import type { ConnectionsDriver } from './connections-driver.ts'
 import type { RequestBody } from './handlers.ts'
 import type { LocalTurns } from './local-turns.ts'
-import type { GroupKind } from './message-batcher.ts'
 import type { Broadcast } from './options.ts'
 import type { Receiver } from './receiver.ts'
 import type { RetainedCalls } from './retained-calls.ts'
@@ -40,14 +39,7 @@ export class Sender {
   }
 
   /** Sends a message, or with a `name` a notification. */
-  post(
-    kind: GroupKind,
-    member: string,
-    name: string | undefined,
-    body: RequestBody,
-    call: Call,
-    signal?: AbortSignal,
-  ): void {
+  post(member: string, name: string | undefined, body: RequestBody, call: Call, signal?: AbortSignal): void {
     const problem = this.refusalFor(member) ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
     if (problem) return this.#fail(call, problem)
     const { format, bytes, headers } = body
@@ -59,6 +51,7 @@ export class Sender {
     if (signal) return this.queue(member, frame, this.#abortable(call, signal))
     const { promise } = call
     if (promise && !headers && !this.#driver.isPerforming) {
+      const kind = name === undefined ? 'send' : isRetained(call) ? 'retained' : 'notify'
       const takesBytes = name !== undefined || this.#host.machine.isKnown(member)
       const send = (frames: MessagesFrame): void => {
         call.count = frames.count
