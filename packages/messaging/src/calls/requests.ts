@@ -170,10 +170,7 @@ export class Requests {
   }
 
   close(error: MessagingError): void {
-    this.lost(
-      Array.from(this.#pending, ([id]) => id),
-      error,
-    )
+    for (const [, asked] of Array.from(this.#pending)) this.settle(asked, error)
     this.#disarm?.()
   }
 
