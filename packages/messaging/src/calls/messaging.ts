@@ -8,7 +8,7 @@ import { Connections } from '../sessions/connections.ts'
 import type { MessagingHost } from '../sessions/host.ts'
 import type { ConnectionsEffect, ConnectionsInput } from '../sessions/inputs-effects.ts'
 import { REPLACE_AFTER_MS } from '../sessions/liveness.ts'
-import { type CarrierConnections, PacketCarrier } from '../sessions/packet-carrier.ts'
+import { PacketCarrier } from '../sessions/packet-carrier.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
 import type { Session } from '../sessions/session.ts'
 import { Streams } from '../sessions/streams.ts'
@@ -161,7 +161,10 @@ export class Messaging {
       retained: this.#retained,
       isPartOfNode: options.isPartOfNode ?? false,
     })
-    this.#packets = this.#carryPackets()
+    const endpoint = host.carryPackets?.({
+      send: (member, to, packet, lane) => this.#packets?.send(member, to, packet, lane) ?? false,
+    })
+    this.#packets = endpoint && new PacketCarrier({ ...shared, machine: this.#machine }, endpoint)
     host.on?.('member', ({ type, member }) => {
       if (type === 'join' && member.name === name) this.#firstIncarnation ??= member.incarnation
       if (type === 'fail') this.memberGone(member.name, { incarnation: member.incarnation })
@@ -604,24 +607,6 @@ export class Messaging {
       this.#packets?.close()
       this.#streams.close()
     })
-  }
-
-  #carryPackets(): PacketCarrier | undefined {
-    const endpoint = this.#host.carryPackets?.({
-      send: (member, to, packet, lane) => this.#packets?.send(member, to, packet, lane) ?? false,
-    })
-    if (endpoint === undefined) return undefined
-    const system = this.#system
-    const connections: CarrierConnections = {
-      name: this.#host.name,
-      system,
-      counters: this.#counters,
-      isDialling: () => this.#machine.isDialling,
-      fallbackReason: (member, to, sizeBytes) => this.#machine.packetFallback(member, to, sizeBytes, system.now()),
-      write: (member, packet, call) => this.#driver.input({ kind: 'packet', member, packet, call }),
-      open: (member) => this.open(member),
-    }
-    return new PacketCarrier(connections, endpoint)
   }
 
   #perform(effect: ConnectionsEffect<Call>): void {

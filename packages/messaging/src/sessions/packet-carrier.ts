@@ -7,7 +7,9 @@ import type { Lane } from '@hearsay/transport'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters, PacketFallback } from '../telemetry/metrics.ts'
 import type { Call } from './call.ts'
+import type { Connections } from './connections.ts'
 import type { PacketEndpoint } from './host.ts'
+import type { ConnectionsInput } from './inputs-effects.ts'
 
 /** The largest cluster in which connections are opened solely to carry membership packets. */
 export const MAX_FULLY_CONNECTED_MEMBERS = 33
@@ -27,14 +29,8 @@ export interface CarrierConnections {
   readonly name: string
   readonly system: MessagingSystem
   readonly counters: Counters
-  /** Returns the reason why a packet cannot use a connection now, or `undefined` if it can. */
-  fallbackReason(member: string, to: string, sizeBytes: number): PacketFallback | undefined
-  /** Writes a packet immediately. With a `call`, an acknowledgement is requested. */
-  write(member: string, packet: Uint8Array, call: Call | undefined): void
-  /** Whether a connection to any member is being opened. */
-  isDialling(): boolean
-  /** Opens a connection, unless one is open or being opened. */
-  open(member: string): void
+  readonly machine: Pick<Connections<Call>, 'packetFallback' | 'isDialling'>
+  readonly driver: { input(input: ConnectionsInput<Call>): void }
 }
 
 export class PacketCarrier {
@@ -52,16 +48,17 @@ export class PacketCarrier {
   /** Returns false to leave the packet to the transport. */
   send(member: string, to: string, packet: Uint8Array, lane: Lane): boolean {
     if (this.#isClosed) return false
-    const connections = this.#connections
-    const reason = connections.fallbackReason(member, to, packet.length)
+    const { system, counters, machine, driver } = this.#connections
+    const reason = machine.packetFallback(member, to, packet.length, system.now())
     if (reason !== undefined) {
-      connections.counters.packetFallback(reason)
+      counters.packetFallback(reason)
       if (reason === 'no-connection') this.#dialIfDue(member)
       return false
     }
-    connections.counters.packetsSent++
+    counters.packetsSent++
     // Gossip is never resent: it is already redundant, and an unreliable application message must not arrive twice.
-    connections.write(member, packet, lane === 'probe' ? this.#resendUnlessAcknowledged(to, packet) : undefined)
+    const call = lane === 'probe' ? this.#resendUnlessAcknowledged(to, packet) : undefined
+    driver.input({ kind: 'packet', member, packet, call })
     return true
   }
 
@@ -86,16 +83,16 @@ export class PacketCarrier {
   }
 
   #dialIfDue(member: string): void {
-    const { name, system } = this.#connections
+    const { name, system, machine, driver } = this.#connections
     // Only the member with the smaller name dials, to avoid duplicate connections. One connection carries packets in
     // both directions.
     if (member < name || this.#endpoint.memberCount() > MAX_FULLY_CONNECTED_MEMBERS) return
     const now = system.now()
     if (now < (this.#dialAtMs.get(member) ?? now)) return
     // The packet needs no connection, so a member that is busy connecting leaves the dial to a later packet.
-    if (this.#connections.isDialling()) return
+    if (machine.isDialling) return
     this.#dialAtMs.set(member, now + REDIAL_MS)
-    this.#connections.open(member)
+    driver.input({ kind: 'open', member })
   }
 
   /** A call that resends a packet through the transport when the connection is lost, or its acknowledgement is late. */
