@@ -2,7 +2,7 @@
 
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
-import type { ReplacedProcess } from '../sessions/peer.ts'
+import type { ReplacedProcess } from '../sessions/remote-process.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { BrokenLink } from '../telemetry/metrics.ts'
 import type { ClockFrame } from '../wire/frames.ts'

@@ -1,7 +1,8 @@
 /** Decides which of a session's frames survive a failure, and fails the calls of the others. */
 import type { ConnectionsEffect, SendProblem } from './inputs-effects.ts'
 import { isMessage, type Segment } from './outbox.ts'
-import type { Peer, ReplacedProcess } from './peer.ts'
+import type { Peer } from './peer.ts'
+import type { ReplacedProcess } from './remote-process.ts'
 import type { Session } from './session.ts'
 
 /** Why the calls of a session fail. */

@@ -1,7 +1,7 @@
 /** The inputs and effects of the connection state machine. */
 import type { ClockFrame, Flow, Frame, ReceivedFrame } from '../wire/frames.ts'
 import type { Features } from '../wire/handshake.ts'
-import type { ReplacedProcess } from './peer.ts'
+import type { ReplacedProcess } from './remote-process.ts'
 import type { Session } from './session.ts'
 
 /** The reason why a frame was not acknowledged. */
