@@ -30,7 +30,6 @@ import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
 import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
-import { SharedLookups } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import { type Receiver, warnOfMemberFilter, warnOfMissingHooks } from './ignored-arguments.ts'
 import { MemberProblems } from './member-problems.ts'
@@ -72,7 +71,6 @@ export class Memberlist {
   readonly #listeners: EventListeners
   readonly #incarnations: IncarnationKeeper | undefined
   readonly #mergeDecisions: MergeDecisions
-  readonly #resolver: SharedLookups
   readonly #joinWarnings: ThrottledLogger
   #isConnected: (member: string) => boolean = () => false
   #machine: Machine | undefined
@@ -119,7 +117,6 @@ export class Memberlist {
       timeoutMs: tuning.streamTimeoutMs,
       answer: (ask, accept) => this.#input({ kind: 'merge-answer', ask, accept }),
     })
-    this.#resolver = new SharedLookups(system.resolver)
   }
 
   /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */
@@ -674,20 +671,17 @@ export class Memberlist {
     if (this.#closing) throw closed()
     this.#listening = listening
     network.identify(this.#settings.name, listening.advertised)
-    const isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
-    const machine = this.#makeMachine(listening, isOwnEndpoint, incarnation, meta)
+    const machine = this.#makeMachine(listening, incarnation, meta)
     this.#machine = machine
     this.#problems = new MemberProblems(this.#settings, machine, listening.advertised)
     const { advertised } = this.#problems
     this.#seeds = new MemberSeeds(this.#settings, this.#counters, {
       machine,
       listening,
-      resolver: this.#resolver,
       streams: network.streams,
       input: this.#input,
       contact: (address, signal, purpose) => this.#contact(address, signal, purpose),
       ping: (name, signal) => this.ping(name, { signal }),
-      isOwnEndpoint,
       isOutOfReachFrom: (address) => advertised.isOutOfReachFrom(address),
       needsState: () => this.#listeners.delegates.needsState(),
       minSeedPauseMs: () => this.minSeedPauseMs,
@@ -724,12 +718,7 @@ export class Memberlist {
     this.#listeners.open()
   }
 
-  #makeMachine(
-    listening: Listening,
-    isOwnEndpoint: (endpoint: string) => boolean,
-    initialIncarnation: number,
-    meta: Uint8Array,
-  ): Machine {
+  #makeMachine(listening: Listening, initialIncarnation: number, meta: Uint8Array): Machine {
     const { name, transport, tuning, encryption, versions, allowed, policy } = this.#settings
     const { routing, mapsAddress, system, packetSizeBytes } = this.#settings
     const { delegates } = this.#listeners
@@ -738,7 +727,7 @@ export class Memberlist {
     return new Machine({
       self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions },
       bindPort: parseAddress(listening.bound)!.port,
-      isOwnEndpoint,
+      isOwnEndpoint: ownEndpoints(listening, system.hostAddresses ?? (() => [])),
       tuning,
       packet: { budgetBytes, fillBytes: packetSizeBytes, overheadBytes: () => this.#network.overheadBytes },
       ...(allowed.isEmpty ? {} : { isAllowed: (ip: Uint8Array) => allowed.contains(ip) }),
@@ -805,8 +794,9 @@ export class Memberlist {
     this.#driver?.stop()
     this.#network.streams.stop()
     this.#connections.stop()
-    this.#seeds?.stop()
-    this.#resolver.cancel()
+    // A starting member has no seeds yet, but its transport may be looking them up to choose the advertised address.
+    if (this.#seeds) this.#seeds.stop()
+    else this.#settings.system.resolver.cancel?.()
     this.#mergeDecisions.stop()
     // Flush notifications first, because calls that already have an outcome are queued after them.
     this.#listeners.end()

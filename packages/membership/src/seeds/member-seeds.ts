@@ -6,27 +6,24 @@ import type { Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects
 import type { Member } from '../contract/members.ts'
 import { livePeerAt } from '../io/live-peers.ts'
 import type { Counters } from '../io/metrics.ts'
-import type { Resolver } from '../io/names/system.ts'
 import type { MemberlistSettings } from '../io/options.ts'
 import type { Streams } from '../io/streams.ts'
 import { MAX_REJOIN_SEEDS } from '../joining/missing-seeds.ts'
 import type { Machine } from '../machine/machine.ts'
-import { isOfHost } from '../status/local-member.ts'
+import { isOfHost, ownEndpoints } from '../status/local-member.ts'
 import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from './join-seeds.ts'
 import { PortRangeJoiner } from './port-range.ts'
 import { SeedMemory } from './seed-memory.ts'
-import { resolveSeed } from './seeds.ts'
+import { resolveSeed, SharedLookups } from './seeds.ts'
 
 /** The parts of the local member that {@link MemberSeeds} depends on. */
 interface JoiningMember {
   readonly machine: Pick<Machine, 'table' | 'member' | 'hasJoined' | 'hasLostSeed' | 'hasRejoined'>
   readonly listening: Listening
-  readonly resolver: Resolver
   readonly streams: Pick<Streams, 'isDialling' | 'isTransferringState'>
   input(input: Input): void
   contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome>
   ping(name: string, signal: AbortSignal | undefined): Promise<unknown>
-  isOwnEndpoint(address: string): boolean
   isOutOfReachFrom(address: string): boolean
   needsState(): boolean
   minSeedPauseMs(): number
@@ -35,23 +32,28 @@ interface JoiningMember {
 export class MemberSeeds {
   readonly #system: MemberlistSettings['system']
   readonly #member: JoiningMember
+  readonly #isOwnEndpoint: (address: string) => boolean
+  readonly #resolver: SharedLookups
   /** The port of seeds that do not specify one. */
   readonly #defaultPort: number
   readonly #memory: SeedMemory
   readonly #range: PortRangeJoiner | undefined
 
   constructor(settings: MemberlistSettings, counters: Counters, member: JoiningMember) {
-    const { listening, resolver, isOwnEndpoint, contact } = member
+    const { listening, contact } = member
     const { portRange, advertised: address, bound } = listening
+    const isOwnEndpoint = ownEndpoints(listening, settings.system.hostAddresses ?? (() => []))
     const isLivePeer = (address: string): boolean => livePeerAt(member.machine.table, address) !== undefined
     this.#system = settings.system
     this.#member = member
+    this.#isOwnEndpoint = isOwnEndpoint
+    this.#resolver = new SharedLookups(settings.system.resolver)
     this.#defaultPort = settings.seedPort ?? portRange?.first ?? parseAddress(bound)!.port
     this.#range =
       portRange && new PortRangeJoiner(portRange, { address, isOwnEndpoint, isLivePeer, contact }, this.#system)
     this.#memory = new SeedMemory(settings, counters, {
       isLive: (address) => this.#range?.isLive(address) ?? this.isLive(address),
-      lookUp: (seed) => resolveSeed(seed, this.#defaultPort, resolver),
+      lookUp: (seed) => resolveSeed(seed, this.#defaultPort, this.#resolver),
       onAddresses: (all) =>
         member.input({ kind: 'set-seeds', addresses: this.#retryAddresses(all), minPauseMs: member.minSeedPauseMs() }),
     })
@@ -65,11 +67,11 @@ export class MemberSeeds {
     areEnough: SilentAddresses['areEnough'] | undefined,
     isStartup = false,
   ): Promise<JoinResult> {
-    const { resolver, streams, contact } = this.#member
+    const { streams, contact } = this.#member
     const isDialling = (address: string): boolean => streams.isDialling(address)
     this.#memory.remember(seeds)
     const host = {
-      resolver,
+      resolver: this.#resolver,
       defaultPort: this.#defaultPort,
       resolved: (seed: string, addresses: readonly string[]) => this.#memory.resolved(seed, addresses),
       contact: (address: string) => contact(address, signal, purpose),
@@ -90,7 +92,7 @@ export class MemberSeeds {
 
   isSeedAlive(seed: string): boolean {
     const addresses = this.#memory.addressesOf(seed).flatMap((address) => this.#range?.peersAt(address) ?? address)
-    return addresses.some((address) => this.isLive(address) && !this.#member.isOwnEndpoint(address))
+    return addresses.some((address) => this.isLive(address) && !this.#isOwnEndpoint(address))
   }
 
   hasJoinedSeed(seed: string): boolean {
@@ -100,31 +102,32 @@ export class MemberSeeds {
   }
 
   isLoopbackAlias(seed: string): boolean {
-    const { listening, isOwnEndpoint } = this.#member
+    const { advertised } = this.#member.listening
     const aliases = this.#system.loopbackAliases?.() ?? []
     const isAlias = (address: string): boolean =>
-      address !== listening.advertised && isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
+      address !== advertised && this.#isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
     return this.#memory.addressesOf(seed).some(isAlias)
   }
 
   /** Returns whether an address belongs to a live peer or to the local member. */
   isLive(address: string): boolean {
-    return livePeerAt(this.#member.machine.table, address) !== undefined || this.#member.isOwnEndpoint(address)
+    return livePeerAt(this.#member.machine.table, address) !== undefined || this.#isOwnEndpoint(address)
   }
 
   stop(): void {
     this.#memory.stop()
+    this.#resolver.cancel()
   }
 
   #knownMembers(areEnough: SilentAddresses['areEnough'], signal: AbortSignal | undefined): KnownMembers {
-    const { machine, isOwnEndpoint, needsState, input, ping } = this.#member
+    const { machine, needsState, input, ping } = this.#member
     const memberAt = (address: string): Member | undefined => {
       const name = livePeerAt(machine.table, address)
       return name === undefined ? undefined : machine.member(name)
     }
     return {
       maySkip: (address, outcomes) =>
-        !isOwnEndpoint(address) && memberAt(address)?.status === 'alive' && areEnough(outcomes) && !needsState(),
+        !this.#isOwnEndpoint(address) && memberAt(address)?.status === 'alive' && areEnough(outcomes) && !needsState(),
       introduce: (to) => input({ kind: 'introduce', to }),
       ping: (address) => ping(memberAt(address)?.name ?? '', signal),
       startedAtMs: (address) => startedAtMs(memberAt(address)?.incarnation ?? 0),
