@@ -1,9 +1,11 @@
 // Each limited table is filled twice. However the first round ends, the second finds the full capacity.
+
+import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it, vi } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { MAX_RELAYS } from '../src/contract/tuning.ts'
 import { MAX_SWEEP_TARGETS } from '../src/detection/probe-sweep.ts'
-import { CarriedPackets, type CarryingMember, MAX_PROVEN_ADDRESSES } from '../src/io/carried-packets.ts'
+import { CarriedPackets, MAX_PROVEN_ADDRESSES } from '../src/io/carried-packets.ts'
 import { MAX_COUNTED_PEERS, PeerTally } from '../src/io/metrics.ts'
 import { MAX_FAILED_MEMBERS, RepeatedFailures } from '../src/io/repeated-failures.ts'
 import { MAX_PENDING_PINGS } from '../src/machine/commands.ts'
@@ -126,8 +128,7 @@ it('the failure counts evict the oldest member at their limit', () => {
 })
 
 it('the verified addresses are forgotten each time they exceed their limit', () => {
-  const member = { transport: { packetBudgetBytes: 1400 }, recipientAt: (to: string) => to } as CarryingMember
-  const carried = new CarriedPackets({ send: () => true }, member, { sent() {}, received() {} })
+  const carried = new CarriedPackets({ send: () => true }, memoryNetwork().transport(), (to) => to)
   const addresses = range(2 * MAX_PROVEN_ADDRESSES + 1).map(endpoint)
   const packet = new Uint8Array(1)
   const counts = range(3).map((round) => {

@@ -1,5 +1,5 @@
 /** Sends packets over persistent connections when the transport would otherwise open a connection per packet. */
-import type { Address, CarriedPacketCounters, Lane, Transport } from '@hearsay/transport'
+import type { Address, Lane, Transport } from '@hearsay/transport'
 
 /** Sends packets over persistent connections. `@hearsay/messaging` provides an implementation. */
 export interface PacketCarrier {
@@ -22,36 +22,25 @@ export interface PacketEndpoint {
   resend(to: Address, packet: Uint8Array): void
 }
 
-/** The member operations that {@link CarriedPackets} depends on. */
-export interface CarryingMember {
-  readonly transport: Transport
-  readonly probeTimeoutMs: number
-  memberCount(): number
-  /**
-   * Returns the name of the live member at an address, or `undefined` if packets to that address must use the
-   * transport.
-   */
-  recipientAt(address: Address): string | undefined
-  onPacket(from: Address, packet: Uint8Array): void
-}
-
 /** Addresses cached as reachable. Above the limit, the cache is cleared and addresses are verified again. */
 export const MAX_PROVEN_ADDRESSES = 4096
 
-/** Connects a carrier to a member, and adds the carried packets to the transport's counters. */
-export class CarriedPackets implements PacketEndpoint {
-  readonly probeTimeoutMs: number
+/** Decides which outbound packets to offer to a carrier, and adds the carried ones to the transport's counters. */
+export class CarriedPackets {
   readonly #carrier: PacketCarrier
-  readonly #member: CarryingMember
-  readonly #counters: CarriedPacketCounters
+  readonly #transport: Transport
+  readonly #recipientAt: (address: Address) => string | undefined
   /** Addresses verified by an ack. */
   readonly #proven = new Set<Address>()
 
-  constructor(carrier: PacketCarrier, member: CarryingMember, counters: CarriedPacketCounters) {
-    this.probeTimeoutMs = member.probeTimeoutMs
+  /**
+   * `recipientAt` returns the name of the live member at an address, or `undefined` if packets to that address must use
+   * the transport.
+   */
+  constructor(carrier: PacketCarrier, transport: Transport, recipientAt: (address: Address) => string | undefined) {
     this.#carrier = carrier
-    this.#member = member
-    this.#counters = counters
+    this.#transport = transport
+    this.#recipientAt = recipientAt
   }
 
   /** Offers a packet to the carrier and returns whether it was accepted. */
@@ -60,10 +49,10 @@ export class CarriedPackets implements PacketEndpoint {
     // must fail so that the problem is reported.
     if (isPing && !this.#proven.has(to)) return false
     // The transport drops and counts a packet that exceeds its budget.
-    if (packet.length > this.#member.transport.packetBudgetBytes) return false
-    const name = this.#member.recipientAt(to)
+    if (packet.length > this.#transport.packetBudgetBytes) return false
+    const name = this.#recipientAt(to)
     if (name === undefined || !this.#carrier.send(name, to, packet, lane)) return false
-    this.#counters.sent(packet.length)
+    this.#transport.carriedPackets?.sent(packet.length)
     return true
   }
 
@@ -71,18 +60,5 @@ export class CarriedPackets implements PacketEndpoint {
   answered(from: Address): void {
     if (this.#proven.size >= MAX_PROVEN_ADDRESSES) this.#proven.clear()
     this.#proven.add(from)
-  }
-
-  memberCount(): number {
-    return this.#member.memberCount()
-  }
-
-  receive(from: Address, packet: Uint8Array): void {
-    this.#counters.received(packet.length)
-    this.#member.onPacket(from, packet)
-  }
-
-  resend(to: Address, packet: Uint8Array): void {
-    this.#member.transport.send(to, packet, 'probe')
   }
 }

@@ -14,7 +14,7 @@ import type { MemberProblem } from '../contract/problems.ts'
 import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
 import { closed, MemberlistError, notStarted } from '../errors.ts'
 import { assertDelegate, bytes, Calls, memberName, payloadWithin, type SpreadResult, seedList } from '../io/calls.ts'
-import { CarriedPackets, type CarryingMember, type PacketCarrier, type PacketEndpoint } from '../io/carried-packets.ts'
+import { CarriedPackets, type PacketCarrier, type PacketEndpoint } from '../io/carried-packets.ts'
 import { type ConnectionHandler, Connections, type MemberConnection } from '../io/connections.ts'
 import { callGuarded, type Delegate, delegateHost } from '../io/delegates.ts'
 import { MembershipDriver } from '../io/driver.ts'
@@ -574,17 +574,21 @@ export class Memberlist {
    */
   carryPackets(carrier: PacketCarrier): PacketEndpoint | undefined {
     const { transport, tuning } = this.#settings
-    if (!transport.carriedPackets) return undefined
-    const member: CarryingMember = {
-      transport,
+    const { carriedPackets } = transport
+    if (!carriedPackets) return undefined
+    // The process may exit right after its leave message, and only the transport finishes its writes when it closes.
+    this.#network.carried = new CarriedPackets(carrier, transport, (address) =>
+      this.#machine?.hasLeft ? undefined : solePeerAt(this.#machine?.table, address),
+    )
+    return {
       probeTimeoutMs: tuning.probe.timeoutMs,
       memberCount: () => this.#machine?.memberCount() ?? 1,
-      // The process may exit right after its leave message, and only the transport finishes its writes when it closes.
-      recipientAt: (address) => (this.#machine?.hasLeft ? undefined : solePeerAt(this.#machine?.table, address)),
-      onPacket: (from, packet) => this.#network.onPacket(from, packet),
+      receive: (from, packet) => {
+        carriedPackets.received(packet.length)
+        this.#network.onPacket(from, packet)
+      },
+      resend: (to, packet) => transport.send(to, packet, 'probe'),
     }
-    this.#network.carried = new CarriedPackets(carrier, member, transport.carriedPackets)
-    return this.#network.carried
   }
 
   /** @internal Lets packets reach a member whose address has passed to a successor, over its open connection. */
