@@ -14,7 +14,6 @@ import { aborted, closed, MemberlistError } from '../errors.ts'
 import type { Machine } from '../machine/machine.ts'
 import { bytes } from './calls.ts'
 import { callGuarded } from './delegates.ts'
-import type { EventListeners } from './events.ts'
 import { isUndecided, replyRefusal } from './mismatches.ts'
 import type { Network } from './network.ts'
 import { type Opening, streamReader, unreadableAnswer } from './streams.ts'
@@ -73,10 +72,10 @@ export class Connections {
   #stopped = false
 
   /** Connections are disabled if the policy's `peerConnections` is false. */
-  constructor(network: Network, members: () => Machine, listeners: Pick<EventListeners, 'failed'>, policy: Policy) {
+  constructor(network: Network, members: () => Machine, handlerFailed: (error: unknown) => void, policy: Policy) {
     this.#network = network
     this.#members = members
-    this.#handlerFailed = (error) => listeners.failed(error)
+    this.#handlerFailed = handlerFailed
     this.#isOff = policy.peerConnections === false
   }
 

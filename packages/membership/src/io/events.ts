@@ -31,8 +31,15 @@ export interface Events {
 
 /** The delegates, listeners and event streams of one member. */
 export class EventListeners {
-  readonly #onError = (error: unknown): void => this.failed(error)
-  readonly delegates = new Delegates(this.#onError)
+  /** Counts and logs an error thrown by an application listener or delegate. */
+  readonly failed = (error: unknown): void => {
+    this.#counters.delegateErrors++
+    this.#settings.logger?.error('an application listener or delegate threw an error', {
+      error: stackOf(error),
+      code: 'HEARSAY_LISTENER_FAILED',
+    })
+  }
+  readonly delegates = new Delegates(this.failed)
   readonly #settings: Pick<MemberlistSettings, 'logger' | 'system'>
   readonly #counters: Counters
   readonly #recordCount: () => number
@@ -201,7 +208,7 @@ export class EventListeners {
   /** Calls the listeners, skipping any that were removed after the event was queued. */
   #callAll<T>(list: ListenerList<T>, listeners: readonly ((event: T) => void)[], event: T): void {
     for (const listener of listeners)
-      if (list.all === listeners || list.all.includes(listener)) callGuarded(listener, event, this.#onError)
+      if (list.all === listeners || list.all.includes(listener)) callGuarded(listener, event, this.failed)
   }
 
   /** Counts and logs an internal error. */
@@ -211,15 +218,6 @@ export class EventListeners {
       input,
       error: stackOf(error),
       code: 'HEARSAY_MEMBERSHIP_FAULT',
-    })
-  }
-
-  /** Counts and logs an error thrown by an application listener or delegate. */
-  failed(error: unknown): void {
-    this.#counters.delegateErrors++
-    this.#settings.logger?.error('an application listener or delegate threw an error', {
-      error: stackOf(error),
-      code: 'HEARSAY_LISTENER_FAILED',
     })
   }
 

@@ -104,7 +104,7 @@ export class Memberlist {
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
     this.#network.isMemberAt = (address) => livePeerAt(this.#machine?.table, address) !== undefined
     this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
-    this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
+    this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners.failed, policy)
     this.#connections.onData = (name) => {
       if (extendsHeardSuspicions(policy) && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
     }
@@ -479,7 +479,7 @@ export class Memberlist {
    * {@link on}.
    */
   callListener<Event>(listener: (event: Event) => void, event: Event): void {
-    callGuarded(listener, event, (error) => this.#listeners.failed(error))
+    callGuarded(listener, event, this.#listeners.failed)
   }
 
   /** Whether any events or messages are queued for listeners. */
