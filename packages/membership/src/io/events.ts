@@ -40,10 +40,10 @@ export class EventListeners {
     })
   }
   readonly delegates = new Delegates(this.failed)
+  readonly notifications: Notifications
   readonly #settings: Pick<MemberlistSettings, 'logger' | 'system'>
   readonly #counters: Counters
   readonly #recordCount: () => number
-  readonly #notifications: Notifications
   readonly #warnings: ThrottledLogger
   /** Throttled separately from `#warnings`, so that many senders cannot crowd out other warnings. */
   readonly #incarnationWarnings: ThrottledLogger
@@ -59,7 +59,7 @@ export class EventListeners {
     this.#settings = settings
     this.#counters = counters
     this.#recordCount = recordCount
-    this.#notifications = new Notifications(settings.system, () => void counters.noticesHurried++)
+    this.notifications = new Notifications(settings.system, () => void counters.noticesHurried++)
     this.#warnings = new ThrottledLogger(settings.system, settings.logger)
     this.#incarnationWarnings = new ThrottledLogger(settings.system, settings.logger)
   }
@@ -87,30 +87,11 @@ export class EventListeners {
     return stream.reader()
   }
 
-  /** Starts delivering to listeners, but only after the caller of `start` has resumed. */
-  open(): void {
-    this.#notifications.open()
-  }
-
   /** Delivers all queued notifications and ends every event stream. */
   end(): void {
     this.#hasEnded = true
-    this.#notifications.flush()
+    this.notifications.flush()
     for (const stream of [...this.#streams]) stream.end()
-  }
-
-  get hasPending(): boolean {
-    return !this.#notifications.isEmpty
-  }
-
-  get pendingBytes(): number {
-    return this.#notifications.sizeBytes
-  }
-
-  /** Calls `callback` once all currently queued notifications have been delivered. */
-  afterNotifications(callback: () => void): void {
-    if (this.#notifications.isEmpty) callback()
-    else this.#notifications.push(callback)
   }
 
   event(event: MemberEvent): void {
@@ -120,7 +101,7 @@ export class EventListeners {
     this.#emit(this.#listeners.member, event)
     const { member, claimedBy } = event
     if (claimedBy !== undefined && this.delegates.has('conflict'))
-      this.#notifications.push(() => this.delegates.conflict(member, claimedBy))
+      this.notifications.push(() => this.delegates.conflict(member, claimedBy))
   }
 
   /**
@@ -184,14 +165,14 @@ export class EventListeners {
       const message = next()
       if (message) this.#callAll(list, listeners, message)
     }
-    this.#notifications.push(deliver, sizeBytes, count)
+    this.notifications.push(deliver, sizeBytes, count)
   }
 
   /** Queues the `onPing` hooks. `payload` is borrowed, so it is copied. */
   pinged(member: Member, rttMs: number, payload: Uint8Array): void {
     if (!this.delegates.has('onPing')) return
     const own = payload.slice()
-    this.#notifications.push(() => this.delegates.pinged(member, rttMs, own))
+    this.notifications.push(() => this.delegates.pinged(member, rttMs, own))
   }
 
   #listOf<Type extends keyof Events>(type: Type): ListenerList<Events[Type]> {
@@ -202,7 +183,7 @@ export class EventListeners {
   #emit<T>(list: ListenerList<T>, event: T, sizeBytes = 0): void {
     const listeners = list.all
     if (listeners.length === 0) return
-    this.#notifications.push(() => this.#callAll(list, listeners, event), sizeBytes)
+    this.notifications.push(() => this.#callAll(list, listeners, event), sizeBytes)
   }
 
   /** Calls the listeners, skipping any that were removed after the event was queued. */

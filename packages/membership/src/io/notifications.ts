@@ -59,7 +59,13 @@ export class Notifications {
     if (this.#open) this.#schedule()
   }
 
-  /** Starts delivery after the event loop has polled for I/O once more. */
+  /** Calls `callback` once all currently queued notifications have been delivered. */
+  afterQueued(callback: () => void): void {
+    if (this.isEmpty) callback()
+    else this.push(callback)
+  }
+
+  /** Starts delivery after the event loop has polled for I/O once more, when the caller of `start` has resumed. */
   open(): void {
     this.#system.afterIo(() => {
       this.#open = true

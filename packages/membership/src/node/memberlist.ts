@@ -484,17 +484,17 @@ export class Memberlist {
 
   /** Whether any events or messages are queued for listeners. */
   get hasPendingEvents(): boolean {
-    return this.#listeners.hasPending
+    return !this.#listeners.notifications.isEmpty
   }
 
   /** Total size of the messages queued for listeners. */
   get pendingMessageBytes(): number {
-    return this.#listeners.pendingBytes
+    return this.#listeners.notifications.sizeBytes
   }
 
   /** Calls `callback` after all queued events and messages have been delivered, or immediately if there are none. */
   inTurn(callback: () => void): void {
-    this.#listeners.afterNotifications(callback)
+    this.#listeners.notifications.afterQueued(callback)
   }
 
   /**
@@ -719,7 +719,7 @@ export class Memberlist {
     })
     this.#input({ kind: 'start' })
     this.#incarnations?.follow(() => machine.self.incarnation)
-    this.#listeners.open()
+    this.#listeners.notifications.open()
   }
 
   #makeMachine(listening: Listening, initialIncarnation: number, meta: Uint8Array): Machine {
@@ -823,7 +823,7 @@ export class Memberlist {
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)
       case 'declared-dead':
-        return this.#listeners.afterNotifications(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
+        return this.#listeners.notifications.afterQueued(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
       case 'reach':
       case 'rejoin-declined':
         return this.#problems?.observe(effect)
@@ -839,7 +839,7 @@ export class Memberlist {
       case 'merge-ask':
         return this.#mergeDecisions.ask(effect.ask, effect.members, effect.from)
       case 'settle':
-        return this.#listeners.afterNotifications(() => this.#calls.settle(effect.request, effect.outcome))
+        return this.#listeners.notifications.afterQueued(() => this.#calls.settle(effect.request, effect.outcome))
       case 'ignored':
         if (effect.claim && effect.from) this.#listeners.incarnationTooHigh(effect.claim, effect.from)
         return this.#counters.ignored.add(effect.reason, effect.times)
