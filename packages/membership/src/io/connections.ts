@@ -82,7 +82,7 @@ export class Connections {
   /** Starts passing inbound connection requests to `handler`. */
   accept(handler: ConnectionHandler): void {
     this.#handler = handler
-    if (!this.#isOff) this.#network.takeOver = (opening) => this.#accept(opening)
+    if (!this.#isOff) this.#network.streams.takeOver = (opening) => this.#accept(opening)
   }
 
   /**

@@ -40,7 +40,6 @@ export class Network implements TransportHandler, StreamNetwork {
   readonly input: (input: Input) => void
   readonly turns: ReadingTurns
   readonly streams: Streams
-  takeOver: StreamNetwork['takeOver']
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   /** Copies an outbound packet to the members that no longer receive at their address. */

@@ -61,11 +61,6 @@ export interface StreamNetwork {
   readonly counters: Counters
   readonly turns: ReadingTurns
   readonly links: LinkHints | undefined
-  /**
-   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, the text
-   * of an error reply, or `undefined` to answer it as an ordinary ping.
-   */
-  readonly takeOver: ((opening: Opening) => StreamHandler | string | undefined) | undefined
   input(input: Input): void
   received(sizeBytes: number): void
   refused(refusal: Refusal, peer: string): void
@@ -98,6 +93,11 @@ interface Incoming {
 /** Manages a member's open inbound and outbound streams. */
 export class Streams {
   readonly transfers = new StateTransfers()
+  /**
+   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, the text
+   * of an error reply, or `undefined` to answer it as an ordinary ping.
+   */
+  takeOver: ((opening: Opening) => StreamHandler | string | undefined) | undefined
   readonly #network: StreamNetwork
   readonly #settings: NetworkSettings
   readonly #counters: Counters
@@ -282,7 +282,7 @@ export class Streams {
   #request(exchange: ExchangeId, incoming: Incoming, message: StreamMessage, { rest, label }: StreamReader): void {
     this.#counters.messagesIn.add(`stream-${message.type}`)
     if (message.type === 'ping' && message.connection) {
-      const next = this.#network.takeOver?.({ ping: message, stream: incoming.stream, rest, label })
+      const next = this.takeOver?.({ ping: message, stream: incoming.stream, rest, label })
       if (typeof next === 'string')
         return this.close({ kind: 'close-stream', exchange, reply: { type: 'error', error: next } })
       if (next) {
