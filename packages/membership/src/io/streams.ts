@@ -79,7 +79,6 @@ interface Incoming {
    * is processed.
    */
   waitsSinceMs: number | undefined
-  isPushPull: boolean
   /** Whether the request is a push/pull with an empty member list, as observers send. */
   isObserver?: boolean
   /** Bytes buffered for the incomplete request. */
@@ -107,8 +106,9 @@ export class Streams {
   readonly #joins = new Set<StateTransfer>()
   /** The addresses of the dials in flight. */
   readonly #dials = new Map<ExchangeId, string>()
+  /** The inbound push/pulls that have been admitted. */
+  readonly #pushPulls = new Set<Incoming>()
   #nextIncoming = -1
-  #pushPulls = 0
   #heldBytes = 0
   #stopped = false
 
@@ -177,7 +177,6 @@ export class Streams {
     const incoming: Incoming = {
       stream,
       waitsSinceMs: this.#settings.system.now(),
-      isPushPull: false,
       heldBytes: 0,
       timeout: this.#limit(stream),
       transfer: new StateTransfer(stream.remote, true, this.#settings.system.now()),
@@ -304,8 +303,8 @@ export class Streams {
    * returns false.
    */
   #admitPushPull(incoming: Incoming): boolean {
-    if (incoming.isPushPull) return true
-    if (this.#pushPulls >= MAX_INBOUND_PUSH_PULLS) {
+    if (this.#pushPulls.has(incoming)) return true
+    if (this.#pushPulls.size >= MAX_INBOUND_PUSH_PULLS) {
       this.#counters.drops.add('too-many-push-pulls')
       const stalled = this.#stalledPushPull()
       if (!stalled) {
@@ -314,8 +313,7 @@ export class Streams {
       }
       this.#evict(stalled)
     }
-    incoming.isPushPull = true
-    this.#pushPulls++
+    this.#pushPulls.add(incoming)
     return true
   }
 
@@ -327,7 +325,7 @@ export class Streams {
     // A push/pull whose reply has been written is nearly complete, so it is evicted last.
     const progress = ({ heldBytes }: Incoming): number => heldBytes || Number.POSITIVE_INFINITY
     return [...this.#incoming.values()]
-      .filter(({ isPushPull, waitsSinceMs }) => isPushPull && waitsSinceMs !== undefined && waitsSinceMs <= latestMs)
+      .filter((each) => this.#pushPulls.has(each) && each.waitsSinceMs !== undefined && each.waitsSinceMs <= latestMs)
       .reduce<Incoming | undefined>(
         (least, next) => (least && progress(least) <= progress(next) ? least : next),
         undefined,
@@ -366,8 +364,7 @@ export class Streams {
   /** Releases the stream's memory allowance and its push/pull slot. */
   #release(incoming: Incoming): void {
     this.#hold(incoming, 0)
-    if (incoming.isPushPull) this.#pushPulls--
-    incoming.isPushPull = false
+    this.#pushPulls.delete(incoming)
   }
 
   #runExchange(effect: EffectOf<'open-stream'>, stream: TransportStream, signal: AbortSignal): void {
