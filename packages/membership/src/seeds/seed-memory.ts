@@ -70,7 +70,7 @@ export class SeedMemory {
   /** Records the resolved addresses of a seed. An empty result keeps the previous addresses. */
   resolved(seed: string, addresses: readonly string[]): void {
     const known = this.#seeds.get(seed)
-    if (this.#stopped || !known || addresses.length === 0) return
+    if (!known || addresses.length === 0) return
     known.addresses = addresses
     const all = [...new Set([...this.#seeds.values()].flatMap((each) => each.addresses))]
     this.#host.onAddresses(all.slice(0, MAX_SEED_ADDRESSES))

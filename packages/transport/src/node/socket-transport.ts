@@ -327,12 +327,12 @@ export abstract class SocketTransport implements Transport {
 
 const invalid = (message: string, address?: string) => new TransportError('INVALID_ADDRESS', message, address)
 
-/** Validates the bind addresses and returns them in canonical form, without duplicates. The result is never empty. */
+/** Validates the bind addresses and returns them in canonical form, without duplicates. */
 function checkAddresses(addresses: readonly string[]): string[] {
   if (addresses.length > MAX_BIND_ADDRESSES)
     throw invalid(`bindAddress must list at most ${MAX_BIND_ADDRESSES} addresses, not ${addresses.length}.`)
   const ips = new Set<string>()
-  for (const address of addresses.length === 0 ? [''] : addresses) {
+  for (const address of addresses) {
     const ip = canonicalIp(address === '' ? '0.0.0.0' : address)
     if (ip === undefined) throw invalid(`bindAddress ${ipProblem(address)}.`, address)
     ips.add(ip)
