@@ -1,4 +1,5 @@
 /** Collects the problems that `Memberlist.problems` reports, from the effects of the state machine. */
+import type { MemberEvent } from '../contract/members.ts'
 import { type MemberProblem, nameInUse } from '../contract/problems.ts'
 import type { MemberlistSettings } from '../io/options.ts'
 import type { EffectOf } from '../io/streams.ts'
@@ -32,25 +33,20 @@ export class MemberProblems {
     return [this.advertised.problem, name, split].filter((problem) => problem !== undefined)
   }
 
-  observe(effect: EffectOf<'event' | 'reach' | 'name-in-use' | 'rejoin-declined'>): void {
-    const { name, system, logger, transport } = this.#settings
-    switch (effect.kind) {
-      case 'event':
-        // A failed probe may be caused by a problem with this host's own address.
-        if (effect.event.evidence.probe) this.advertised.check()
-        if (transport.carriedPackets) this.#isolation.observe(effect.event, this.#machine.table)
-        return
-      case 'reach':
-        return this.advertised.changed(effect.reach)
-      case 'name-in-use':
-        if (effect.name === name)
-          this.#nameConflict = { message: sharedName(effect), untilMs: system.now() + NAME_PROBLEM_MS }
-        return
-      case 'rejoin-declined': {
-        const { message, code } = declinedProblem(effect)
-        return logger?.warn(message, { code })
-      }
-    }
+  memberEvent(event: MemberEvent): void {
+    // A failed probe may be caused by a problem with this host's own address.
+    if (event.evidence.probe) this.advertised.check()
+    if (this.#settings.transport.carriedPackets) this.#isolation.observe(event, this.#machine.table)
+  }
+
+  nameInUse(conflict: EffectOf<'name-in-use'>): void {
+    if (conflict.name !== this.#settings.name) return
+    this.#nameConflict = { message: sharedName(conflict), untilMs: this.#settings.system.now() + NAME_PROBLEM_MS }
+  }
+
+  rejoinDeclined(declined: EffectOf<'rejoin-declined'>): void {
+    const { message, code } = declinedProblem(declined)
+    this.#settings.logger?.warn(message, { code })
   }
 
   stop(): void {

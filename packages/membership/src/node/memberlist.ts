@@ -818,17 +818,18 @@ export class Memberlist {
       case 'close-stream':
         return this.#network.streams.close(effect)
       case 'event':
-        this.#problems?.observe(effect)
+        this.#problems?.memberEvent(effect.event)
         return this.#listeners.event(effect.event)
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)
       case 'declared-dead':
         return this.#listeners.notifications.afterQueued(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
       case 'reach':
+        return this.#problems?.advertised.changed(effect.reach)
       case 'rejoin-declined':
-        return this.#problems?.observe(effect)
+        return this.#problems?.rejoinDeclined(effect)
       case 'name-in-use':
-        this.#problems?.observe(effect)
+        this.#problems?.nameInUse(effect)
         return this.#listeners.nameInUse(effect)
       case 'user-message':
         return this.#listeners.message(effect.payload, effect.source)
