@@ -1,9 +1,8 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
 import type { ProblemFields, ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
-import { detached, pause } from '@hearsay/runtime/internal'
+import type { Timers } from '@hearsay/runtime/internal'
 import type { MemberEvent, PeerTable } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'
-import type { NodeSystem } from '../io/system.ts'
 import type { JoinResult } from '../seeds/join-seeds.ts'
 import type { DeclinedRejoin } from '../sync/dskit-groups.ts'
 
@@ -26,26 +25,22 @@ export const declinedProblem = ({ address, reason }: DeclinedRejoin): MemberProb
 /** Reports a member whose last peer has failed, and that has found no other since. */
 export class Isolation {
   problem: MemberProblem | undefined
-  readonly #system: NodeSystem
+  readonly #system: Timers
   readonly #logger: ProblemLogger | undefined
-  #ended: AbortController | undefined
+  /** Cancels the report. It stays set afterwards, so that one isolation is reported once. */
+  #disarm: (() => void) | undefined
 
-  constructor(system: NodeSystem, logger: ProblemLogger | undefined) {
+  constructor(system: Timers, logger: ProblemLogger | undefined) {
     this.#system = system
     this.#logger = logger
   }
 
   observe({ type }: MemberEvent, table: PeerTable): void {
     if (table.liveCount > 1 || table.status(table.selfIndex) === 'left') this.end()
-    else if (type === 'fail') void this.#begin()
+    else if (type === 'fail') this.#disarm ??= this.#system.arm(ISOLATED_AFTER_MS, () => this.#report(), false)
   }
 
-  async #begin(): Promise<void> {
-    if (this.#ended) return
-    this.#ended = new AbortController()
-    const { signal } = this.#ended
-    await pause(this.#system, ISOLATED_AFTER_MS, signal, false)
-    if (signal.aborted) return
+  #report(): void {
     this.problem = {
       code: 'HEARSAY_MEMBER_ISOLATED',
       message:
@@ -55,8 +50,8 @@ export class Isolation {
   }
 
   end(): void {
-    detached(() => this.#ended?.abort())
-    this.#ended = undefined
+    this.#disarm?.()
+    this.#disarm = undefined
     this.problem = undefined
   }
 }
