@@ -42,7 +42,6 @@ export class SharedLookups implements Resolver {
 
 /** A parsed seed. */
 export interface Seed {
-  readonly text: string
   readonly kind: 'plain' | 'dns' | 'dnssrv' | 'dnssrvnoa'
   readonly host: string
   /** The port, which may be `undefined` only for SRV seeds, whose records supply one. */
@@ -51,7 +50,6 @@ export interface Seed {
 
 /** A seed that failed to parse. `reason` describes the syntax error. */
 export interface BadSeed {
-  readonly text: string
   readonly reason: string
 }
 
@@ -73,7 +71,7 @@ const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
  * `dnssrvnoa+name[:port]`.
  */
 export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
-  const bad = (reason: string): BadSeed => ({ text, reason: `${text}: ${text.includes(',') ? SEVERAL_SEEDS : reason}` })
+  const bad = (reason: string): BadSeed => ({ reason: `${text}: ${text.includes(',') ? SEVERAL_SEEDS : reason}` })
   const plus = text.indexOf('+')
   if (plus >= 0) {
     const kind = kinds.find((candidate) => candidate === text.slice(0, plus))
@@ -82,7 +80,7 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
     if (problem) return bad(problem)
     if (host === '') return bad('a name is missing')
     if (kind === 'dns' && port === undefined) return bad('dns+ needs a port, as in dns+members.internal:7946')
-    return { text, kind, host, port }
+    return { kind, host, port }
   }
   const slash = text.indexOf('/')
   if (slash === 0) return bad('the member name before the / is empty')
@@ -90,7 +88,7 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
   if (problem) return bad(problem)
   if (host === '') return bad('a host is missing')
   if (/[\s/]/.test(host)) return bad(`${JSON.stringify(host)} is not a valid host; use HOST:PORT`)
-  return { text, kind: 'plain', host, port: port ?? defaultPort }
+  return { kind: 'plain', host, port: port ?? defaultPort }
 }
 
 /**
