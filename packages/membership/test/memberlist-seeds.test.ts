@@ -1,6 +1,6 @@
 // A member finds its cluster again through its seeds, whether or not it is alone, even if their names now resolve to
 // other addresses. Runs on virtual time with a resolver that counts lookups.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { lan, MAX_REMEMBERED_SEEDS } from '../src/contract/tuning.ts'
 import type { MemberlistOptions } from '../src/io/options.ts'
 import type { Memberlist } from '../src/node/memberlist.ts'
@@ -173,4 +173,16 @@ describe('seed lookups', () => {
     for (const seeds of ['a,b', [7], null] as never[])
       expect(await world.finish(a.join(seeds).catch(code))).toBe('INVALID_ARGUMENT')
   })
+})
+
+it.each(['starting', 'running'])('close cancels the lookups of a member that is %s', async (phase) => {
+  const world = new World()
+  const cancel = vi.fn()
+  const system = world.system()
+  const a = world.member('a', world.network(), { system: { ...system, resolver: { ...system.resolver, cancel } } })
+  const starting = a.start()
+  if (phase === 'running') await world.finish(starting)
+  expect(a.phase).toBe(phase)
+  await world.finish(a.close())
+  expect(cancel).toHaveBeenCalledOnce()
 })
