@@ -115,9 +115,6 @@ export const probeVerdict = law(
   (beliefs, check) => {
     /** Counts of delivered but unread acks, by node and sequence number. */
     const unread = new Map<SimNode, Map<number, number>>()
-    // A running member reads a packet before it is reported as delivered.
-    let readBy: SimNode | undefined
-    let read = -1
     const count = (node: SimNode, seqNo: number, by: number): void => {
       const acks = unread.get(node) ?? new Map<number, number>()
       unread.set(node, acks)
@@ -128,22 +125,11 @@ export const probeVerdict = law(
     return {
       packet(_from, to, fate, parts) {
         if (fate !== 'delivered' || !to) return
-        for (const { message } of parts) {
-          if (message.type !== 'ack') continue
-          if (to === readBy && message.seqNo === read) readBy = undefined
-          else count(to, message.seqNo, 1)
-        }
+        for (const { message } of parts) if (message.type === 'ack') count(to, message.seqNo, 1)
       },
       beforeInput(node, input) {
         if (input.kind !== 'packet') return
-        for (const message of input.messages) {
-          if (message.type !== 'ack') continue
-          if (unread.get(node)?.has(message.seqNo)) count(node, message.seqNo, -1)
-          else {
-            readBy = node
-            read = message.seqNo
-          }
-        }
+        for (const message of input.messages) if (message.type === 'ack') count(node, message.seqNo, -1)
       },
       lifecycle(node, what) {
         if (what === 'crash' || what === 'restart') unread.delete(node)
