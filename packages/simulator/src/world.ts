@@ -264,7 +264,6 @@ const INITIAL_SLOTS = 1024
 export class EventHeap {
   #size = 0
   #live = 0
-  #lastOrderIssued = 0
   /** The heap, as parallel arrays: due time, scheduling order, and task slot. */
   #at = new Float64Array(INITIAL_SLOTS)
   #order = new Float64Array(INITIAL_SLOTS)
@@ -298,11 +297,10 @@ export class EventHeap {
   push(at: number, task: Task | (() => void)): void {
     if (this.#size === this.#at.length) this.#grow()
     const slot = this.#freeCount > 0 ? this.#free[--this.#freeCount]! : this.#tasks.length
-    const order = ++this.#lastOrderIssued
+    const order = ++this.lastOrder
     this.#tasks[slot] = task
     this.#orderOf[slot] = order
     this.lastSlot = slot
-    this.lastOrder = order
     this.#live++
     this.#siftUp(this.#size++, at, order, slot)
   }
