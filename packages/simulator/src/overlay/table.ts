@@ -34,6 +34,10 @@ export interface Base {
  */
 export class OverlayTable implements PeerTable {
   readonly selfIndex: number
+  size = 0
+  liveCount = 0
+  liveHash = 0
+  capacity = 0
   readonly #cards: Cards
   /** Whether other tables share the chunk list, so that it must be copied before a change. */
   #isListShared: boolean
@@ -42,10 +46,6 @@ export class OverlayTable implements PeerTable {
   #owned = noneOwned
   /** Round-trip times, stored separately so that a measurement does not copy a chunk. */
   readonly #rtts = new Map<number, number>()
-  #size = 0
-  #liveCount = 0
-  #liveHash = 0
-  #capacity = 0
 
   /** Without a `base`, the table contains only `self`. Otherwise `self` must be in the base. */
   constructor(cards: Cards, self: PeerRecord, base?: Base) {
@@ -53,27 +53,11 @@ export class OverlayTable implements PeerTable {
     this.#chunks = base ? base.chunks : []
     this.#isListShared = base !== undefined
     if (base) {
-      this.#size = this.#liveCount = base.size
-      this.#capacity = base.size
-      this.#liveHash = base.liveHash
+      this.size = this.liveCount = base.size
+      this.capacity = base.size
+      this.liveHash = base.liveHash
       this.selfIndex = cards.find(self.name)
     } else this.selfIndex = this.add(self)
-  }
-
-  get size(): number {
-    return this.#size
-  }
-
-  get liveCount(): number {
-    return this.#liveCount
-  }
-
-  get liveHash(): number {
-    return this.#liveHash
-  }
-
-  get capacity(): number {
-    return this.#capacity
   }
 
   has(index: number): boolean {
@@ -165,9 +149,9 @@ export class OverlayTable implements PeerTable {
     const state = State[record.status]
     const { incarnation, evidence, statusSinceMs } = record
     this.#own(index).set(index & CHUNK_MASK, card.id, state, incarnation, evidence, statusSinceMs)
-    this.#size++
+    this.size++
     if (state <= State.suspect) this.#countLive(index, 1)
-    if (index >= this.#capacity) this.#capacity = index + 1
+    if (index >= this.capacity) this.capacity = index + 1
     return index
   }
 
@@ -215,7 +199,7 @@ export class OverlayTable implements PeerTable {
     if (state <= State.suspect) this.#countLive(index, -1)
     this.#own(index).set(index & CHUNK_MASK, 0, State.hole, 0, 0, 0)
     this.#rtts.delete(index)
-    this.#size--
+    this.size--
   }
 
   circle(number: number): Circle {
@@ -225,7 +209,7 @@ export class OverlayTable implements PeerTable {
   states(): NodeStates {
     this.#owned.fill(0)
     this.#isListShared = true
-    return new OverlayStates(this.#cards, this.#chunks, this.#size)
+    return new OverlayStates(this.#cards, this.#chunks, this.size)
   }
 
   news(states: NodeStates): Iterable<NodeState> {
@@ -233,8 +217,8 @@ export class OverlayTable implements PeerTable {
   }
 
   #countLive(index: number, change: number): void {
-    this.#liveCount += change
-    if (change !== 0) this.#liveHash ^= mixed(this.placeHash(index))
+    this.liveCount += change
+    if (change !== 0) this.liveHash ^= mixed(this.placeHash(index))
   }
 
   #state(index: number): number {
