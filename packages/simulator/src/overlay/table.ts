@@ -2,7 +2,7 @@
  * A peer table for thousands of members: common records are stored once, and each member stores only its differences.
  */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
-import { type Circle, mixed, statuses } from '@hearsay/membership/internal'
+import { type Circle, grown, mixed, statuses } from '@hearsay/membership/internal'
 import { formatAddress, type NodeState, type NodeStates, type Versions } from '@hearsay/wire'
 import {
   type Card,
@@ -241,11 +241,8 @@ export class OverlayTable implements PeerTable {
     if (this.#isListShared) this.#chunks = this.#chunks.slice()
     this.#isListShared = false
     while (this.#chunks.length <= number) this.#chunks.push(emptyChunk)
-    if (this.#owned.length < this.#chunks.length) {
-      const owned = new Uint8Array(this.#chunks.length + (this.#chunks.length >> 1))
-      owned.set(this.#owned)
-      this.#owned = owned
-    }
+    if (this.#owned.length < this.#chunks.length)
+      this.#owned = grown(this.#owned, new Uint8Array(this.#chunks.length + (this.#chunks.length >> 1)))
     const own = new Chunk(this.#chunks[number])
     this.#chunks[number] = own
     this.#owned[number] = 1
