@@ -10,7 +10,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ProblemLogger } from '@hearsay/runtime'
-import { warnOfIgnored } from '@hearsay/runtime/internal'
+import { isThenable, warnOfIgnored } from '@hearsay/runtime/internal'
 import { type CopyEdits, editedCopies, NO_PARTS } from './edited-copies.ts'
 
 /** Receives the findings about a call of an update function that has succeeded. */
@@ -182,19 +182,13 @@ export function noteRewrite<State extends object>(
   return state
 }
 
-/**
- * Detects promises by their `then` method, because those from other realms and libraries are not instances of
- * `Promise`.
- */
-const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
-  typeof (value as PromiseLike<T> | undefined)?.then === 'function'
-
 /** Returns `fn(input)`, as a native promise if it is asynchronous. */
 function invoke<Input, Output>(
   fn: (input: Input) => Output | PromiseLike<Output>,
   input: Input,
 ): Output | Promise<Output> {
   const output = fn(input)
+  // Promises from other realms and libraries are not instances of `Promise`.
   return isThenable(output) ? Promise.resolve(output) : output
 }
 
