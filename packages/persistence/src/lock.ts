@@ -10,6 +10,7 @@ import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, uuid } from '@hearsay/runtime/internal'
 import { makeDirectory, removeDrafts, textOf } from './atomic-files.ts'
 import type { OpenFile, PersistenceSystem, ProcessIdentity } from './host.ts'
+import { unlessMissing } from './read-files.ts'
 
 interface LockSettings {
   /** The node's name, which appears in the error of another node that finds the directory locked. */
@@ -209,10 +210,7 @@ export class DataDirLock {
    * attributes.
    */
   async #read(): Promise<LockFile | undefined> {
-    const file = await this.#system.disk.open(this.#path, 'r').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return undefined
-      throw error
-    })
+    const file = await unlessMissing(this.#system.disk.open(this.#path, 'r'))
     if (!file) return undefined
     try {
       return { text: textOf(await file.readFile()), writtenAtMs: (await file.stat()).mtimeMs }
