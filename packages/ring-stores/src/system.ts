@@ -52,7 +52,9 @@ export class HttpClient {
   #send(call: HttpRequest): Promise<HttpResponse> {
     const { body, maxResponseBytes, ...options } = call
     return new Promise((resolve, reject) => {
+      let hasResponse = false
       const sent = request(this.#origin, { ...options, agent: this.#agent }, (response) => {
+        hasResponse = true
         const head = { status: response.statusCode ?? 0, headers: response.headers }
         const chunks: Buffer[] = []
         let sizeBytes = 0
@@ -64,10 +66,6 @@ export class HttpClient {
         })
         response.on('end', () => resolve({ ...head, body: Buffer.concat(chunks) }))
         response.on('error', reject)
-      })
-      let hasResponse = false
-      sent.once('response', () => {
-        hasResponse = true
       })
       sent.on('error', (error: NodeJS.ErrnoException) => {
         const wasIdle = sent.reusedSocket && !hasResponse && error.code === 'ECONNRESET'
