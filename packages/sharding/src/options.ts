@@ -109,19 +109,12 @@ export interface ShardedClientOptions
 
 type AnyOptions = ShardedStateOptions<object, Methods<object>, unknown>
 
-export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' | 'restore' | 'onConflict' | 'reads'> {
+export interface Settings
+  extends Readonly<typeof defaults>,
+    Pick<AnyOptions, 'load' | 'save' | 'snapshot' | 'restore' | 'onConflict' | 'reads'> {
   readonly name: string
   readonly methods: ReadonlyMap<string, (state: object, ...args: unknown[]) => unknown>
-  readonly host: boolean
-  readonly durable: boolean
-  readonly saveIntervalMs: number
-  readonly minMembers: number
   readonly idleMs: number
-  readonly maxKeys: number
-  readonly maxQueuedCalls: number
-  readonly maxSnapshotBytes: number
-  readonly methodTimeoutMs: number
-  readonly callTimeoutMs: number
   readonly logger: Pick<ProblemLogger, 'warn'>
   readonly log: ThrottledLogger
   readonly system: System
