@@ -4,6 +4,7 @@ import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
 import type { RingFacts, ServerFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
+import { isListedAsRunning } from '../checks/member-checks.ts'
 import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
 import { assumedTimeoutJson } from '../checks/ring-health.ts'
 import { noSuchName } from '../http/parameters.ts'
@@ -170,15 +171,12 @@ export async function forgetInstance(
   const instance = ring.view.instances.find((each) => each.id === id)
   // Exclude this member, which is often named after the instance's host. Its own instances are protected by recent
   // heartbeats.
-  const others = node
-    .members()
-    .filter(({ name, status }) => name !== node.name && (status === 'alive' || status === 'suspect'))
-  const refusal = instance && !force ? whyNotForgettable(ring, instance, others) : undefined
-  if (refusal !== undefined)
-    throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
-  const doubt = instance && !force ? whyClockSeemsAhead(ring, others) : undefined
-  if (doubt !== undefined)
-    throw new ProblemError('instance-healthy', `${doubt}, or force the removal (--force)`, { instance: id })
+  const others = node.members().filter((member) => member.name !== node.name && isListedAsRunning(member))
+  if (instance && !force) {
+    const refusal = whyNotForgettable(ring, instance, others) ?? whyClockSeemsAhead(ring, others)
+    if (refusal !== undefined)
+      throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
+  }
   try {
     await node.ring(key).forget(id, { evenIfHealthy: force })
   } catch (error) {
