@@ -173,7 +173,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
         Response.json(lookup(started(), keyOf(req.url), new URL(req.url).searchParams, options.distributors)),
     },
     '/api/v1/rings/:key/forget': {
-      POST: ({ req }) => forget(started(), keyOf(req.url), req.raw, maxBodyBytes, logForget),
+      POST: async ({ req }) => forget(started(), keyOf(req.url), await readJson(req.raw, maxBodyBytes), logForget),
     },
 
     '/api/v1/openapi.json': { GET: () => Response.json(openapi) },
@@ -197,7 +197,8 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/': { GET: () => livePage(started(), options.config !== undefined) },
     '/rings/:key': {
       GET: ({ req }) => ringStatus(started(), keyOf(req.url, 2), wantsJson(req.raw), options.distributors),
-      POST: ({ req }) => ringAction(started(), keyOf(req.url, 2), req.raw, maxBodyBytes, logForget),
+      POST: async ({ req }) =>
+        ringAction(started(), keyOf(req.url, 2), await readForm(req.raw, maxBodyBytes), logForget),
     },
     '/memberlist': {
       GET: ({ req }) => {

@@ -8,7 +8,7 @@ import { isListedAsRunning } from '../checks/member-checks.ts'
 import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
 import { assumedTimeoutJson } from '../checks/ring-health.ts'
 import { noSuchName } from '../http/parameters.ts'
-import { asProblem, ProblemError, readJson } from '../http/requests.ts'
+import { asProblem, ProblemError } from '../http/requests.ts'
 
 /** An entry in the list of rings. */
 export interface RingSummaryJson {
@@ -133,14 +133,8 @@ export type ForgetLog = (fields: { readonly ring: string; readonly instance: str
  * Handles `POST /api/v1/rings/{key}/forget` with the body `{"instance", "force"?}`. Responds with 204, or throws a
  * {@link ProblemError}: 404 for an unknown instance, 409 for a running one.
  */
-export async function forget(
-  node: AdminNode,
-  key: string,
-  request: Request,
-  maxBytes: number,
-  log: ForgetLog,
-): Promise<Response> {
-  const { instance, force = false, ...others }: Record<string, unknown> = Object(await readJson(request, maxBytes))
+export async function forget(node: AdminNode, key: string, body: unknown, log: ForgetLog): Promise<Response> {
+  const { instance, force = false, ...others }: Record<string, unknown> = Object(body)
   if (typeof instance !== 'string')
     throw new ProblemError('request-invalid', 'the body must be {"instance": ID}, with the ID of an instance', {
       path: '$.instance',

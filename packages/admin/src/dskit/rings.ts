@@ -6,7 +6,7 @@ import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/r
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { type ForgetLog, forgetInstance, ringOf } from '../api/rings.ts'
 import type { ServerFacts } from '../checks/facts.ts'
-import { assertKnownInForm, readForm } from '../http/parameters.ts'
+import { assertKnownInForm } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
@@ -30,11 +30,9 @@ export function ringStatus(node: AdminNode, key: string, asJson: boolean, server
 export async function ringAction(
   node: AdminNode,
   key: string,
-  request: Request,
-  maxBytes: number,
+  form: URLSearchParams,
   log: ForgetLog,
 ): Promise<Response> {
-  const form = await readForm(request, maxBytes)
   await (isPartitionRing(node, key) ? changePartition(node, key, form) : forget(node, key, form, log))
   return new Response(null, { status: 302, headers: { location: '#' } })
 }
