@@ -42,6 +42,12 @@ export const usesPartitions = ({
   partitionRing,
 }: Pick<RingFacts, 'ingestStorage' | 'partitionRing'>): boolean => ingestStorage ?? partitionRing !== undefined
 
+/** Returns the sorted names of the current owners, by partition ID. */
+export function ownersByPartition({ owners }: PartitionRingDesc): ReadonlyMap<number, readonly string[]> {
+  const current = [...owners.keys()].filter((name) => owners.get(name)!.state !== DELETED_OWNER)
+  return groupBy(current.sort(), (name) => owners.get(name)!.ownedPartition)
+}
+
 /**
  * Checks the active partitions. Pending partitions have no data yet, and inactive ones may lack owners after a
  * scale-down.
@@ -65,12 +71,9 @@ export function checkPartitions({ key: ringKey, view, partitionRing, assumed }: 
   const instances = new Map(view.instances.map((instance) => [instance.id, instance]))
   // An instance that owns several partitions appends the partition to its id.
   const instanceOf = (owner: string) => instances.get(owner) ?? instances.get(owner.replace(/\/\d+$/, ''))
-  const owners = groupBy(
-    [...desc.owners].filter(([, { state }]) => state !== DELETED_OWNER),
-    ([, { ownedPartition }]) => String(ownedPartition),
-  )
+  const owners = ownersByPartition(desc)
   const unavailable = active
-    .map(({ id }) => ({ id, owners: (owners.get(String(id)) ?? []).map(([name]) => name).sort() }))
+    .map(({ id }) => ({ id, owners: owners.get(id) ?? [] }))
     .filter((partition) => !partition.owners.some((owner) => isServing(instanceOf(owner))))
     .sort((left, right) => left.id - right.id)
   if (unavailable.length === 0) return []

@@ -6,6 +6,7 @@ import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/r
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { type ForgetLog, forgetInstance, ringOf } from '../api/rings.ts'
 import type { ServerFacts } from '../checks/facts.ts'
+import { ownersByPartition } from '../checks/partition-checks.ts'
 import { assertKnownInForm } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
@@ -131,7 +132,6 @@ function shardJson(instance: InstanceView) {
 const stateNames = ['Unknown', 'Pending', 'Active', 'Inactive', 'Deleted'] as const
 type StateName = (typeof stateNames)[number]
 const DELETED = stateNames.indexOf('Deleted')
-const DELETED_OWNER = 2
 /** The state transition that the page offers for a partition, by its current state. */
 const offered: Readonly<Partial<Record<StateName, StateName>>> = {
   Pending: 'Active',
@@ -227,11 +227,9 @@ function actions({ id, corrupted, state, state_change_locked }: PartitionJson): 
 
 /** Returns the partitions sorted by ID, including those that have owners but do not exist. */
 function partitionsOf(node: AdminNode, key: string): readonly PartitionJson[] {
-  const { partitions, owners } = node.kv.entry(key)!.state as PartitionRingDesc
-  const ownersOf = new Map<number, string[]>()
-  for (const [name, { ownedPartition, state }] of owners)
-    if (state !== DELETED_OWNER) ownersOf.set(ownedPartition, [...(ownersOf.get(ownedPartition) ?? []), name])
-  const live = new Map([...partitions].filter(([, { state }]) => state !== DELETED))
+  const desc = node.kv.entry(key)!.state as PartitionRingDesc
+  const ownersOf = ownersByPartition(desc)
+  const live = new Map([...desc.partitions].filter(([, { state }]) => state !== DELETED))
   const ids = new Set([...live.keys(), ...ownersOf.keys()])
   return Array.from(ids, (id) => {
     const partition = live.get(id)
@@ -241,7 +239,7 @@ function partitionsOf(node: AdminNode, key: string): readonly PartitionJson[] {
       state: partition?.state ?? 0,
       state_timestamp: partition ? rfc3339(Number(partition.stateTimestamp) * 1000) : UNKNOWN_TIME,
       state_change_locked: partition?.stateChangeLocked ?? false,
-      owner_ids: (ownersOf.get(id) ?? []).sort(),
+      owner_ids: ownersOf.get(id) ?? [],
       tokens: partition ? [...partition.tokens] : null,
     }
   }).sort((a, b) => a.id - b.id)
