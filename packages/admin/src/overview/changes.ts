@@ -153,10 +153,9 @@ export class FieldMemory {
       this.delete(key)
     }
     if (this.#size <= MAX_REMEMBERED_FIELDS) return
-    for (const [key, { fields }] of [...this.#keys]) {
+    for (const key of [...this.#keys.keys()]) {
       if (this.#size <= MAX_REMEMBERED_FIELDS) return
-      this.#size -= fields.size
-      this.#keys.delete(key)
+      this.delete(key)
       this.skip(key)
     }
   }

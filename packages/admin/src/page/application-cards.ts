@@ -1,17 +1,15 @@
 /** The empty cards of the application. The page's script fills and reveals those that are in use. */
 import { RECENT_MS } from '../overview/recent.ts'
-import { html } from './html.ts'
+import { type Html, html } from './html.ts'
 
-type Markup = ReturnType<typeof html>
-
-const card = (id: string, title: string, scope: string, content: Markup, legend: string): Markup =>
+const card = (id: string, title: string, scope: string, content: Html, legend: string): Html =>
   html`<section id="${id}" class="card application" aria-labelledby="${id}-title" hidden>
 <header><h2 id="${id}-title">${title}</h2><span class="quiet">${scope}</span></header>
 ${content}
 <p><span id="${id}-summary"></span> ${legend}</p>
 </section>`
 
-const figures = (label: string, first: string, ...others: readonly string[]): Markup =>
+const figures = (label: string, first: string, ...others: readonly string[]): Html =>
   html`<div class="scroll" tabindex="0" role="group" aria-label="${label}"><table>
 <thead><tr><th scope="col">${first}</th>${others.map((name) => html`<th scope="col" class="number">${name}</th>`)}</tr></thead>
 <tbody></tbody>
@@ -19,7 +17,7 @@ const figures = (label: string, first: string, ...others: readonly string[]): Ma
 
 const recently = `the last ${RECENT_MS / 1000}\u00a0s`
 
-export const shardingCard: Markup = card(
+export const shardingCard: Html = card(
   'sharding',
   'Sharded states',
   'whole cluster',
@@ -27,7 +25,7 @@ export const shardingCard: Markup = card(
   `Calls and errors cover ${recently}. Errors count at the caller. Handovers count shards since the host started.`,
 )
 
-export const requestsCard: Markup = card(
+export const requestsCard: Html = card(
   'requests',
   'Requests',
   'this node',
@@ -35,7 +33,7 @@ export const requestsCard: Markup = card(
   `Figures cover ${recently}, or the time since this page was opened.`,
 )
 
-export const topicsCard: Markup = card(
+export const topicsCard: Html = card(
   'topics',
   'Topics',
   'this node',
@@ -43,7 +41,7 @@ export const topicsCard: Markup = card(
   `Rates cover ${recently}.`,
 )
 
-export const presenceCard: Markup = card(
+export const presenceCard: Html = card(
   'presence',
   'Presence',
   'whole cluster',
