@@ -4,7 +4,7 @@
  */
 
 import type { AdminNode } from '../admin-node.ts'
-import { membersJson } from '../api/members.ts'
+import { sortedByName } from '../api/members.ts'
 import { presenceCard, requestsCard, shardingCard, topicsCard } from './application-cards.ts'
 import { html, page, table } from './html.ts'
 
@@ -97,11 +97,7 @@ const withoutScript = (node: AdminNode) =>
   html`<noscript>${table(
     'Members',
     ['Name', 'Address', 'State'],
-    membersJson(node.members()).members.map(({ name, addr, port, state }) => [
-      name,
-      `${addr.includes(':') ? `[${addr}]` : addr}:${port}`,
-      state,
-    ]),
+    sortedByName(node.members()).map(({ name, address, status }) => [name, address, status]),
   )}</noscript>`
 
 export const pageIcon = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><g fill="none" stroke="#3f8f73" stroke-width="2.5"><path d="M16 8 8 23h16z"/></g><g fill="#58c791"><circle cx="16" cy="8" r="5"/><circle cx="8" cy="23" r="5"/><circle cx="24" cy="23" r="5"/></g></svg>
