@@ -3,7 +3,7 @@
  * them.
  */
 import { nearest, type WarningCode } from '@hearsay/runtime'
-import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
+import { codeOf, decodeTextFile } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
@@ -20,7 +20,7 @@ import {
   variableSyntaxOf,
 } from './mimir.ts'
 import { advertisesListener, isServerOnly } from './setting-scopes.ts'
-import { readAtMost } from './system.ts'
+import { readAtMost, whyUnreadable } from './system.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 import { indentContinuations } from './yaml-continuations.ts'
@@ -163,11 +163,8 @@ function readText(file: string): { readonly text: string } | { readonly problem:
     return { text: decodeTextFile(bytes, { fatal: true }) }
   } catch (error) {
     if (bytes) return { problem: `${file} is not UTF-8` }
-    if (error instanceof RangeError) return { problem: `${file} ${error.message}` }
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT') return { problem: `there is no file ${file}` }
-    if (code === 'EISDIR') return { problem: `${file} is a directory; specify a file` }
-    return { problem: `cannot read ${file} (${readFailure(error, file)})` }
+    if (codeOf(error) === 'EISDIR') return { problem: `${file} is a directory; specify a file` }
+    return { problem: whyUnreadable(error, file) }
   }
 }
 

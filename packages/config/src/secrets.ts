@@ -5,9 +5,9 @@
 
 import { type HearsayNode, KEY_LENGTHS_BYTES, type Keyring, keyFingerprint, type Logger, MAX_KEYS } from '@hearsay/node'
 import { nodeClock } from '@hearsay/runtime'
-import { readFailure } from '@hearsay/runtime/internal'
+import { codeOf } from '@hearsay/runtime/internal'
 import type { FlagProblem } from './flags/flag.ts'
-import { isRegularFile, pollFile, readAtMost } from './system.ts'
+import { isRegularFile, pollFile, readAtMost, whyUnreadable } from './system.ts'
 
 /** Maximum size of a key file. A larger file is most likely the wrong one. */
 export const MAX_KEY_FILE_BYTES = 64 * 1024
@@ -82,20 +82,14 @@ export function readKeyFile(file: string): KeyFileReading {
       else if (text !== '') keys.push(decodeKey(text))
     }
   } catch (error) {
-    if (error instanceof RangeError) return { keys, problems: [`${file} ${error.message}`] }
-    return { keys, problems: [unreadable(file, readFailure(error, file))] }
+    const isMisplacedKey = codeOf(error) === 'ENOENT' && keyProblem(file) === undefined
+    const hint = 'no such file, and the name looks like a key: pass keys with -memberlist.encryption-key'
+    return { keys, problems: [isMisplacedKey ? hint : whyUnreadable(error, file)] }
   }
   const hidden = problems.length - MAX_SHOWN_LINES
   if (hidden > 0) problems.splice(MAX_SHOWN_LINES, hidden, `${file} has ${hidden} more invalid lines`)
   if (problems.length === 0 && keys.length === 0) problems.push(`${file} contains no keys`)
   return { keys: problems.length > 0 ? [] : keys, problems }
-}
-
-function unreadable(file: string, reason: string): string {
-  if (reason !== 'ENOENT') return `cannot read ${file} (${reason})`
-  return keyProblem(file) === undefined
-    ? 'no such file, and the name looks like a key: pass keys with -memberlist.encryption-key'
-    : `there is no file ${file}`
 }
 
 /** The configured encryption keys. They are secrets: never log them. */
@@ -242,8 +236,6 @@ export function readToken(file: string): {
       return wrong(`${file} must hold one token of at most ${MAX_TOKEN_BYTES} visible ASCII characters`)
     return { value, problems: [] }
   } catch (error) {
-    if (error instanceof RangeError) return wrong(`${file} ${error.message}`)
-    const { code } = error as NodeJS.ErrnoException
-    return wrong(code === 'ENOENT' ? `there is no file ${file}` : `cannot read ${file} (${readFailure(error, file)})`)
+    return wrong(whyUnreadable(error, file))
   }
 }

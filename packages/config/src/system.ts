@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 
 import { BlockList, isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { gunzipSync } from 'node:zlib'
-import { isAccessDenied, listInterfaces } from '@hearsay/runtime/internal'
+import { codeOf, isAccessDenied, listInterfaces, readFailure } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
 
@@ -42,6 +42,12 @@ export function readAtMost(source: string | 0, maxBytes: number): Buffer {
   } finally {
     if (source !== 0) closeSync(descriptor)
   }
+}
+
+/** Describes an error of {@link readAtMost}. */
+export function whyUnreadable(error: unknown, file: string): string {
+  if (error instanceof RangeError) return `${file} ${error.message}`
+  return codeOf(error) === 'ENOENT' ? `there is no file ${file}` : `cannot read ${file} (${readFailure(error, file)})`
 }
 
 /** Decompresses gzip data. Throws a `RangeError` if the result exceeds `maxBytes`. */
