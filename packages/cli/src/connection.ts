@@ -1,7 +1,7 @@
 /** The options with which `observe`, `doctor` and `forget` reach a cluster without a daemon. */
-import { type Config, type Environment, nodeOptions } from '@hearsay/config'
-import { avoidsGossip, isUrl, parseDuration, parseSources } from '@hearsay/config/internal'
-import type { Logger, ObserveOptions } from '@hearsay/node'
+import type { Config, Environment } from '@hearsay/config'
+import { avoidsGossip, isUrl, optionsOf, parseDuration, parseSources } from '@hearsay/config/internal'
+import type { ObserveOptions } from '@hearsay/node'
 import { fetchConfigPage } from './config-page.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
@@ -29,8 +29,6 @@ const sameAs = {
   transport: 'memberlist.transport',
   config: 'config.file',
 } as const
-
-const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 export interface Connection {
   /** The seeds from the command line, or otherwise from the configuration. May be empty. */
@@ -88,7 +86,7 @@ function configured(flags: ConnectionFlags, environment: Environment, page: stri
 }
 
 function memberOptions(config: Config): MemberOptions {
-  const { label, encryptionKeys, tls } = nodeOptions(config, silent)
+  const { label, encryptionKeys, tls } = optionsOf(config)
   const isSaid = config.given.has('memberlist.transport') || config.given.has('profile')
   return { label, encryptionKeys, tls, transport: isSaid ? config.values['memberlist.transport'] : undefined }
 }

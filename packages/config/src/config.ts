@@ -422,7 +422,7 @@ export const nodeOptions = (config: Config, logger: Logger): NodeOptions => ({ .
  * Copies each flag's value to its `option` path, and then derives the options that depend on several flags or need
  * conversion.
  */
-function optionsOf(config: Config): NodeOptions {
+export function optionsOf(config: Config): NodeOptions {
   const { values, profile, given, keys } = config
   const options: Record<string, unknown> = {}
   for (const [name, { option }] of Object.entries<Flag<unknown>>(flags))

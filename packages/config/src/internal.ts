@@ -4,6 +4,7 @@ export {
   configYaml,
   effectiveConfig,
   flagProblem,
+  optionsOf,
   parseSources,
   profileHint,
   warnIgnored,

@@ -1,7 +1,7 @@
 /** Queries the seeds before a member starts, to learn whether a server has its name or address. */
 import { type Logger, type Member, observe } from '@hearsay/node'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
-import { type Config, nodeOptions, warnIgnored } from './config.ts'
+import { type Config, optionsOf, warnIgnored } from './config.ts'
 import { isFromFile, type Values } from './flags/flags.ts'
 import { dialsDskitPort, withPort } from './joining.ts'
 import { isFlagOfMimir } from './mimir.ts'
@@ -10,13 +10,8 @@ import { hostName } from './system.ts'
 /** Timeout for each seed. The daemon's start waits for it. */
 const SEED_TIMEOUT_MS = 3000
 
-async function membersAt(
-  seeds: readonly string[],
-  config: Config,
-  log: Logger,
-  signal?: AbortSignal,
-): Promise<readonly Member[]> {
-  const { label, encryptionKeys, tls } = nodeOptions(config, log)
+async function membersAt(seeds: readonly string[], config: Config, signal?: AbortSignal): Promise<readonly Member[]> {
+  const { label, encryptionKeys, tls } = optionsOf(config)
   const transport = config.values['memberlist.transport']
   const options = { label, encryptionKeys, tls, transport, timeoutMs: SEED_TIMEOUT_MS, signal }
   const answers = await Promise.allSettled(seeds.map((seed) => observe([seed], options)))
@@ -40,7 +35,7 @@ export async function withOwnIdentity(config: Config, log: Logger, signal?: Abor
 
   const port = dialsDskitPort(config) ? undefined : values['memberlist.bind-port']
   const seeds = values['memberlist.join'].map((seed) => withPort(seed, port))
-  const members = await membersAt(seeds, config, log, signal)
+  const members = await membersAt(seeds, config, signal)
   if (signal?.aborted) return config
   const named = checksName ? withFreeName(config, members, log) : config
   return checksAddress ? withFreeAddress(named, members, log) : named
@@ -53,7 +48,7 @@ const nameFlagOf = ({ values }: Config): keyof Values =>
 const isServer = ({ incarnation }: Member): boolean => !runsHearsay(incarnation)
 
 function withFreeAddress(config: Config, members: readonly Member[], log: Logger): Config {
-  const { advertiseAddress: ip, advertisePort: port = config.values['memberlist.bind-port'] } = nodeOptions(config, log)
+  const { advertiseAddress: ip, advertisePort: port = config.values['memberlist.bind-port'] } = optionsOf(config)
   const holder = members.find(
     (member) =>
       isServer(member) && member.status === 'alive' && [`${ip}:${port}`, `[${ip}]:${port}`].includes(member.address),
@@ -73,7 +68,7 @@ function withFreeAddress(config: Config, members: readonly Member[], log: Logger
 function withFreeName(config: Config, members: readonly Member[], log: Logger): Config {
   const { values, isServerFile } = config
   const isFixed = !values['memberlist.randomize-node-name']
-  const name = isFixed ? nodeOptions(config, log).name : values['memberlist.nodename']
+  const name = isFixed ? optionsOf(config).name : values['memberlist.nodename']
   // Ring instances are matched to members without the random suffix, so a different suffix is not enough.
   const holder = members.find(
     (member) => isServer(member) && (member.name === name || stableName(member.name) === name),
