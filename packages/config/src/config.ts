@@ -213,7 +213,7 @@ function readRequest(
 /** Parses the flags of `hearsayd`, including the aliases that other programs use for them. */
 function readCommandLine(argv: readonly string[]): ReturnType<typeof readArguments> {
   const renamed = Object.entries(otherNames).map(([theirs, ours]) => [theirs, flags[ours as keyof typeof flags]])
-  const line = readArguments({ ...flags, h: flags.help, ...Object.fromEntries(renamed) }, argv, problemOutsideMimir)
+  const line = readArguments({ ...flags, h: flags.help, ...Object.fromEntries(renamed) }, argv)
   const assignments = line.assignments.map((assignment) => {
     const name = otherNames[assignment.name]
     return name === undefined ? assignment : { ...assignment, name, place: `-${assignment.name}` }
@@ -275,13 +275,12 @@ export function resolveFlags<Table extends FlagTable>(
 /**
  * Reads a command line as Go's flag package does: one or two dashes; a value after `=` or as the next argument; a
  * boolean without a value is true, and takes a value only after `=`. Unlike Go's, this parser continues after a
- * mistake, so that all of them are reported at once. `ofOthers` returns the error for an unknown flag that may belong
- * to another program. Such flags are returned in `elsewhere`.
+ * mistake, so that all of them are reported at once. Unknown flags that may belong to another program are returned in
+ * `elsewhere`.
  */
 export function readArguments(
   table: FlagTable,
   argv: readonly string[],
-  ofOthers: (name: string, isTypingError: boolean) => string | undefined = () => undefined,
 ): Source & { readonly elsewhere: readonly Elsewhere[] } {
   const assignments: Assignment[] = []
   const problems: FlagProblem[] = []
@@ -297,7 +296,7 @@ export function readArguments(
     if (!kind) {
       const flag = `-${name}`
       const meant = suggestedFlag(table, name)
-      const message = ofOthers(name, meant !== undefined)
+      const message = problemOutsideMimir(name, meant !== undefined)
       const hint = meant ? `did you mean -${meant}?` : '-help lists all of them'
       const joined = name + (argv[index + 1]?.match(/^\.[^=]+/)?.[0] ?? '')
       if (Object.hasOwn(table, joined))
