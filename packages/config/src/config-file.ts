@@ -7,7 +7,7 @@ import { codeOf, decodeTextFile } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
-import type { Values } from './flags/flags.ts'
+import { flags, type Values } from './flags/flags.ts'
 import {
   hasHearsayKey,
   isFileOfMimir,
@@ -85,7 +85,6 @@ export interface FileOptions {
  */
 export function readConfigFile(
   file: string,
-  table: FlagTable,
   options: FileOptions,
   resolve: (inFile: readonly Assignment[]) => Values,
 ): ConfigFile {
@@ -110,7 +109,7 @@ export function readConfigFile(
     isServerOnly(path, texts, origin === 'page') &&
     // A value from this process's environment, such as `${POD_IP}`, describes this member.
     !supplied.some(({ value, offset }) => texts.includes(value) && line <= lineOf(offset) && lineOf(offset) <= lastLine)
-  const readExcept = (skips: typeof isOfServer) => readSettings(root, skips, table, place, expansion && missingOn)
+  const readExcept = (skips: typeof isOfServer) => readSettings(root, skips, place, expansion && missingOn)
   let settings = readExcept(isOfServer)
   if (origin !== 'own' && hasHearsayKey(root)) {
     const values = resolve(settings.assignments)
@@ -376,7 +375,6 @@ interface Block {
 function readSettings(
   root: Value,
   isOfServer: (path: string, texts: readonly string[], entry: Entry) => boolean,
-  table: FlagTable,
   place: (line: number, path: string) => string,
   missingOn: ((entry: Entry) => readonly MissingVariable[]) | undefined,
 ): Omit<ConfigFile, 'root' | 'origin' | 'isOfMimir' | 'isRepaired'> {
@@ -423,14 +421,14 @@ function readSettings(
   function readUnknown(block: Block, key: string, path: string, line: number): void {
     let meant: string | undefined
     if (block.path === '') {
-      const flat = flatPath(table, key)
+      const flat = flatPath(key)
       if (flat) return complain(line, path, `is at the top level; it belongs in a block: ${flat.replace('.', ': ')}`)
       // Most unknown blocks belong to other components. Report only a name that is very close to one of ours.
       meant = [...block.keys.keys()].find((ours) => nearest([ours], key, Math.floor(ours.length / 4)))
       if (meant) return complain(line, path, `no such block; did you mean ${meant}?`)
     } else if (!keysOfMimir[block.path]?.has(key)) {
       // The user may have written the flag's name, which sometimes differs from the key's.
-      const ofFlag = flatPath(table, path.replaceAll('_', '-'))?.slice(block.path.length + 1)
+      const ofFlag = flatPath(path.replaceAll('_', '-'))?.slice(block.path.length + 1)
       meant = ofFlag ?? nearest(block.keys.keys(), key.replaceAll('-', '_'), 3)
       if (meant) return complain(line, path, `no such key; did you mean ${meant}?`)
       if (!path.startsWith('memberlist.')) return complain(line, path, 'no such key')
@@ -476,7 +474,7 @@ function readSettings(
       assignments.push({ name, text, place: place(line, path) })
   }
 
-  if (root.kind === 'block') readBlock(blocksOf(table), root.entries())
+  if (root.kind === 'block') readBlock(knownKeys(), root.entries())
   else if (root.kind !== 'nothing') complain(1, '', 'must be blocks of keys, such as memberlist:')
   return { assignments, problems, ignored, elsewhere, warnings }
 }
@@ -515,9 +513,9 @@ function plainBoolean(text: string): string {
 }
 
 /** Builds the tree of known keys from the flag table. */
-function blocksOf(table: FlagTable): Block {
+function knownKeys(): Block {
   const root: Block = { path: '', keys: new Map() }
-  for (const [name, flag] of Object.entries<Flag<unknown>>(table)) {
+  for (const [name, flag] of Object.entries<Flag<unknown>>(flags)) {
     const path = yamlPath(name, flag)?.split('.')
     const key = path?.pop()
     if (path === undefined || key === undefined) continue
@@ -536,8 +534,8 @@ function blocksOf(table: FlagTable): Block {
 }
 
 /** Returns the YAML path of a setting that was written as one dotted key, as on the command line. */
-function flatPath(table: FlagTable, key: string): string | undefined {
+function flatPath(key: string): string | undefined {
   const name = key.replace(/^-+/, '')
-  const found = Object.entries(table).find(([flag, entry]) => name === flag || name === yamlPath(flag, entry))
+  const found = Object.entries<AnyFlag>(flags).find(([flag, entry]) => name === flag || name === yamlPath(flag, entry))
   return name.includes('.') && found ? yamlPath(...found) : undefined
 }

@@ -149,7 +149,7 @@ function readRequest(
     line.assignments.some(({ name, text }) => names.includes(name) && /^(1|t|true)$/i.test(text))
   if (isSet('help', 'h')) return { request: { kind: 'help', text: helpText(flags, profileNames, intro) } }
   if (isSet('version')) return { request: { kind: 'version' } }
-  const variables = readEnvironment(flags, environment)
+  const variables = readEnvironment(environment)
   const file = configFile([variables.assignments, line.assignments], options)
   const sources = [file.assignments, variables.assignments, line.assignments]
   const profileText = sources.flat().findLast(({ name }) => name === 'profile')?.text
@@ -230,7 +230,6 @@ function configFile(sources: readonly (readonly Assignment[])[], options: FileOp
   const expands = given.has('config.expand-env') ? values['config.expand-env'] : options.expands
   return readConfigFile(
     values['config.file'],
-    flags,
     { ...options, expands },
     (inFile) => resolveFlags(flags, [inFile, ...sources], 'lan').values,
   )
@@ -349,10 +348,10 @@ function problemOutsideMimir(name: string, isTypingError: boolean): string | und
  * (`isGuard`). Kubernetes creates service variables that may share our prefix, so an unknown variable is rejected only
  * if it looks like a typo.
  */
-export function readEnvironment(table: FlagTable, environment: Environment): Source {
+function readEnvironment(environment: Environment): Source {
   const assignments: Assignment[] = []
   const known = new Set<string>()
-  for (const [name, flag] of Object.entries(table)) {
+  for (const [name, flag] of Object.entries<Flag<unknown>>(flags)) {
     const variable = environmentName(name, flag)
     if (variable === undefined) continue
     known.add(variable)
