@@ -9,6 +9,7 @@ const RESPONSE_TIMEOUT_MS = 10_000
 
 interface RequestOptions {
   readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE'
+  /** JSON text. */
   readonly body?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal
@@ -57,6 +58,7 @@ export class Client {
       headers: {
         accept: 'application/json',
         ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
+        ...(options.body === undefined ? {} : { 'content-type': 'application/json' }),
         ...options.headers,
       },
       redirect: 'error',

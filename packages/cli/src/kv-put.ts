@@ -91,17 +91,9 @@ function parse(put: Put): unknown {
 
 async function send(client: Client, put: Put) {
   const { key, text, codec, ifMatch } = put
-  const response = await client.request(
-    keyPath(key) + (codec === undefined ? '' : `?codec=${encodeURIComponent(codec)}`),
-    {
-      method: 'PUT',
-      body: text,
-      headers: {
-        'content-type': 'application/json',
-        ...(ifMatch === undefined ? {} : { 'if-match': quoted(ifMatch) }),
-      },
-    },
-  )
+  const query = codec === undefined ? '' : `?codec=${encodeURIComponent(codec)}`
+  const headers = ifMatch === undefined ? {} : { 'if-match': quoted(ifMatch) }
+  const response = await client.request(keyPath(key) + query, { method: 'PUT', body: text, headers })
   return { answer: await client.body<WriteJson>(response), etag: response.headers.get('etag'), sent: put }
 }
 

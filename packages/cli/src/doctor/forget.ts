@@ -40,7 +40,6 @@ export async function forgetThroughDaemon(client: Client, { ring, instance, forc
     method: 'POST',
     // Send `force` only when it is set, because older daemons reject the field.
     body: JSON.stringify(force ? { instance, force } : { instance }),
-    headers: { 'content-type': 'application/json' },
   })
 }
 
