@@ -2,7 +2,7 @@
 import type { KeyJson, WriteJson } from '@hearsay/admin'
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
 import { type Client, isUsableKey, keyPath, RefusedError } from './client.ts'
-import { commandLine } from './doctor/shell.ts'
+import { commandLine, type Options } from './doctor/shell.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { jsonLine, printable, type View } from './output.ts'
 
@@ -19,7 +19,7 @@ export interface Put extends PutOptions {
   /** The value as JSON text. It is sent as text, because parsing would round large integers. */
   readonly text: string
   /** The options that the user gave, as names and values. A suggested command repeats them. */
-  readonly given: readonly (readonly [string, string])[]
+  readonly given: Options
 }
 
 /** Maximum length of a value that a suggested command repeats. */

@@ -219,8 +219,7 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
     .action(
       api((client, view, [key, value], own: PutOptions) => {
         const text = value === undefined || value === '-' ? (io.stdin ?? readStdin)() : value
-        const options = { codec: own.codec, 'if-match': own.ifMatch, ...daemonOptions(program) }
-        const given = Object.entries(options).filter((option): option is [string, string] => option[1] !== undefined)
+        const given = Object.entries({ codec: own.codec, 'if-match': own.ifMatch, ...daemonOptions(program) })
         return kvPut(client, { ...own, key: key!, text, given }, view)
       }),
     )

@@ -73,13 +73,7 @@ async function examine(
  */
 function commandsFor({ ring, instances = [] }: Finding, { views }: Survey, flags: DoctorFlags): readonly string[] {
   const { config, label, keyFile, profile, transport, key } = flags
-  const options = Object.entries({
-    config,
-    label,
-    'key-file': keyFile ?? (key && 'KEY_FILE'),
-    profile,
-    transport,
-  }).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]))
+  const options = Object.entries({ config, label, 'key-file': keyFile ?? (key && 'KEY_FILE'), profile, transport })
   const seed = views.slice(0, 1).map(({ address }) => address)
   return instances
     .filter(({ liveMember }) => liveMember === null)

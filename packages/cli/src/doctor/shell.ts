@@ -12,16 +12,12 @@ function shellWord(text: string): string {
   return `$'${escaped.join('')}'`
 }
 
-/**
- * Builds a command line from `[name, value]` options and operands. If an operand starts with a dash, the operands
- * follow `--`.
- */
-export function commandLine(
-  command: string,
-  options: readonly (readonly [string, string])[],
-  operands: readonly string[],
-): string {
-  const flags = options.map(([name, value]) => `--${name}=${shellWord(value)}`)
+/** The options of a command line. Those without a value are omitted. */
+export type Options = readonly (readonly [name: string, value: string | undefined])[]
+
+/** Builds a command line. If an operand starts with a dash, the operands follow `--`. */
+export function commandLine(command: string, options: Options, operands: readonly string[]): string {
+  const flags = options.flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${shellWord(value)}`))
   const words = operands.map(shellWord)
   const rest = operands.some((operand) => operand.startsWith('-')) ? [...flags, '--', ...words] : [...words, ...flags]
   return [command, ...rest].join(' ')
