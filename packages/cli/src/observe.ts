@@ -1,6 +1,7 @@
 /** `hearsay observe SEED…`: prints the state of one member of any cluster, without joining the cluster. */
 
 import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
+import { counted } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import {
   type NodeError,
@@ -61,8 +62,7 @@ function observationText(observed: Observed, colour: boolean): string {
 
 function membersText(seen: Observation, colour: boolean): string {
   const { members } = membersJson(seen.members())
-  const count = `${members.length} member${members.length === 1 ? '' : 's'}`
-  return `${seen.address} knows ${count}\n${membersTable(members, colour)}`
+  return `${seen.address} knows ${counted(members.length, 'member')}\n${membersTable(members, colour)}`
 }
 
 const failureLines = ({ failures }: Stored): readonly string[] =>

@@ -13,7 +13,7 @@ import {
 } from '@hearsay/admin/internal'
 import { type FetchOptions, fetchStateAt, seedAddresses } from '@hearsay/discovery/internal'
 import { asUnixMs } from '@hearsay/kv'
-import { PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
+import { type InstanceDesc, PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { Keyring, type PushPull } from '@hearsay/wire'
 import type { Connection } from '../connection.ts'
 import { ringSettings } from '../ring-settings.ts'
@@ -217,8 +217,4 @@ class Crawler implements Crawl {
   }
 }
 
-interface StaleInstance {
-  readonly id: string
-  readonly addr: string
-  readonly registeredTimestamp: number | bigint
-}
+type StaleInstance = Pick<InstanceDesc, 'id' | 'addr' | 'registeredTimestamp'>
