@@ -154,7 +154,7 @@ function readPrimary({ kvstores = [], runtimeConfigFiles = [] }: Config): {
   if (!kvstores.some(({ multi }) => multi)) return {}
   try {
     const absent: string[] = []
-    const { primary } = readMultiSwitch(runtimeConfigFiles, undefined, (problem) => absent.push(problem))
+    const { primary } = readMultiSwitch(runtimeConfigFiles, (problem) => absent.push(problem))
     return { primary, reason: absent[0], isOptional: true }
   } catch (error) {
     return { reason: (error as Error).message }

@@ -35,15 +35,10 @@ type Texts = readonly (string | undefined)[]
  * Reads `multi_kv_config` as a server does at startup. Each key of a later file replaces that of an earlier one, even
  * if it is empty. Throws if a file is unreadable or invalid.
  *
- * @param onIgnored Receives a description of each block that dskit does not read either.
  * @param onAbsent Receives a description of each optional file that is absent here. The servers may still have it.
  */
-export function readMultiSwitch(
-  files: readonly string[],
-  onIgnored?: (problem: string) => void,
-  onAbsent?: (problem: string) => void,
-): MultiSwitch {
-  return switchOf(files, readTexts(files, onAbsent), onIgnored)
+export function readMultiSwitch(files: readonly string[], onAbsent?: (problem: string) => void): MultiSwitch {
+  return switchOf(files, readTexts(files, onAbsent))
 }
 
 function readTexts(files: readonly string[], onAbsent: ((problem: string) => void) | undefined): Texts {
@@ -64,6 +59,7 @@ function readTexts(files: readonly string[], onAbsent: ((problem: string) => voi
   })
 }
 
+/** `onIgnored` receives a description of each block that dskit does not read either. */
 function switchOf(files: readonly string[], texts: Texts, onIgnored?: (problem: string) => void): MultiSwitch {
   const settings = new Map(files.flatMap((entry, index) => settingsIn(pathOf(entry), texts[index] ?? '', onIgnored)))
   const primary = primaryOf(settings.get('primary'))

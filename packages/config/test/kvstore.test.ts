@@ -193,9 +193,12 @@ describe('the runtime configuration', () => {
   it.each(['a: 1\n---\nmulti_kv_config: {primary: etcd}', 'overrides:\n  multi_kv_config: {primary: etcd}'])(
     'reports the misplaced block in %j',
     (text) => {
-      const problems: string[] = []
-      expect(readMultiSwitch([fileWith(text)], (problem) => problems.push(problem))).toEqual({})
-      expect(problems).toEqual([expect.stringContaining('only at the top level of the first YAML document')])
+      const [apply, log] = [vi.fn(), { debug() {}, info() {}, warn: vi.fn(), error() {} }]
+      watchMultiSwitch([fileWith(text)], apply, log)()
+      expect(apply).not.toHaveBeenCalled()
+      expect(log.warn.mock.calls.map(([, { error }]) => error)).toEqual([
+        expect.stringContaining('only at the top level of the first YAML document'),
+      ])
     },
   )
 
