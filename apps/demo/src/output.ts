@@ -8,19 +8,12 @@ export interface TourEvent {
   readonly chapter: string
   /** The main clause of the sentence. */
   readonly what: string
-  readonly address?: string
-  /** Number of members that a new member knows, including itself. */
-  readonly knows?: number
   readonly accuser?: string | undefined
   readonly afterMs?: number
   /** Time until the first member noticed. */
   readonly firstAfterMs?: number | undefined
   /** Time until the last member noticed. */
   readonly lastAfterMs?: number
-  /** Time until each member noticed, in ascending order. */
-  readonly eachAfterMs?: readonly number[]
-  readonly messagesReceived?: number
-  readonly bytesReceived?: number
   /** The ring's instances: a count or a list of names. */
   readonly instances?: number | string
   readonly hash?: string
@@ -53,22 +46,17 @@ export function textPrinter(write: (line: string) => void, hasColours: boolean):
 }
 
 function describeEvent(event: TourEvent, highlight: (text: string) => string): string {
-  const { address, knows, accuser, messagesReceived, bytesReceived, instances, hash, wrong } = event
+  const { accuser, firstAfterMs, instances, hash, wrong } = event
   const count = (value: number, noun: string): string =>
     highlight(`${value.toLocaleString('en-US')} ${noun}${value === 1 ? '' : 's'}`)
   const lastMs = event.lastAfterMs ?? event.afterMs
-  const firstMs = event.firstAfterMs ?? event.eachAfterMs?.[0]
   let text = event.what
   if (event.holders) text = `${highlight(event.holders.map((has) => (has ? '●' : '○')).join(' '))}  ${text}`
-  if (address !== undefined) text += ` at ${highlight(address)}`
-  if (knows !== undefined) text += ` and knows ${count(knows, 'member')}`
   if (accuser !== undefined) text += `, as reported by ${highlight(accuser)}`
   if (instances !== undefined)
     text += ` (${typeof instances === 'number' ? count(instances, 'instance') : highlight(instances)}${hash === undefined ? '' : `; hash ${highlight(hash)}`})`
   if (lastMs !== undefined) text += ` after ${highlight(duration(lastMs))}`
-  if (firstMs !== undefined) text += ` (the first after ${highlight(duration(firstMs))})`
-  if (messagesReceived !== undefined && bytesReceived !== undefined)
-    text += `. In total they received ${count(messagesReceived, 'message')}, ${count(bytesReceived, 'byte')}`
+  if (firstAfterMs !== undefined) text += ` (the first after ${highlight(duration(firstAfterMs))})`
   if (wrong !== undefined) text += `, which is wrong: ${wrong}`
   return `${text}.`
 }

@@ -3,16 +3,12 @@ import { expect, it } from 'vitest'
 import { jsonPrinter, type TourEvent, textPrinter } from '../src/output.ts'
 
 it.each<[Omit<TourEvent, 'chapter'>, string]>([
-  [{ what: 'ada is up', address: '127.0.0.1:1', knows: 1 }, 'ada is up at 127.0.0.1:1 and knows 1 member.'],
+  [{ what: 'one ring', instances: 1 }, 'one ring (1 instance).'],
   [{ what: 'eve has left', lastAfterMs: 553 }, 'eve has left after 553 ms.'],
   [{ what: 'dan is dead', firstAfterMs: 0, lastAfterMs: 2340 }, 'dan is dead after 2.3 s (the first after 0 ms).'],
   [{ what: 'dan is suspect', accuser: 'bob' }, 'dan is suspect, as reported by bob.'],
   [{ what: 'dan is suspect', accuser: undefined }, 'dan is suspect.'],
   [{ what: 'one ring', afterMs: 12.4, instances: 5, hash: 'ab' }, 'one ring (5 instances; hash ab) after 12 ms.'],
-  [
-    { what: 'all see it', lastAfterMs: 9, eachAfterMs: [2, 9], messagesReceived: 4, bytesReceived: 1832 },
-    'all see it after 9 ms (the first after 2 ms). In total they received 4 messages, 1,832 bytes.',
-  ],
   [{ what: 'a ring', instances: 'ada', wrong: 'bob is missing' }, 'a ring (ada), which is wrong: bob is missing.'],
   [{ what: 'all members agree', agreed: true }, 'all members agree.'],
 ])('prints %j as a sentence', (event, sentence) => {
