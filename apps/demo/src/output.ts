@@ -11,7 +11,7 @@ export interface TourEvent {
   readonly accuser?: string | undefined
   readonly afterMs?: number
   /** Time until the first member noticed. */
-  readonly firstAfterMs?: number | undefined
+  readonly firstAfterMs?: number
   /** Time until the last member noticed. */
   readonly lastAfterMs?: number
   /** The ring's instances: a count or a list of names. */

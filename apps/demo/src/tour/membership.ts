@@ -42,14 +42,9 @@ async function crash(cluster: TourCluster): Promise<void> {
   )
   const killedAt = now()
   await dan.end('SIGKILL')
-  const { eachAfterMs, lastAfterMs } = delays(killedAt, await Promise.all(failures))
+  const { firstAfterMs, lastAfterMs } = delays(killedAt, await Promise.all(failures))
   for (const stop of stops) stop()
-  printer.event({
-    chapter: 'crash',
-    what: 'all members have declared dan dead',
-    firstAfterMs: eachAfterMs[0],
-    lastAfterMs,
-  })
+  printer.event({ chapter: 'crash', what: 'all members have declared dan dead', firstAfterMs, lastAfterMs })
 }
 
 export async function leaveAndReturn(cluster: TourCluster): Promise<void> {
@@ -79,9 +74,9 @@ export async function leaveAndReturn(cluster: TourCluster): Promise<void> {
   await cluster.member('eve').request({ do: 'propagate' })
 }
 
-type Delays = { readonly lastAfterMs: number; readonly eachAfterMs: readonly number[] }
+type Delays = { readonly firstAfterMs: number; readonly lastAfterMs: number }
 
 const delays = (since: number, notices: readonly { readonly at: number }[]): Delays => {
-  const eachAfterMs = notices.map(({ at }) => Math.round(at - since)).sort((a, b) => a - b)
-  return { lastAfterMs: eachAfterMs.at(-1)!, eachAfterMs }
+  const eachAfterMs = notices.map(({ at }) => Math.round(at - since))
+  return { firstAfterMs: Math.min(...eachAfterMs), lastAfterMs: Math.max(...eachAfterMs) }
 }
