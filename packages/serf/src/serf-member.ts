@@ -112,14 +112,9 @@ export class SerfMember implements SerfNode {
     })
   }
 
-  /** Broadcasts a leave intent, and resolves when it has been gossiped. */
-  announceLeave(): Promise<void> {
-    return this.#serf.leave()
-  }
-
   /** @internal Announces the leave during a shutdown. Agents treat a member that leaves without an intent as failed. */
   leaveWithin(limit: TimeLimit): Promise<void> {
-    return whileOthersListen(this.#memberlist, limit, LEAVE_TIMEOUT_MS, () => this.announceLeave())
+    return whileOthersListen(this.#memberlist, limit, LEAVE_TIMEOUT_MS, () => this.#serf.leave())
   }
 
   /** Picks random live members that support relaying. */
