@@ -51,7 +51,7 @@ export class ClusterServer {
   readonly #reconnectsOnGap: boolean
   readonly #namespaces = new Map<string, Receiver>()
   readonly #losses = new LossDetector(this, (member, agoMs) => this.#onLoss(member, agoMs))
-  readonly #cleanUps: (() => void)[] = []
+  readonly #stopWatching: () => void
   #isReady = false
   #isClosed = false
 
@@ -65,11 +65,7 @@ export class ClusterServer {
     this.number = slots.take((body, context) => this.#receive(body, context))
     const durationMs = io.opts?.connectionStateRecovery?.maxDisconnectionDuration
     this.recovery = durationMs === undefined ? undefined : new Recovery(this, durationMs, options, this.#warnings)
-    this.#cleanUps.push(
-      directory.watch(() => this.outbox.refresh()),
-      () => slots.free(this.number),
-      () => this.#losses.stop(),
-    )
+    this.#stopWatching = directory.watch(() => this.outbox.refresh())
     this.ready = this.#start()
   }
 
@@ -102,7 +98,9 @@ export class ClusterServer {
     // Sends held messages now, without waiting for start-up, because the node may be closed next.
     this.outbox.release()
     this.outbox.flush()
-    for (const cleanUp of this.#cleanUps) cleanUp()
+    this.#stopWatching()
+    this.link.slots.free(this.number)
+    this.#losses.stop()
     this.#report(this.link.directory.remove(this.number))
   }
 
