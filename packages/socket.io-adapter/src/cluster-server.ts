@@ -3,7 +3,7 @@
  * namespaces.
  */
 import type { RequestContext } from '@hearsay/node'
-import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
+import { droppable, loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
 import { codeOf, guarded, loggerOfNode, stackOf } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
 import { decode, type Message, type Target } from './codec.ts'
@@ -173,9 +173,8 @@ export class ClusterServer {
         errors.push(error)
       }
     if (header) this.#losses.advance(context.from, header, reading.next)
-    if (errors.length === 0) return reading.result ?? NO_RESULT
-    reading.result?.catch(() => {})
-    throw errors[0]
+    if (errors.length > 0) throw errors[0]
+    return reading.result ?? NO_RESULT
   }
 
   #receiveEvent(target: Target, payload: Payload, reading: Reading): void {
@@ -211,9 +210,8 @@ export class ClusterServer {
     else if (header) this.#answer(message, replyTo(this, context.from, requestId))
     else {
       const { reply, result } = legacyReplyTo(this, context, { askerNumber: Number(askerNumber), nsp, type, requestId })
-      // Only the last legacy request in a body can be answered.
-      reading.result?.catch(() => {})
-      reading.result = result
+      // Only the last legacy request in a body can be answered, and only if no message of the body throws.
+      reading.result = droppable(result)
       this.#answer(message, reply)
     }
   }
