@@ -77,7 +77,7 @@ export interface DumpOptions {
 
 type Mutable<T> = { -readonly [Property in keyof T]: T[Property] }
 
-/** A dump entry whose size may still be updated. */
+/** A dump entry whose size and value may still be updated. */
 export type OpenEntry = Mutable<DumpEntry>
 
 /** Collects the entries and problems of one dump, up to their limits. */
@@ -136,7 +136,7 @@ export class EntryWriter {
     return new EntryWriter(this.builder, this.bytes, this.#layer, this.#depth + 1)
   }
 
-  /** Adds an entry for the bytes from `start` to `end`. The caller may increase its size afterwards. */
+  /** Adds an entry for the bytes from `start` to `end`. The caller may complete its size and value afterwards. */
   entry(start: number, end: number, name: string, value = ''): OpenEntry {
     const entry = {
       offset: start,

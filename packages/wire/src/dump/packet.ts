@@ -11,7 +11,7 @@ import { ENCRYPTION_OVERHEAD_BYTES, type Encryption, Keyring, keyFingerprint, op
 import { type LabelMode, labelBytes, readLabel } from '../label.ts'
 import { MAX_DECOMPRESSED_BYTES, MAX_WRAPPER_DEPTH } from '../limits.ts'
 import { type Compressed, compressed, MessageType, packetCodec } from '../messages.ts'
-import { CHECKSUM_BYTES, type OpenOptions, openPacket } from '../packet.ts'
+import { CHECKSUM_BYTES, COMPOUND_HEADER_BYTES, COMPOUND_PART_BYTES, type OpenOptions, openPacket } from '../packet.ts'
 import { NONCE_BYTES } from '../system.ts'
 import {
   bytesText,
@@ -139,23 +139,18 @@ class PayloadWalk {
     const start = reader.offset - 1
     const { end } = reader
     const inner = writer.nested()
-    let lengths: ByteReader
-    let count: number
-    try {
-      count = reader.u8()
-      const value = `${place}${place && ': '}${count} ${count === 1 ? 'part' : 'parts'}`
-      writer.entry(start, reader.offset, 'compound', value).sizeBytes = end - start
-      lengths = reader.window(2 * count)
-    } catch (error) {
-      if (reader.offset === start + 1) writer.entry(start, end, 'compound', place)
-      else inner.rest(reader.offset, end, 'unreadable', (error as Error).message)
-      throw error
-    }
-    if (count > 0) inner.entry(lengths.offset, lengths.end, 'lengths', lengthsText(lengths, count))
-    for (let index = 1; index <= count; index++) {
-      const length = lengths.u16()
+    const title = writer.entry(start, Math.min(start + COMPOUND_HEADER_BYTES, end), 'compound', place)
+    title.sizeBytes = end - start
+    const count = reader.u8()
+    title.value += `${place && ': '}${count} ${count === 1 ? 'part' : 'parts'}`
+    const tableBytes = COMPOUND_PART_BYTES * count
+    if (tableBytes > reader.remaining)
+      return inner.reject('truncated', reader.offset, end, reader.truncated(tableBytes).message)
+    const lengths = Array.from({ length: count }, () => reader.u16())
+    inner.rest(start + COMPOUND_HEADER_BYTES, reader.offset, 'lengths', lengthsText(lengths))
+    for (const [index, length] of lengths.entries()) {
       const at = reader.offset
-      const part = `part ${index} of ${count}`
+      const part = `part ${index + 1} of ${count}`
       if (length > reader.remaining)
         return inner.reject(
           'compound-truncated',
@@ -181,11 +176,8 @@ class PayloadWalk {
   }
 }
 
-function lengthsText(reader: ByteReader, count: number): string {
-  const copy = new ByteReader(reader.bytes, reader.offset, reader.end)
-  const shown = Array.from({ length: Math.min(count, MAX_LISTED_LENGTHS) }, () => copy.u16())
-  return shown.join(', ') + (count > shown.length ? ', …' : '')
-}
+const lengthsText = (lengths: readonly number[]): string =>
+  lengths.slice(0, MAX_LISTED_LENGTHS).join(', ') + (lengths.length > MAX_LISTED_LENGTHS ? ', …' : '')
 
 const typeNames = new Map<number, string>(Object.entries(MessageType).map(([name, number]) => [number, name]))
 
