@@ -2,12 +2,11 @@
  * Recognizes memberlist traffic without the sender's label or key. An open port also receives health checks, scrapes
  * and scans, which fail the same checks as a misconfigured member does.
  */
-import { crc32 } from 'node:zlib'
 import { ENCRYPTION_OVERHEAD_BYTES, FRAME_HEADER_BYTES, frameBodyBytes } from './encryption.ts'
 import { readLabel } from './label.ts'
 import { MAX_FRAME_BYTES } from './limits.ts'
 import { MessageType } from './messages.ts'
-import { CHECKSUM_BYTES, COMPOUND_HEADER_BYTES, COMPOUND_PART_BYTES } from './packet.ts'
+import { CHECKSUM_BYTES, COMPOUND_HEADER_BYTES, COMPOUND_PART_BYTES, isIntact } from './packet.ts'
 
 /**
  * What the structure of a datagram shows. `plaintext` and `encrypted` are memberlist packets. `opaque` has the version
@@ -41,8 +40,7 @@ export function startsLikeStream(bytes: Uint8Array): boolean | undefined {
 }
 
 function isPlainPacket(body: Uint8Array): boolean {
-  if (body[0] === MessageType.hasCrc && body.length > CHECKSUM_BYTES)
-    return new DataView(body.buffer, body.byteOffset).getUint32(1) === crc32(body.subarray(CHECKSUM_BYTES))
+  if (body[0] === MessageType.hasCrc && body.length > CHECKSUM_BYTES) return isIntact(body)
   const firstPart = body[0] === MessageType.compound ? COMPOUND_HEADER_BYTES + COMPOUND_PART_BYTES * (body[1] ?? 0) : 0
   return startsLikeMessage(body.subarray(firstPart)) === true
 }
