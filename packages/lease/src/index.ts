@@ -20,20 +20,18 @@ export {
   type PreferenceRing,
   type WaitOptions,
 } from './leases.ts'
-export {
-  type EtcdCall,
-  type EtcdClient,
-  type EtcdClusterOptions,
-  type EtcdKey,
-  type EtcdLeasesOptions,
-  type EtcdOutcome,
-  type EtcdRange,
-  type EtcdStream,
-  type EtcdTransaction,
-  type EtcdWatchRequest,
-  type EtcdWatchResponse,
-  etcdLeases,
-} from './stores/etcd.ts'
+export { type EtcdClusterOptions, type EtcdLeasesOptions, etcdLeases } from './stores/etcd.ts'
+export type {
+  EtcdCall,
+  EtcdClient,
+  EtcdKey,
+  EtcdOutcome,
+  EtcdRange,
+  EtcdStream,
+  EtcdTransaction,
+  EtcdWatchRequest,
+  EtcdWatchResponse,
+} from './stores/etcd-etcd3.ts'
 export { type KubernetesLeasesOptions, kubernetesLeases } from './stores/kubernetes.ts'
 export type { KubeConfigLike } from './stores/kubernetes-api.ts'
 export { memoryLeases } from './stores/memory.ts'

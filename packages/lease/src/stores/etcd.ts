@@ -8,18 +8,6 @@ import { directAccess } from './etcd-direct.ts'
 import { type EtcdClient, etcd3Access } from './etcd-etcd3.ts'
 import { EtcdStore } from './etcd-store.ts'
 
-export type {
-  EtcdCall,
-  EtcdClient,
-  EtcdKey,
-  EtcdOutcome,
-  EtcdRange,
-  EtcdStream,
-  EtcdTransaction,
-  EtcdWatchRequest,
-  EtcdWatchResponse,
-} from './etcd-etcd3.ts'
-
 /** Options of {@link etcdLeases}. */
 export interface EtcdLeasesOptions {
   /** Prefix of all keys. Default `hearsay/leases/`. */
