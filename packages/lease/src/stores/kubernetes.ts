@@ -15,7 +15,7 @@ import type {
 } from '../lease-store.ts'
 import { RetryAfterError } from '../retry-after.ts'
 import { type ApiAnswer, type ApiRequest, ask, type KubeConfigLike } from './kubernetes-api.ts'
-import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedNames } from './unused-names.ts'
+import { type CleanupOptions, cleanupChecks, type NameRemover, UnusedNames } from './unused-names.ts'
 
 /** Options of {@link kubernetesLeases}. */
 export interface KubernetesLeasesOptions extends CleanupOptions {
@@ -101,16 +101,14 @@ class KubernetesLeases implements LeaseStore {
   /** The error with which the server denied a watch, cached until `until`. */
   #refusal: { readonly cause: unknown; readonly until: number } | undefined
 
-  readonly #keepUnusedMs: number
   readonly #unused: UnusedNames
   /** The continuation token of the scan in progress. */
   #scanToken = ''
 
-  constructor(config: KubeConfigLike, namespace: string, keepUnusedMs: number) {
-    this.#keepUnusedMs = keepUnusedMs
+  constructor(config: KubeConfigLike, namespace: string, cleanup: CleanupOptions) {
     this.#unused = new UnusedNames(
       { scan: (signal) => this.#scanNames(signal), remove: (lease, signal) => this.#remove(lease, signal) },
-      keepUnusedMs,
+      cleanup,
     )
     this.#config = config
     this.#namespace = namespace
@@ -199,7 +197,7 @@ class KubernetesLeases implements LeaseStore {
       nodeClock.now() - seen.at,
       nodeClock.wallNow() - Date.parse(seen.object.spec?.renewTime ?? '') || 0,
     )
-    if (ageMs < this.#keepUnusedMs) return this.#keepUnusedMs - ageMs
+    if (ageMs < this.#unused.keepMs) return this.#unused.keepMs - ageMs
     const { uid, resourceVersion } = seen.object.metadata
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } }
     const answer = await this.#request({ method: 'DELETE', path: this.#pathOf(lease), body, signal })
@@ -489,5 +487,5 @@ export function kubernetesLeases(
   if (typeof place !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(place))
     throw new LeaseError('CONFIG_INVALID', `namespace must be the name of a namespace, not ${shown(place)}`)
   assertValidOptions('kubernetesLeases', { cleanup, keepUnusedMs }, cleanupChecks, new OptionProblems())
-  return new KubernetesLeases(config, place, keepMsOf({ cleanup, keepUnusedMs }))
+  return new KubernetesLeases(config, place, { cleanup, keepUnusedMs })
 }

@@ -18,7 +18,7 @@ import type {
 import { ChangeListener } from './change-listener.ts'
 import * as scripts from './redis-scripts.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
-import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedNames } from './unused-names.ts'
+import { type CleanupOptions, cleanupChecks, type NameRemover, UnusedNames } from './unused-names.ts'
 
 /** The subset of an `ioredis` `Redis` or `Cluster` that the store uses. */
 export interface IoredisClient {
@@ -56,7 +56,7 @@ export function redisLeases(client: IoredisClient | NodeRedisClient, options: Re
   const problems = new OptionProblems()
   requireClient(problems, client, 'client', ['eval', 'duplicate'], 'a client of `ioredis` or `redis`')
   assertValidOptions('redisLeases', options, { prefix: text(0, MAX_PREFIX_BYTES), ...cleanupChecks }, problems)
-  return new RedisLeases(client, prefix, keepMsOf(options))
+  return new RedisLeases(client, prefix, options)
 }
 
 class RedisLeases implements LeaseStore {
@@ -64,7 +64,6 @@ class RedisLeases implements LeaseStore {
   readonly #client: IoredisClient | NodeRedisClient
   readonly #prefix: string
   readonly #silence = new Silence()
-  readonly #keepUnusedMs: number
   readonly #unused: UnusedNames
   #listener: RedisListener | undefined
   #lastReleased = REMOVED_FENCES
@@ -74,13 +73,12 @@ class RedisLeases implements LeaseStore {
    */
   #scan: { readonly via: string; readonly cursor: string } | undefined
 
-  constructor(client: IoredisClient | NodeRedisClient, prefix: string, keepUnusedMs: number) {
+  constructor(client: IoredisClient | NodeRedisClient, prefix: string, cleanup: CleanupOptions) {
     this.#client = client
     this.#prefix = prefix
-    this.#keepUnusedMs = keepUnusedMs
     this.#unused = new UnusedNames(
       { scan: (signal) => this.#scanNames(signal), remove: (lease, signal) => this.#remove(lease, signal) },
-      keepUnusedMs,
+      cleanup,
     )
   }
 
@@ -190,7 +188,7 @@ class RedisLeases implements LeaseStore {
     const { holder, expiresInMs, isOverdue } = this.#silence.stateOf(lease, record)
     if (holder !== undefined) return isOverdue ? expiresInMs : undefined
     const ageMs = record.ageMs - Math.max(0, record.fence - Number(record.version))
-    if (ageMs < this.#keepUnusedMs) return this.#keepUnusedMs - ageMs
+    if (ageMs < this.#unused.keepMs) return this.#unused.keepMs - ageMs
     await this.#eval(scripts.RAISE_FENCE, REMOVED_FENCES, signal, record.fence)
     await this.#eval(scripts.REMOVE, lease, signal, record.version)
     return undefined

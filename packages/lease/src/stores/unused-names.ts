@@ -39,33 +39,30 @@ const SCAN_PAUSE_FACTOR = 10
 
 export const cleanupChecks: Checks<CleanupOptions> = { cleanup: flag, keepUnusedMs: count(1000) }
 
-/** Returns how long an unused name is kept, or `Infinity` if cleanup is disabled. */
-export const keepMsOf = ({ cleanup = true, keepUnusedMs = DEFAULT_KEEP_UNUSED_MS }: CleanupOptions): number =>
-  cleanup ? keepUnusedMs : Number.POSITIVE_INFINITY
-
 export class UnusedNames {
+  /** How long an unused name is kept, or `Infinity` if cleanup is disabled. */
+  readonly keepMs: number
   readonly #remover: NameRemover
-  readonly #keepMs: number
   /** The time of the next removal check for each name. */
   readonly #dueAt = new Map<string, number>()
   #scanAt = 0
 
-  constructor(remover: NameRemover, keepMs: number) {
+  constructor(remover: NameRemover, { cleanup = true, keepUnusedMs = DEFAULT_KEEP_UNUSED_MS }: CleanupOptions) {
     this.#remover = remover
-    this.#keepMs = keepMs
+    this.keepMs = cleanup ? keepUnusedMs : Number.POSITIVE_INFINITY
   }
 
   released(name: string): void {
-    if (Number.isFinite(this.#keepMs)) this.#schedule(name, this.#keepMs)
+    if (Number.isFinite(this.keepMs)) this.#schedule(name, this.keepMs)
   }
 
   /** Runs one round of scanning and removal. Returns the delay until the next round. */
   async removeDue(signal: AbortSignal): Promise<number> {
-    if (!Number.isFinite(this.#keepMs)) return this.#keepMs
+    if (!Number.isFinite(this.keepMs)) return this.keepMs
     if (nodeClock.now() >= this.#scanAt) {
       const { names, isComplete } = await this.#remover.scan(signal)
       for (const name of names) if (!this.#dueAt.has(name)) this.#schedule(name, 0)
-      if (isComplete) this.#scanAt = nodeClock.now() + SCAN_PAUSE_FACTOR * this.#keepMs
+      if (isComplete) this.#scanAt = nodeClock.now() + SCAN_PAUSE_FACTOR * this.keepMs
     }
     const now = nodeClock.now()
     const due = [...this.#dueAt].filter(([, at]) => at <= now).map(([name]) => name)
@@ -77,7 +74,7 @@ export class UnusedNames {
       }
     }
     await Promise.all(Array.from({ length: REMOVAL_CONCURRENCY }, work))
-    let nextAt = Math.min(this.#scanAt, now + this.#keepMs)
+    let nextAt = Math.min(this.#scanAt, now + this.keepMs)
     for (const at of this.#dueAt.values()) nextAt = Math.min(nextAt, at)
     return Math.max(MIN_PAUSE_MS, nextAt - nodeClock.now())
   }
