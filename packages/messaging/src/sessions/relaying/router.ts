@@ -43,7 +43,7 @@ export interface Route {
   readonly attempt: number | undefined
 }
 
-interface RouterOptions extends RelayContext {
+export interface RouterOptions extends RelayContext {
   newHello(): Uint8Array
   /** Must call `receive` on the stream, or destroy it. */
   opened(connection: MemberConnection, route: Route): void
