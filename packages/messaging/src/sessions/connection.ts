@@ -3,7 +3,7 @@ import { Fifo } from '@hearsay/runtime'
 import type { PacketFallback } from '../telemetry/metrics.ts'
 import { BatchWriter, Flow, type FramesRead, readFrames } from '../wire/frames.ts'
 import { supportedFrames } from './header-support.ts'
-import type { ConnectionsEffect, SendProblem } from './inputs-effects.ts'
+import type { ConnectionsEffect, InputOf, SendProblem } from './inputs-effects.ts'
 import { MAX_GATHERED_BYTES } from './outbox.ts'
 import type { Batch, Session } from './session.ts'
 
@@ -39,6 +39,10 @@ export class Connection<Call> {
   readonly session: Session<Call>
   /** The address of the member, if both sides have agreed to carry packets. */
   readonly packetAddress: string | undefined
+  /** Whether both sides have agreed to exchange clock frames. */
+  readonly hasClocks: boolean
+  /** Whether the connection is relayed through a third member. */
+  readonly isRelayed: boolean
   readonly #unconfirmed = new Fifo<Unconfirmed<Call>>()
   #unconfirmedBytes = 0
   /** Packet bytes written since the last packet that requested an acknowledgement. */
@@ -70,15 +74,13 @@ export class Connection<Call> {
   isPeerClosing = false
   /** Whether the session writes to this connection. It may have further connections, from which it only reads. */
   isWriting = false
-  /** Whether both sides have agreed to exchange clock frames. */
-  hasClocks = false
-  /** Whether the connection is relayed through a third member. */
-  isRelayed = false
 
-  constructor(id: number, session: Session<Call>, now: number, packetAddress?: string) {
-    this.id = id
+  constructor(opened: InputOf<Call, 'opened'>, session: Session<Call>, now: number) {
+    this.id = opened.connection
     this.session = session
-    this.packetAddress = packetAddress
+    this.packetAddress = opened.packetAddress
+    this.hasClocks = opened.hasClocks ?? false
+    this.isRelayed = opened.isRelayed ?? false
     this.waitsSinceMs = now
     this.usedAtMs = now
   }

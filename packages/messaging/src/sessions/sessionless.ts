@@ -6,7 +6,7 @@
 import { type BatchWriter, Flow, type FramesRead, readFrames } from '../wire/frames.ts'
 import { Connection } from './connection.ts'
 import { failSession } from './failures.ts'
-import type { ConnectionsEffect, SendProblem } from './inputs-effects.ts'
+import type { ConnectionsEffect, InputOf, SendProblem } from './inputs-effects.ts'
 import { REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
 import type { Peer } from './peer.ts'
 import { Session } from './session.ts'
@@ -20,8 +20,8 @@ export class SessionlessConnection<Call> extends Connection<Call> {
   #isPaused = false
 
   /** Only the first connection takes over the frames that are already queued. */
-  constructor(id: number, peer: Peer<Call>, now: number, packetAddress?: string) {
-    super(id, peer.current === undefined ? peer.session : new Session(peer.name), now, packetAddress)
+  constructor(opened: InputOf<Call, 'opened'>, peer: Peer<Call>, now: number) {
+    super(opened, peer.current === undefined ? peer.session : new Session(peer.name), now)
     this.#peer = peer
   }
 
