@@ -731,7 +731,7 @@ export class Memberlist {
     return new Machine({
       self: { name, address: mapsAddress ? mappedIp(ip) : ip, port, meta, versions },
       bindPort: parseAddress(listening.bound)!.port,
-      isOwnEndpoint: ownEndpoints(listening, system.hostAddresses ?? (() => [])),
+      isOwnEndpoint: ownEndpoints(listening, system.hostAddresses),
       tuning,
       packet: { budgetBytes, fillBytes: packetSizeBytes, overheadBytes: () => this.#network.overheadBytes },
       ...(allowed.isEmpty ? {} : { isAllowed: (ip: Uint8Array) => allowed.contains(ip) }),

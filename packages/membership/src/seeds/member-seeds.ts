@@ -42,7 +42,7 @@ export class MemberSeeds {
   constructor(settings: MemberlistSettings, counters: Counters, member: JoiningMember) {
     const { listening, contact } = member
     const { portRange, advertised: address, bound } = listening
-    const isOwnEndpoint = ownEndpoints(listening, settings.system.hostAddresses ?? (() => []))
+    const isOwnEndpoint = ownEndpoints(listening, settings.system.hostAddresses)
     const isLivePeer = (address: string): boolean => livePeerAt(member.machine.table, address) !== undefined
     this.#system = settings.system
     this.#member = member

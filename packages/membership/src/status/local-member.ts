@@ -192,7 +192,7 @@ export class LocalMember {
  */
 export function ownEndpoints(
   { advertised, bound }: Pick<Listening, 'advertised' | 'bound'>,
-  hostAddresses: () => readonly string[],
+  hostAddresses: () => readonly string[] = () => [],
 ): (endpoint: string) => boolean {
   const { ip, port } = parseAddress(bound)!
   const isBoundToAll = ip.every((byte) => byte === 0)
