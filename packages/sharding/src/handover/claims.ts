@@ -6,7 +6,6 @@
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { backoff, pause } from '@hearsay/runtime/internal'
 import type { Shard, Shards } from '../keys/shards.ts'
-import type { Settings } from '../options.ts'
 import { type Claim, type ClaimReply, isShardList, parseClaim, requestName } from '../protocol.ts'
 
 const CLAIM_TIMEOUT_MS = 5000
@@ -24,9 +23,7 @@ const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false
 
 export class Claims {
   readonly #node: HearsayNode
-  readonly #settings: Settings
   readonly #shards: Shards
-  readonly #closed: AbortSignal
   /** While this host leaves, the time of the first request to each member since its last response. */
   readonly #unansweredSinceMs = new Map<string, number>()
   #isRunning = false
@@ -34,33 +31,32 @@ export class Claims {
   #startingUntilMs: number
   #nextDelayMs: () => number = () => 0
 
-  constructor(node: HearsayNode, settings: Settings, shards: Shards, closed: AbortSignal) {
+  constructor(node: HearsayNode, shards: Shards) {
     this.#node = node
-    this.#settings = settings
     this.#shards = shards
-    this.#closed = closed
+    const { settings } = shards
     const waitMs = node.seeds().length > 0 ? Math.min(DISCOVERY_MS, settings.callTimeoutMs / 2) : 0 // mutant: await-discovery
     this.#startingUntilMs = settings.system.now() + waitMs
   }
 
   /** Retries until this member has acquired every shard that the ring assigns to it. */
   async run(): Promise<void> {
-    const { system } = this.#settings
-    this.#nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
+    const { settings, closed } = this.#shards
+    this.#nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => settings.system.random())
     if (this.#isRunning) return
     this.#isRunning = true
-    for (let missing = this.#missing(); missing.length > 0 && !this.#closed.aborted; missing = this.#missing()) {
+    for (let missing = this.#missing(); missing.length > 0 && !closed.aborted; missing = this.#missing()) {
       for (const shard of missing) shard.isClaiming = true
       await this.#claim(missing)
       for (const shard of missing) shard.isClaiming = false
-      if (this.#missing().length > 0) await pause(system, this.#nextDelayMs(), this.#closed, false)
+      if (this.#missing().length > 0) await pause(settings.system, this.#nextDelayMs(), closed, false)
     }
     this.#isRunning = false
   }
 
   answer(body: unknown, from: string): ClaimReply {
     const { shards, members, since = Number.POSITIVE_INFINITY } = parseClaim(body)
-    const { all, version, placement } = this.#shards
+    const { all, version, placement, settings, isLeaving } = this.#shards
     const asked = new Set(members)
     // All shards are reported as busy unless the requester is a live member here and is polling every live member.
     // Otherwise it could overlook a holder, or a member that later acquires the same shard could overlook it.
@@ -68,13 +64,13 @@ export class Claims {
     const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
     const kept = busy.filter((index) => all[index]!.isKept)
-    const isHost = this.#settings.host && !this.#shards.isLeaving
+    const isHost = settings.host && !isLeaving
     return { busy, bootId: this.#node.bootId, version, isHost, kept, isStarting: this.#isStarting }
   }
 
   /** Whether a leaving host goes on without a member, which may have crashed and not be declared dead yet. */
   isSilent(member: string): boolean {
-    const { save, system } = this.#settings
+    const { save, system } = this.#shards.settings
     return save !== undefined && system.now() - (this.#unansweredSinceMs.get(member) ?? Infinity) >= SILENT_MS
   }
 
@@ -89,7 +85,7 @@ export class Claims {
    * just joined.
    */
   async isLastHost(): Promise<boolean> {
-    const { save, system } = this.#settings
+    const { save, system } = this.#shards.settings
     const { keyCount, partitions } = this.#shards
     if (!save && keyCount > 0 && system.now() < partitions.failedAtMs + RETURN_MS) return false
     const members = this.#shards.placement.liveMembers()
@@ -110,7 +106,7 @@ export class Claims {
   }
 
   get #isStarting(): boolean {
-    return this.#settings.system.now() < this.#startingUntilMs
+    return this.#shards.settings.system.now() < this.#startingUntilMs
   }
 
   #missing(): Shard[] {
@@ -149,9 +145,9 @@ export class Claims {
   /** Requests a member's use of the given shards. Resolves with `undefined` if the member does not respond. */
   async #request(member: string, claim: Claim, timeoutMs: number = CLAIM_TIMEOUT_MS): Promise<ClaimReply | undefined> {
     if (this.#shards.isLeaving && !this.#unansweredSinceMs.has(member))
-      this.#unansweredSinceMs.set(member, this.#settings.system.now())
+      this.#unansweredSinceMs.set(member, this.#shards.settings.system.now())
     try {
-      const name = requestName(this.#settings.name, 'claim')
+      const name = requestName(this.#shards.settings.name, 'claim')
       const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs })
       this.#unansweredSinceMs.delete(member)
       if (!reply.isStarting) this.#startingUntilMs = Number.NEGATIVE_INFINITY

@@ -5,7 +5,6 @@ import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { Copy } from '../copies/copy.ts'
 import type { Entry } from '../keys/entry.ts'
 import type { Shards } from '../keys/shards.ts'
-import type { Settings } from '../options.ts'
 import {
   HANDOVER_TIMEOUT_MS,
   MAX_DELIVERY_BYTES,
@@ -40,15 +39,13 @@ interface Transfer {
 
 export class Incoming {
   readonly #node: HearsayNode
-  readonly #settings: Settings
   readonly #shards: Shards
   readonly #unfinished = new Map<string, Transfer>()
   /** The outcomes of finished handovers by id, oldest first. */
   readonly #finished = new Map<string, { readonly accepted: readonly number[]; readonly isComplete: boolean }>()
 
-  constructor(node: HearsayNode, settings: Settings, shards: Shards) {
+  constructor(node: HearsayNode, shards: Shards) {
     this.#node = node
-    this.#settings = settings
     this.#shards = shards
   }
 
@@ -89,7 +86,7 @@ export class Incoming {
       epoch,
       pieces: [],
       nextPiece: 0,
-      lastActivityMs: this.#settings.system.now(),
+      lastActivityMs: this.#shards.settings.system.now(),
       isCheckingStatus: false,
     }
     this.#unfinished.set(id, transfer)
@@ -103,11 +100,12 @@ export class Incoming {
     this.#noteUnsettled(unsettledMs)
     const transfer = this.#unfinished.get(id)
     if (transfer === undefined) return this.#finished.get(id)?.isComplete === true
-    transfer.lastActivityMs = this.#settings.system.now()
+    const { settings } = this.#shards
+    transfer.lastActivityMs = settings.system.now()
     for (const [key, snapshot, lineage, history] of keys) {
       const entry = transfer.awaited.get(key)
       transfer.awaited.delete(key)
-      entry?.receiveCopy(snapshot && Copy.received(key, snapshot, lineage!, history, this.#settings), transfer.epoch)
+      entry?.receiveCopy(snapshot && Copy.received(key, snapshot, lineage!, history, settings), transfer.epoch)
     }
     if (transfer.awaited.size === 0) this.#finish(id, transfer)
     return true
@@ -122,14 +120,14 @@ export class Incoming {
     const { pieces } = transfer
     if (pieces.reduce((sum, { length }) => sum + length, bytes.length) > MAX_DELIVERY_BYTES) throw malformed('piece')
     transfer.nextPiece++
-    transfer.lastActivityMs = this.#settings.system.now()
+    transfer.lastActivityMs = this.#shards.settings.system.now()
     pieces.push(bytes)
     return !isLast || this.delivered(decodeData(Buffer.concat(pieces.splice(0)), () => malformed('delivery')))
   }
 
   /** Ends the handovers whose senders are gone. Their remaining keys are loaded by the next call. */
   review(): void {
-    const now = this.#settings.system.now()
+    const now = this.#shards.settings.system.now()
     for (const [id, transfer] of this.#unfinished)
       if (!this.#shards.placement.isLive(transfer.from)) this.#finish(id, transfer)
       else if (now - transfer.lastActivityMs >= STATUS_AFTER_MS && !transfer.isCheckingStatus)
@@ -140,12 +138,12 @@ export class Incoming {
     if (ms)
       this.#shards.unsettledUntilMs = Math.max(
         this.#shards.unsettledUntilMs,
-        this.#settings.system.now() + Math.min(ms, MAX_UNSETTLED_MS),
+        this.#shards.settings.system.now() + Math.min(ms, MAX_UNSETTLED_MS),
       )
   }
 
   async #checkStatus(id: string, transfer: Transfer): Promise<void> {
-    const { name, system } = this.#settings
+    const { name, system } = this.#shards.settings
     transfer.isCheckingStatus = true
     const isKnown = await this.#node
       .request(transfer.from, requestName(name, 'status'), id)

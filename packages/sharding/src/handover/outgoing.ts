@@ -11,7 +11,6 @@ import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
 import type { Copy } from '../copies/copy.ts'
 import type { Entry } from '../keys/entry.ts'
 import type { Shard, Shards } from '../keys/shards.ts'
-import type { Settings } from '../options.ts'
 import {
   type DeliveredKey,
   type Delivery,
@@ -56,9 +55,7 @@ interface Transfer {
 
 export class Outgoing {
   readonly #node: HearsayNode
-  readonly #settings: Settings
   readonly #shards: Shards
-  readonly #closed: AbortSignal
   readonly #claims: Claims
   readonly #transfers = new Map<string, Transfer>()
   /** Members to which offers are being made. */
@@ -69,9 +66,7 @@ export class Outgoing {
 
   constructor(node: HearsayNode, shards: Shards, claims: Claims) {
     this.#node = node
-    this.#settings = shards.settings
     this.#shards = shards
-    this.#closed = shards.closed
     this.#claims = claims
   }
 
@@ -107,22 +102,16 @@ export class Outgoing {
 
   /** Returns the member to which a shard can be offered now. */
   #receiverOf(shard: Shard): string | undefined {
-    const { placement, isLeaving, isHandoverStalled } = this.#shards
-    if (
-      !shard.isPresent ||
-      isHandoverStalled ||
-      this.#closed.aborted ||
-      shard.isFrozen ||
-      placement.isOwner(shard.index)
-    )
+    const { placement, settings, closed, isLeaving, isHandoverStalled } = this.#shards
+    if (!shard.isPresent || isHandoverStalled || closed.aborted || shard.isFrozen || placement.isOwner(shard.index))
       return undefined
-    if (shard.obstacle && !isLeaving && this.#settings.system.now() < shard.obstacle.atMs + KEPT_MS) return undefined
+    if (shard.obstacle && !isLeaving && settings.system.now() < shard.obstacle.atMs + KEPT_MS) return undefined
     return placement.owner(shard.index)
   }
 
   async #offerAll(to: string): Promise<void> {
-    const { system } = this.#settings
     const shards = this.#shards
+    const { system } = shards.settings
     const newBackoff = (): (() => number) => backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
     let nextDelayMs = newBackoff()
     let isLegacy: boolean | undefined
@@ -138,7 +127,7 @@ export class Outgoing {
       else {
         // The member may be restarting with another release.
         isLegacy = undefined
-        await pause(system, nextDelayMs(), this.#closed, false)
+        await pause(system, nextDelayMs(), shards.closed, false)
       }
     }
     this.#receivers.delete(to)
@@ -160,13 +149,14 @@ export class Outgoing {
 
   /** Whether the shard stays here because one of its keys cannot be transferred. Always false on a leaving host. */
   #mustStay(shard: Shard, entries: readonly Entry[], packing: Packing): boolean {
+    const { settings } = this.#shards
     shard.obstacle = undefined
     for (const entry of entries)
       try {
         packing.assertMovable(entry)
       } catch (error) {
         if (this.#shards.isLeaving || !shard.isHeld) continue
-        shard.obstacle = { key: shown(entry.key), reason: messageOf(error), atMs: this.#settings.system.now() }
+        shard.obstacle = { key: shown(entry.key), reason: messageOf(error), atMs: settings.system.now() }
         withdraw(entries)
         return true
       }
@@ -210,7 +200,7 @@ export class Outgoing {
 
   #release(shard: Shard, entries: readonly Entry[], transfer: Transfer): void {
     const { to, ready, remaining, packing } = transfer
-    if (shard.isHeld) this.progressAtMs = this.#settings.system.now()
+    if (shard.isHeld) this.progressAtMs = this.#shards.settings.system.now()
     shard.setHeld(false)
     shard.givenTo = to
     shard.outgoingCount++
@@ -258,7 +248,7 @@ export class Outgoing {
   }
 
   #unsettled(): Pick<Offer, 'unsettledMs'> {
-    const unsettledMs = this.#shards.unsettledUntilMs - this.#settings.system.now()
+    const unsettledMs = this.#shards.unsettledUntilMs - this.#shards.settings.system.now()
     return unsettledMs > 0 ? { unsettledMs } : {}
   }
 
@@ -275,7 +265,7 @@ export class Outgoing {
 
   async #send({ to }: Transfer, kind: 'deliver' | 'piece', body: Delivery | Piece): Promise<boolean> {
     if ((await this.#ask(to, kind, body)) !== true) return false
-    this.progressAtMs = this.#settings.system.now()
+    this.progressAtMs = this.#shards.settings.system.now()
     return true
   }
 
@@ -296,7 +286,8 @@ export class Outgoing {
    * or the member is gone.
    */
   async #ask(to: string, kind: 'offer' | 'deliver' | 'piece', body: Offer | Delivery | Piece): Promise<unknown> {
-    const { name, system } = this.#settings
+    const { settings, placement, closed } = this.#shards
+    const { name, system } = settings
     const untilMs = system.now() + HANDOVER_TIMEOUT_MS
     // A receiver that has accepted an offer blocks its keys until they are delivered.
     let isAwaited = kind !== 'offer'
@@ -309,8 +300,8 @@ export class Outgoing {
         isAwaited ||= !isUnsent
         if (!isAwaited || code === 'NO_HANDLER' || code === 'HANDLER_FAILED') return undefined // mutant: repeat-unknown
       }
-      await pause(system, LAST_RETRY_MS, this.#closed, false)
-      if (this.#closed.aborted || !this.#shards.placement.isLive(to) || system.now() >= untilMs) return undefined
+      await pause(system, LAST_RETRY_MS, closed, false)
+      if (closed.aborted || !placement.isLive(to) || system.now() >= untilMs) return undefined
     }
   }
 }

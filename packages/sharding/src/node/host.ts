@@ -30,8 +30,6 @@ export class Host {
   readonly shards: Shards
   readonly departure: Departure
   readonly #node: HearsayNode
-  readonly #settings: Settings
-  readonly #closed: AbortSignal
   readonly #calls: CallHandler
   readonly #claims: Claims
   readonly #outgoing: Outgoing
@@ -44,14 +42,12 @@ export class Host {
     )
     this.shards = shards
     this.#node = node
-    this.#settings = settings
-    this.#closed = closed
     this.#unloading = new Unloading(shards)
     this.#calls = new CallHandler(shards, this.#unloading)
-    this.#claims = new Claims(node, settings, shards, closed)
+    this.#claims = new Claims(node, shards)
     this.#outgoing = new Outgoing(node, shards, this.#claims)
     this.departure = new Departure(shards, this.#outgoing, this.#claims)
-    this.#incoming = new Incoming(node, settings, shards)
+    this.#incoming = new Incoming(node, shards)
   }
 
   /** Registers the request handlers, and returns the functions that remove them. */
@@ -69,11 +65,11 @@ export class Host {
       leaving: async (_, { from, signal }) => {
         caller.avoid(from)
         const isInFlight = (): boolean => caller.isCalling(from) || this.#outgoing.isSendingTo(from)
-        while (isInFlight() && !signal.aborted) await pause(this.#settings.system, LEAVE_POLL_MS, signal)
+        while (isInFlight() && !signal.aborted) await pause(this.shards.settings.system, LEAVE_POLL_MS, signal)
       },
     }
     return Object.entries(handlers).map(([kind, handler]) =>
-      this.#node.handle(requestName(this.#settings.name, kind as keyof typeof handlers), handler),
+      this.#node.handle(requestName(this.shards.settings.name, kind as keyof typeof handlers), handler),
     )
   }
 
@@ -95,16 +91,17 @@ export class Host {
   }
 
   problems(): Problem[] {
-    return this.#closed.aborted ? [] : problemsOf(this.shards, this.#outgoing)
+    return this.shards.closed.aborted ? [] : problemsOf(this.shards, this.#outgoing)
   }
 
   /** Runs the periodic checks. Resolves when the node closes. */
   async sweep(): Promise<void> {
+    const { settings, closed } = this.shards
     let sweepCounts = new Map<string, number>()
     for (;;) {
       this.shards.partitions.poll()
-      await pause(this.#settings.system, SWEEP_MS, this.#closed, false)
-      if (this.#closed.aborted) return
+      await pause(settings.system, SWEEP_MS, closed, false)
+      if (closed.aborted) return
       // Polls the join state, because no event reports that the only seed turned out to be this member.
       if (!this.shards.placement.hasJoined) {
         this.shards.placement.refresh()
@@ -117,7 +114,7 @@ export class Host {
       sweepCounts = new Map(problems.map(({ code }) => [code, (sweepCounts.get(code) ?? 0) + 1]))
       for (const { code, message } of problems)
         if (sweepCounts.get(code) === SWEEPS_UNTIL_LOGGED && !this.shards.isLeaving)
-          this.#settings.logger.warn(message, { code })
+          settings.logger.warn(message, { code })
       // Rejects the queued calls so that their callers resend them. A later timeout then guarantees that the method did
       // not run.
       for (const shard of this.shards.all) if (!shard.isHeld) shard.refuseWaiting({ refused: 'unclaimed' })
@@ -141,7 +138,7 @@ export class Host {
    * while they were in flight.
    */
   async #stopCallers(): Promise<void> {
-    const name = requestName(this.#settings.name, 'leaving')
+    const name = requestName(this.shards.settings.name, 'leaving')
     const others = this.shards.placement.liveMembers().filter((member) => member !== this.#node.name)
     const notify = (member: string): Promise<unknown> =>
       this.#node.request(member, name, undefined, { timeoutMs: LEAVING_TIMEOUT_MS })
