@@ -17,6 +17,7 @@ import {
   withTimeout,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingStoreError } from './errors.ts'
+import type { RemoteRingStore } from './remote-store.ts'
 import { ringKeysOf } from './ring-keys.ts'
 import { clock } from './system.ts'
 
@@ -62,12 +63,7 @@ const checks: Checks<MultiRingStoreOptions> = {
  * An `update` that accepts a signal, as the gossip and remote stores do. It keeps mirrored writes from piling up behind
  * a hung one.
  */
-type CancellableUpdate = <State>(
-  key: string,
-  type: ValueType<State>,
-  fn: (state: State) => State,
-  options: { readonly signal: AbortSignal },
-) => Promise<unknown>
+type CancellableUpdate = RemoteRingStore['update']
 
 /** A ring store that mirrors writes and can switch its primary store. Create it with {@link multiRingStore}. */
 export class MultiRingStore implements RingStore {
