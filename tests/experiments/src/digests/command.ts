@@ -9,13 +9,22 @@ import { UsageError } from '../command-line/usage-error.ts'
 import { oneOf } from '../command-line/values.ts'
 import { LEVELS } from '../durability/setup.ts'
 import { durabilityTrial } from '../durability/trial.ts'
+import { drawMessagingCase } from '../messaging/case.ts'
+import { messagingTrial } from '../messaging/trial.ts'
 import { drawOutageCase } from '../outages/scenarios.ts'
 import { outageTrial } from '../outages/trial.ts'
 import { drawRoutineCase } from '../routine/case.ts'
 import { drawComposedCase } from '../routine/composed-case.ts'
 import { routineTrial } from '../routine/trial.ts'
+import { callsTrial } from './calls.ts'
+import { handoversTrial } from './handovers.ts'
+import { hintsTrial } from './hints.ts'
 import { oldSnapshotsTrial } from './old-snapshots.ts'
 import { digestOf } from './recorder.ts'
+import { seedsTrial } from './seeds.ts'
+import { drawSessionlessCase } from './sessionless.ts'
+import { takeoversTrial } from './takeovers.ts'
+import { verdictsTrial } from './verdicts.ts'
 
 const DEFAULT_SEEDS = 100
 
@@ -25,7 +34,15 @@ const trials: Readonly<Record<string, (seed: number) => Promise<unknown>>> = {
   outages: (seed) => outageTrial(drawOutageCase(seed)),
   durability: (seed) => durabilityTrial(LEVELS[seed % LEVELS.length]!, seed),
   clocks: (seed) => clocksTrial(drawClocksCase(seed)),
+  messaging: (seed) => messagingTrial(drawMessagingCase(seed, 3)),
+  sessionless: (seed) => messagingTrial(drawSessionlessCase(seed)),
+  calls: callsTrial,
+  verdicts: verdictsTrial,
+  takeovers: takeoversTrial,
+  seeds: seedsTrial,
+  handovers: handoversTrial,
   snapshots: oldSnapshotsTrial,
+  hints: hintsTrial,
 }
 
 const usage = `npm run simulate -- digests [options]

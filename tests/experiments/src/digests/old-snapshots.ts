@@ -7,7 +7,7 @@ import { growOnlySet } from '../../../../packages/kv/test/grow-only-set.ts'
 import { Cluster, type Member } from '../../../kit/simulation/cluster.ts'
 
 /** Its `replace` reports a removal, so its entries count as removable. */
-const removableSet: ValueType<string[]> = {
+export const removableSet: ValueType<string[]> = {
   ...growOnlySet,
   codecId: 'test.removableSet',
   replace: (state, next) => ({ state: next, change: `${state}` === `${next}` ? undefined : next }),

@@ -5,6 +5,9 @@ import { Host } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { Subscribers } from '../../../../packages/kv/src/store/subscribers.ts'
 import { EventListeners } from '../../../../packages/membership/src/io/events.ts'
+import { freshNonce } from '../../../../packages/wire/src/system.ts'
+import { Journal } from '../messaging/journal.ts'
+import { Network } from '../messaging/network.ts'
 
 let hash: Hash | undefined
 let now = (): number => 0
@@ -16,7 +19,7 @@ export async function digestOf(trial: () => Promise<unknown>): Promise<string> {
   if (!isInstalled) install()
   const own = createHash('sha256')
   hash = own
-  drawCount = 0
+  resetSecureRandom()
   const result = await trial().finally(() => (hash = undefined))
   return own.update(JSON.stringify(result)).digest('hex').slice(0, 16)
 }
@@ -57,6 +60,24 @@ function install(): void {
     if (effect.kind === 'notify')
       record([effect.note.key, effect.note.version, effect.note.deleted, effect.note.origin])
   })
+  tapMessagingSimulation()
+}
+
+/** The messaging simulation has a network of its own, and its journal sees the outcome of each call. */
+function tapMessagingSimulation(): void {
+  const { host } = Network.prototype
+  Network.prototype.host = function (this: Network, process, encryption) {
+    const own = host.call(this, process, encryption)
+    const { member } = process
+    now = process.system.now
+    tap(own, 'connect', (to) => record(['dial', member, to]))
+    // Each end of a stream adds itself to its process.
+    tap(process.ends, 'add', (stream) => tapStream(stream, member))
+    return own
+  }
+  tap(Journal.prototype, 'settled', ({ number }, code) => record(['settled', number, code]))
+  tap(Journal.prototype, 'delivered', (number) => record(['delivered', number]))
+  tap(Journal.prototype, 'gap', (from, to) => record(['gap', from.member, to.member]))
 }
 
 /** Handshakes and row versions do not use the simulated random source, because they must be unpredictable. */
@@ -72,22 +93,30 @@ function replaceSecureRandom(): void {
   syncBuiltinESMExports()
 }
 
+/** Nonces come from a pool that outlives a trial, so this uses it up until it is refilled with known bytes. */
+function resetSecureRandom(): void {
+  drawCount = -1
+  while (drawCount < 0) freshNonce()
+}
+
+function tapStream(stream: TransportStream, from: string): void {
+  tap(stream, 'write', (bytes) => record(['write', from, stream.remote], bytes))
+  for (const name of ['end', 'destroy'] as const) tap(stream, name, () => record([name, from, stream.remote]))
+}
+
 function tapTransport(transport: Transport, from: string): void {
-  const tapStream = (stream: TransportStream): void => {
-    tap(stream, 'write', (bytes) => record(['write', from, stream.remote], bytes))
-    for (const name of ['end', 'destroy'] as const) tap(stream, name, () => record([name, from, stream.remote]))
-  }
+  const onStream = (stream: TransportStream): void => tapStream(stream, from)
   tap(transport, 'send', (to, bytes, lane) => record([lane, from, to], bytes))
   const { dial, listen } = transport
   transport.listen = (handler) => {
-    tap(handler, 'onStream', tapStream)
+    tap(handler, 'onStream', onStream)
     return listen.call(transport, handler)
   }
   transport.dial = (to, options) => {
     record(['dial', from, to])
     const dialing = dial.call(transport, to, options)
     // Returning the original promise keeps the order of the caller's microtasks.
-    dialing.then(tapStream, () => {})
+    dialing.then(onStream, () => {})
     return dialing
   }
 }
