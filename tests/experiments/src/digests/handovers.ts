@@ -37,10 +37,8 @@ const TROUBLES = [
   'restart',
 ] as const
 
-/** One seed in this many has more keys than one comparison covers, which takes several times as long to simulate. */
-const MANY_KEYS_SEEDS = 100
+/** More keys than one comparison covers. */
 const MANY_KEYS = 18_000
-const REJECTED_DELETION_SEEDS = 20
 
 interface Peer {
   readonly name: string
@@ -51,8 +49,11 @@ interface Peer {
 
 export async function handoversTrial(seed: number): Promise<unknown> {
   const scene = new HandoverScene(seed)
-  if (seed % MANY_KEYS_SEEDS === 0) await scene.leaveWithManyKeys()
-  else if (seed % REJECTED_DELETION_SEEDS === 0) await scene.leaveWithRejectedDeletion()
+  // A few seeds have situations that random choices rarely produce. The first two take longer to simulate.
+  if (seed % 100 === 0) await scene.leaveWithManyKeys()
+  else if (seed % 100 === 99) await scene.leaveWithLargeLog()
+  else if (seed % 20 === 0) await scene.leaveWithRejectedDeletion()
+  else if (seed % 20 === 17) await scene.leaveWithInterruptedRepair()
   else await scene.leaveInTrouble()
   return scene.log
 }
@@ -68,10 +69,34 @@ class HandoverScene extends Scene {
 
   async leaveWithManyKeys(): Promise<void> {
     await this.#start(['strict'])
-    this.#problem = 'over the limit'
     await this.#write(MANY_KEYS, custom, 0)
+    await this.wait(1000)
+    this.#problem = 'over the limit'
+    // Enough keys to make nearly every bucket differ.
+    await this.#write(1500, custom, 1)
+    await this.settle('leave', this.#leaver.leave())
+  }
+
+  /** The peer ignores deletions of a type that it lacks, so it gets them from the log once the keys are purged. */
+  async leaveWithLargeLog(): Promise<void> {
+    await this.#start(['no custom type'])
+    await this.wait(3000)
+    await this.#write(4000, custom, 0)
+    await this.finish(Promise.all(upTo(4000).map((index) => this.#leaver.kv.delete(`key${index}`))))
+    await this.wait(15_000)
+    await this.#write(1, register, 1)
+    this.#sidecar.bytesPerMs = 100
+    await this.settle('leave', this.#leaver.leave())
+  }
+
+  async leaveWithInterruptedRepair(): Promise<void> {
+    await this.#start(['strict'])
+    this.#problem = 'over the limit'
+    await this.#write(20, custom, 500)
     await this.wait(100)
     this.#problem = undefined
+    this.#sidecar.bytesPerMs = 100
+    this.world.schedule(500, () => this.#cause(this.anyOf(['restart', 'restart', 'reset', 'pause'])))
     await this.settle('leave', this.#leaver.leave())
   }
 

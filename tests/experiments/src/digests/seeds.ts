@@ -10,6 +10,7 @@ import { Scene } from './scene.ts'
 
 const SIZE = 4
 const PORT_RANGE = { first: 7946, last: 7950 }
+const OBSERVER_ADDRESS = '10.0.6.1:7946'
 const REMOTE_ADDRESS = '10.0.9.9:7946'
 /** With one more seed, these fill all the slots of a join. */
 const SILENT_ADDRESSES = upTo(7).map((index) => `10.0.7.${index + 1}:7946`)
@@ -55,12 +56,19 @@ export async function seedsTrial(seed: number): Promise<unknown> {
     return scene.track(`${name} starts`, starting)
   }
 
+  // A node does not expose what its memberlist knows about each seed.
+  const observer =
+    !isOneHost && scene.chance(0.4) ? scene.memberlist('observer', scene.hosts.at(OBSERVER_ADDRESS).spawn()) : undefined
+  const observedSeeds = [addressOf(0), OBSERVER_ADDRESS]
+
   function noteSeeds(): void {
+    for (const each of observedSeeds) scene.note(observer?.isSeedAlive(each), observer?.hasJoinedSeed(each))
     for (const node of nodes.values())
       scene.note(node.joined, ...node.seeds().map(({ seed, outcome }) => `${seed} ${outcome}`))
   }
 
   publish(scene.anyOf([upTo(SIZE), [0], [SIZE]]))
+  if (observer) await scene.join(observer, observedSeeds)
   const starts = []
   for (const index of scene.anyOf([upTo(SIZE), upTo(SIZE).toReversed()])) {
     starts.push(start(index))
@@ -81,5 +89,6 @@ export async function seedsTrial(seed: number): Promise<unknown> {
   await scene.wait(scene.anyOf([0, 30_000]))
   noteSeeds()
   for (const index of upTo(SIZE).toReversed()) await scene.settle('leave', nodes.get(index)!.leave())
+  noteSeeds()
   return scene.log
 }

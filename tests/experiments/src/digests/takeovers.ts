@@ -38,6 +38,9 @@ export async function takeoversTrial(seed: number): Promise<unknown> {
     const memberlist = scene.memberlist(name, process, { tuning, encryption, ...options })
     const messaging = hasMessaging && options !== likeGo ? new Messaging(memberlist, { system }) : undefined
     const seeds: string[] = peers.length > 0 ? [peers[0]!.host.address] : []
+    // A leave during the check of the old address supersedes the claim.
+    if (name.startsWith('x') && scene.chance(0.1))
+      system.arm(scene.random() * 1000, () => scene.track('early leave', memberlist.leave()))
     await scene.join(memberlist, seeds)
     for (const peer of peers) messaging?.open(peer.name)
     return { name, host, process, memberlist }
