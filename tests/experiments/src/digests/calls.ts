@@ -66,6 +66,7 @@ class CallsScene extends Scene {
         running.process.options.system.arm(0, () => this.#burst(running.node, name === from ? to : this.anyOf(NAMES)))
       this.#sendEncoded(from)
       await this.wait(forMs / 4)
+      if (fault === 'link' && this.chance(0.3)) this.#resetRelays([from, to])
     }
     this.network.heal()
     this.network.link(near.address, far.address, { delayMs: 1 })
@@ -139,6 +140,7 @@ class CallsScene extends Scene {
     messaging.handle('fail', () => Promise.reject(new Error('it fails')))
     const body = { format: 0, bytes: Uint8Array.of(1) }
     this.#sendEncoded = (to) => {
+      this.note(to, messaging.process(to))
       void this.track('encoded', messaging.send(to, body))
       void this.track('encoded', messaging.join(to, body) ?? messaging.notify(to, 'echo', body))
       void this.track('encoded', messaging.request(to, 'echo', body).then(Boolean))
@@ -167,6 +169,14 @@ class CallsScene extends Scene {
       for (const _ of upTo(this.anyOf([1, 3]))) void this.track(`${node.name} ${kind}`, call())
     }
     if (this.chance(0.5)) controller.abort()
+  }
+
+  #resetRelays(ends: readonly string[]): void {
+    for (const [name, { sidecar }] of this.#nodes) {
+      if (ends.includes(name)) continue
+      sidecar.stop('refused', true)
+      this.world.schedule(this.anyOf([0, 5000]), () => sidecar.start())
+    }
   }
 
   /** Fills the inbox of a node whose reader has stopped. */

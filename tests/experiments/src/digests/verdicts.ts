@@ -6,9 +6,11 @@ export async function verdictsTrial(seed: number): Promise<unknown> {
   const scene = new Scene(seed)
   const size = scene.anyOf([2, 3, 5, 8, 12])
   const goCount = scene.anyOf([0, 0, 0, 1, 2])
+  // Without this switch, only refused connections keep a verdict local.
+  const ours = { policy: { verifiedDeaths: scene.chance(0.8) } }
   const members = upTo(size).map((index) => {
     const process = scene.hosts.add().spawn()
-    return { process, memberlist: scene.memberlist(`m${index}`, process, index < goCount ? likeGo : {}) }
+    return { process, memberlist: scene.memberlist(`m${index}`, process, index < goCount ? likeGo : ours) }
   })
   for (const [index, { memberlist }] of members.entries())
     await scene.join(memberlist, index > 0 ? [members[0]!.memberlist.address] : [])
@@ -27,7 +29,7 @@ export async function verdictsTrial(seed: number): Promise<unknown> {
     process.crash()
   }
   for (const _ of upTo(3)) {
-    if (scene.chance(0.6)) for (const { process } of someMembers(scene.anyOf([1, 1, 2]))) process.crash()
+    if (scene.chance(0.6)) for (const { process } of someMembers(scene.anyOf([1, 1, 2, size]))) process.crash()
     await scene.wait(scene.random() * 3000)
     if (scene.chance(0.7)) cutOff(someMembers(scene.anyOf([1, 1, Math.ceil(size / 3)])))
     await scene.wait(scene.anyOf([3500, 6000, 25_000]))
