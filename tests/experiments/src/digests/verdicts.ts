@@ -36,5 +36,11 @@ export async function verdictsTrial(seed: number): Promise<unknown> {
     scene.network.heal()
     await scene.wait(10_000)
   }
+  // Nearly half of the members crash, and then one more, so that the rest lose their majority with a single suspect.
+  const running = members.filter(({ process }) => process.state === 'running')
+  for (const count of [Math.ceil(running.length / 2) - 1, 1]) {
+    for (const { process } of running.splice(0, count)) process.crash()
+    await scene.wait(12_000)
+  }
   return scene.log
 }
