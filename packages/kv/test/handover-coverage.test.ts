@@ -9,13 +9,18 @@ import { BUCKETS, digestOf } from '../src/replication/digests.ts'
 
 const peers = { holders: () => [], beginHandover: () => {}, hadStore: () => true } as unknown as HandoverPeers
 
-it('a pass compares each bucket once, and ends although every bucket keeps differing', () => {
-  const entries = Array.from({ length: 1.5 * MAX_COMPARED_KEYS }, (_, key) => ({
-    key: `${key}`,
-    type: register,
-    digest: 1,
-  }))
-  const sums = (sum: number) => new Float64Array(BUCKETS).fill(sum)
+const sums = (sum: number) => new Float64Array(BUCKETS).fill(sum)
+const types = new Map([[digestOf(register.codecId), sums(2)]])
+const allBucketsDiffer = { kind: 'message', member: 'peer', message: { kind: 'buckets', types } } as const
+const noKeyDiffers = {
+  kind: 'message',
+  member: 'peer',
+  message: { kind: 'differences', places: new Set<number>() },
+} as const
+
+/** Returns a function that gives an input to the anti-entropy of a store with one peer, and returns all effects. */
+function comparisons(keyCount: number) {
+  const entries = Array.from({ length: keyCount }, (_, key) => ({ key: `${key}`, type: register, digest: 1 }))
   const store = {
     entries: () => entries,
     types: () => [register],
@@ -29,22 +34,36 @@ it('a pass compares each bucket once, and ends although every bucket keeps diffe
     while (machine.isWorking) effects.push(...machine.handle({ kind: 'work' }, 0, asUnixMs(0)))
     return effects
   }
+  run({ kind: 'members', names: ['peer'] })
+  return run
+}
+
+it('a pass compares each bucket once, and ends although every bucket keeps differing', () => {
+  const run = comparisons(1.5 * MAX_COMPARED_KEYS)
   const compared: number[] = []
   /** Runs one comparison, and returns whether it has ended the pass. */
   const compare = (): boolean => {
     run({ kind: 'urgent', members: ['peer'] })
-    const types = new Map([[digestOf(register.codecId), sums(2)]])
-    for (const effect of run({ kind: 'message', member: 'peer', message: { kind: 'buckets', types } })) {
+    for (const effect of run(allBucketsDiffer)) {
       const message = effect.kind === 'send' ? decodeStoreMessage(effect.payload) : undefined
       if (message?.kind === 'keys') compared.push(...message.buckets.map(({ bucket }) => bucket))
     }
-    const effects = run({ kind: 'message', member: 'peer', message: { kind: 'differences', places: new Set() } })
-    return effects.some(({ kind }) => kind === 'covered')
+    return run(noKeyDiffers).some(({ kind }) => kind === 'covered')
   }
-  run({ kind: 'members', names: ['peer'] })
   run({ kind: 'passes', passes: new Confirmations(peers, []) })
   expect([compare(), compare()]).toEqual([false, true])
   expect(compared).toEqual([...sums(0).keys()])
+})
+
+it('a reply to a request from before the pass does not end it, because it omits recent changes', () => {
+  const run = comparisons(1)
+  const endsPass = () => run(noKeyDiffers).some(({ kind }) => kind === 'covered')
+  run({ kind: 'urgent', members: ['peer'] })
+  run(allBucketsDiffer)
+  run({ kind: 'passes', passes: new Confirmations(peers, []) })
+  expect(endsPass()).toBe(false)
+  run(allBucketsDiffer)
+  expect(endsPass()).toBe(true)
 })
 
 it.each<[string, (confirmations: Confirmations) => void]>([
