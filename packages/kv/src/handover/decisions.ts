@@ -3,7 +3,7 @@ import type { PeerLink } from '../peers/peer-link.ts'
 
 /** Time without progress after which the handover is abandoned. */
 export const STALL_MS = 10_000
-/** Idle timeout for data in flight that the handover does not depend on. */
+/** Time without progress after which data no longer counts as in flight, nor keeps a push/pull from starting. */
 export const QUIET_MS = 2000
 /** Replaces {@link QUIET_MS} once a member has answered a push/pull, because it gossips the rest itself. */
 export const QUIET_WITH_KEEPER_MS = 1000
