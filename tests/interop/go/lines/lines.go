@@ -7,28 +7,48 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"sync"
 )
 
 // MaxLineBytes bounds one line from the harness.
 const MaxLineBytes = 64 << 20
 
-// Voice writes lines to standard output, one at a time.
+// maxQueuedLines bounds the lines that wait for the harness to read them. Queue blocks beyond it.
+const maxQueuedLines = 1 << 16
+
+// Voice writes lines to standard output, in order.
 type Voice struct {
-	mu  sync.Mutex
-	out *json.Encoder
+	queue chan queuedLine
 }
 
-// NewVoice makes the one voice of a process.
-func NewVoice() *Voice { return &Voice{out: json.NewEncoder(os.Stdout)} }
+type queuedLine struct {
+	fields  map[string]any
+	written chan struct{}
+}
 
-// Say writes one line. A harness that is gone ends the process.
-func (v *Voice) Say(line map[string]any) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if err := v.out.Encode(line); err != nil {
-		os.Exit(1)
-	}
+// NewVoice makes the one voice of a process. A harness that is gone ends the process.
+func NewVoice() *Voice {
+	v := &Voice{queue: make(chan queuedLine, maxQueuedLines)}
+	go func() {
+		out := json.NewEncoder(os.Stdout)
+		for line := range v.queue {
+			if err := out.Encode(line.fields); err != nil {
+				os.Exit(1)
+			}
+			close(line.written)
+		}
+	}()
+	return v
+}
+
+// Say writes one line and waits for the write, so that the line survives an exit or a panic.
+func (v *Voice) Say(line map[string]any) { <-v.Queue(line) }
+
+// Queue writes one line without waiting for the harness, and returns a channel that is closed after the write. The
+// caller must not modify the line afterwards.
+func (v *Voice) Queue(line map[string]any) <-chan struct{} {
+	written := make(chan struct{})
+	v.queue <- queuedLine{line, written}
+	return written
 }
 
 // Write turns a library's log into events, so that a test can ask whether it complained.

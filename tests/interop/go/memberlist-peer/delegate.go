@@ -25,7 +25,8 @@ func (p *peer) NotifyMsg(message []byte) {
 	if len(message) <= maxEchoBytes {
 		told["payload"] = append([]byte{}, message...)
 	}
-	p.Say(told)
+	// memberlist drops messages while this callback blocks, so it must not wait for a slow harness.
+	p.Queue(told)
 }
 
 func (p *peer) GetBroadcasts(overhead, limit int) [][]byte {
