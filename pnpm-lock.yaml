@@ -996,89 +996,6 @@ importers:
         specifier: 'catalog:'
         version: 13.6.33
 
-  tests/deployment:
-    dependencies:
-      '@hearsay/node':
-        specifier: workspace:^
-        version: link:../../apps/node
-      '@hearsay/ring-stores':
-        specifier: workspace:^
-        version: link:../../packages/ring-stores
-      '@hearsay/sharding':
-        specifier: workspace:^
-        version: link:../../packages/sharding
-      '@hearsay/transport':
-        specifier: workspace:^
-        version: link:../../packages/transport
-    devDependencies:
-      '@opentelemetry/api':
-        specifier: 'catalog:'
-        version: 1.9.1
-      '@opentelemetry/instrumentation-net':
-        specifier: 'catalog:'
-        version: 0.67.0(@opentelemetry/api@1.9.1)
-      '@opentelemetry/sdk-trace-node':
-        specifier: 'catalog:'
-        version: 2.12.2(@opentelemetry/api@1.9.1)
-      '@types/express':
-        specifier: 'catalog:'
-        version: 5.0.6
-      eventsource-parser:
-        specifier: 'catalog:'
-        version: 3.0.6
-      express:
-        specifier: 'catalog:'
-        version: 5.3.0
-      express-rate-limit:
-        specifier: 'catalog:'
-        version: 8.7.6(express@5.3.0)
-      fastify:
-        specifier: 'catalog:'
-        version: 5.12.10
-      lru-cache:
-        specifier: 'catalog:'
-        version: 11.5.3
-      pm2:
-        specifier: 'catalog:'
-        version: 7.0.4
-
-  tests/experiments:
-    dependencies:
-      '@hearsay/kv':
-        specifier: workspace:^
-        version: link:../../packages/kv
-      '@hearsay/lease':
-        specifier: workspace:^
-        version: link:../../packages/lease
-      '@hearsay/membership':
-        specifier: workspace:^
-        version: link:../../packages/membership
-      '@hearsay/messaging':
-        specifier: workspace:^
-        version: link:../../packages/messaging
-      '@hearsay/node':
-        specifier: workspace:^
-        version: link:../../apps/node
-      '@hearsay/ring':
-        specifier: workspace:^
-        version: link:../../packages/ring
-      '@hearsay/sharding':
-        specifier: workspace:*
-        version: link:../../packages/sharding
-      '@hearsay/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@hearsay/transport':
-        specifier: workspace:^
-        version: link:../../packages/transport
-      '@hearsay/wire':
-        specifier: workspace:^
-        version: link:../../packages/wire
-    devDependencies:
-      esbuild:
-        specifier: 'catalog:'
-        version: 0.27.7
-
   tests/fuzz:
     dependencies:
       '@hearsay/encoding':
@@ -1093,52 +1010,6 @@ importers:
       '@hearsay/messaging':
         specifier: workspace:^
         version: link:../../packages/messaging
-      '@hearsay/transport':
-        specifier: workspace:^
-        version: link:../../packages/transport
-      '@hearsay/wire':
-        specifier: workspace:^
-        version: link:../../packages/wire
-    devDependencies:
-      esbuild:
-        specifier: 'catalog:'
-        version: 0.27.7
-
-  tests/interop:
-    dependencies:
-      '@hearsay/admin':
-        specifier: workspace:^
-        version: link:../../packages/admin
-      '@hearsay/config':
-        specifier: workspace:^
-        version: link:../../packages/config
-      '@hearsay/daemon':
-        specifier: workspace:^
-        version: link:../../apps/daemon
-      '@hearsay/encoding':
-        specifier: workspace:^
-        version: link:../../packages/encoding
-      '@hearsay/kv':
-        specifier: workspace:^
-        version: link:../../packages/kv
-      '@hearsay/membership':
-        specifier: workspace:^
-        version: link:../../packages/membership
-      '@hearsay/node':
-        specifier: workspace:^
-        version: link:../../apps/node
-      '@hearsay/ring':
-        specifier: workspace:^
-        version: link:../../packages/ring
-      '@hearsay/ring-stores':
-        specifier: workspace:^
-        version: link:../../packages/ring-stores
-      '@hearsay/serf':
-        specifier: workspace:^
-        version: link:../../packages/serf
-      '@hearsay/sharding':
-        specifier: workspace:^
-        version: link:../../packages/sharding
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport
@@ -1186,20 +1057,20 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
-  tests/leases:
+  tests/programs/databases:
     dependencies:
       '@hearsay/etcd':
         specifier: workspace:^
-        version: link:../../packages/etcd
+        version: link:../../../packages/etcd
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../../packages/lease
+        version: link:../../../packages/lease
       '@hearsay/node':
         specifier: workspace:^
-        version: link:../../apps/node
+        version: link:../../../apps/node
       '@hearsay/sharding':
         specifier: workspace:^
-        version: link:../../packages/sharding
+        version: link:../../../packages/sharding
       '@kubernetes/client-node':
         specifier: 'catalog:'
         version: 1.4.0(bare-buffer@3.7.4)
@@ -1259,24 +1130,116 @@ importers:
         specifier: 'catalog:'
         version: 8.23.1
 
-  tests/scale:
+  tests/programs/deployment:
     dependencies:
       '@hearsay/node':
         specifier: workspace:^
-        version: link:../../apps/node
+        version: link:../../../apps/node
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../../packages/ring-stores
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../../packages/sharding
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../../packages/transport
+    devDependencies:
+      '@opentelemetry/api':
+        specifier: 'catalog:'
+        version: 1.9.1
+      '@opentelemetry/instrumentation-net':
+        specifier: 'catalog:'
+        version: 0.67.0(@opentelemetry/api@1.9.1)
+      '@opentelemetry/sdk-trace-node':
+        specifier: 'catalog:'
+        version: 2.12.2(@opentelemetry/api@1.9.1)
+      '@types/express':
+        specifier: 'catalog:'
+        version: 5.0.6
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 3.0.6
+      express:
+        specifier: 'catalog:'
+        version: 5.3.0
+      express-rate-limit:
+        specifier: 'catalog:'
+        version: 8.7.6(express@5.3.0)
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.10
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.5.3
+      pm2:
+        specifier: 'catalog:'
+        version: 7.0.4
+
+  tests/programs/interop:
+    dependencies:
+      '@hearsay/admin':
+        specifier: workspace:^
+        version: link:../../../packages/admin
+      '@hearsay/config':
+        specifier: workspace:^
+        version: link:../../../packages/config
+      '@hearsay/daemon':
+        specifier: workspace:^
+        version: link:../../../apps/daemon
+      '@hearsay/encoding':
+        specifier: workspace:^
+        version: link:../../../packages/encoding
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../../packages/kv
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../../../packages/membership
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../../../packages/ring
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../../packages/ring-stores
+      '@hearsay/serf':
+        specifier: workspace:^
+        version: link:../../../packages/serf
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../../packages/sharding
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../../packages/transport
+      '@hearsay/wire':
+        specifier: workspace:^
+        version: link:../../../packages/wire
     devDependencies:
       esbuild:
         specifier: 'catalog:'
         version: 0.27.7
 
-  tests/socket-io:
+  tests/programs/scale:
+    dependencies:
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../../apps/node
+    devDependencies:
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.27.7
+
+  tests/programs/socket-io:
     devDependencies:
       '@hearsay/node':
         specifier: workspace:^
-        version: link:../../apps/node
+        version: link:../../../apps/node
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
-        version: link:../../packages/socket.io-adapter
+        version: link:../../../packages/socket.io-adapter
       '@socket.io/redis-adapter':
         specifier: 'catalog:'
         version: 8.3.0(socket.io-adapter@2.5.9)
@@ -1302,47 +1265,84 @@ importers:
         specifier: 'catalog:'
         version: 3.0.2
 
-  tests/whole-nodes:
+  tests/simulations/random:
+    dependencies:
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../../packages/kv
+      '@hearsay/lease':
+        specifier: workspace:^
+        version: link:../../../packages/lease
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../../../packages/membership
+      '@hearsay/messaging':
+        specifier: workspace:^
+        version: link:../../../packages/messaging
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../../../packages/ring
+      '@hearsay/sharding':
+        specifier: workspace:*
+        version: link:../../../packages/sharding
+      '@hearsay/simulator':
+        specifier: workspace:^
+        version: link:../../../packages/simulator
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../../packages/transport
+      '@hearsay/wire':
+        specifier: workspace:^
+        version: link:../../../packages/wire
+    devDependencies:
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.27.7
+
+  tests/simulations/scripted:
     devDependencies:
       '@hearsay/admin':
         specifier: workspace:^
-        version: link:../../packages/admin
+        version: link:../../../packages/admin
       '@hearsay/discovery':
         specifier: workspace:^
-        version: link:../../packages/discovery
+        version: link:../../../packages/discovery
       '@hearsay/etcd':
         specifier: workspace:^
-        version: link:../../packages/etcd
+        version: link:../../../packages/etcd
       '@hearsay/kv':
         specifier: workspace:^
-        version: link:../../packages/kv
+        version: link:../../../packages/kv
       '@hearsay/lease':
         specifier: workspace:^
-        version: link:../../packages/lease
+        version: link:../../../packages/lease
       '@hearsay/membership':
         specifier: workspace:^
-        version: link:../../packages/membership
+        version: link:../../../packages/membership
       '@hearsay/messaging':
         specifier: workspace:^
-        version: link:../../packages/messaging
+        version: link:../../../packages/messaging
       '@hearsay/node':
         specifier: workspace:^
-        version: link:../../apps/node
+        version: link:../../../apps/node
       '@hearsay/ring':
         specifier: workspace:^
-        version: link:../../packages/ring
+        version: link:../../../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
-        version: link:../../packages/ring-stores
+        version: link:../../../packages/ring-stores
       '@hearsay/simulator':
         specifier: workspace:^
-        version: link:../../packages/simulator
+        version: link:../../../packages/simulator
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
-        version: link:../../packages/socket.io-adapter
+        version: link:../../../packages/socket.io-adapter
       '@hearsay/transport':
         specifier: workspace:^
-        version: link:../../packages/transport
+        version: link:../../../packages/transport
       socket.io:
         specifier: 'catalog:'
         version: 4.8.4

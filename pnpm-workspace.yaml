@@ -1,4 +1,4 @@
-packages: [packages/*, apps/*, docs, tests/*, examples/*]
+packages: [packages/*, apps/*, docs, tests/*, tests/programs/*, tests/simulations/*, examples/*]
 
 # One version of everything, in one place.
 catalog:

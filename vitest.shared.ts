@@ -32,7 +32,7 @@ export const nativeSources = {
   server: {
     deps: {
       external: [
-        /\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//,
+        /\/(packages\/[^/]+|apps\/[^/]+|simulations\/random)\/src\//,
         /\/tests\/kit\/simulation\//,
         /\/register-hooks\.mjs$/,
         /\/interop\/bin\//,

@@ -23,7 +23,7 @@ const (
 
 /** Creates the folder that the module files of the dskit peers name, unless it exists. Returns its path. */
 export function dskitMemberlist(root) {
-  const bin = join(root, 'tests', 'interop', 'bin')
+  const bin = join(root, 'tests/programs/interop/bin')
   const folder = join(bin, 'memberlist-6f9f62ab6f86')
   if (existsSync(folder)) return folder
   mkdirSync(bin, { recursive: true })

@@ -10,7 +10,9 @@ if (process.platform !== 'win32' && existsSync(pnpm)) {
   const below = (parent) => readdirSync(join(root, parent)).map((name) => join(parent, name))
   const folders = [
     'docs',
-    ...['packages', 'apps', 'tests', 'examples'].filter((each) => existsSync(join(root, each))).flatMap(below),
+    ...['packages', 'apps', 'examples', 'tests', 'tests/programs', 'tests/simulations']
+      .filter((each) => existsSync(join(root, each)))
+      .flatMap(below),
   ]
   for (const folder of folders.filter((each) => existsSync(join(root, each, 'package.json')))) {
     const bin = join(root, folder, 'node_modules/.bin')

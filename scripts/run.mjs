@@ -38,13 +38,13 @@ const suites = {
   'test:realtime': vitest('.', 'realtime'),
   'test:manual': vitest('.', 'docs', ...readdirSync(join(root, 'examples'))),
   'test:released': vitest('tests/released'),
-  interop: { ...vitest('tests/interop'), needs: 'go', app: 'daemon' },
-  leases: vitest('tests/leases'),
+  interop: { ...vitest('tests/programs/interop'), needs: 'go', app: 'daemon' },
+  databases: vitest('tests/programs/databases'),
   bench: { cwd: '.', entry: 'tests/bench/src/main.mjs', args: [], needs: 'go' },
   fuzz: { cwd: '.', entry: 'tests/fuzz/src/main.mjs', args: [] },
-  scale: { cwd: '.', entry: 'tests/scale/src/main.mjs', args: [], app: 'daemon' },
+  scale: { cwd: '.', entry: 'tests/programs/scale/src/main.mjs', args: [], app: 'daemon' },
   // With a larger young generation, the garbage collector copies fewer messages in flight.
-  simulate: { cwd: '.', entry: 'tests/experiments/src/main.mjs', args: [], node: ['--max-semi-space-size=64'] },
+  simulate: { cwd: '.', entry: 'tests/simulations/random/src/main.mjs', args: [], node: ['--max-semi-space-size=64'] },
 }
 
 const benchmarksWithoutGo = ['--messaging', '--scaling', '--deletion-log', '--change-path', '--release']

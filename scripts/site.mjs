@@ -1,6 +1,6 @@
 // Builds the website into docs/website/dist from docs/, the package READMEs and an API reference generated from doc
 // comments. A broken link fails the build. Also validates the manifests of the examples, offline. `--serve` starts a
-// live preview. `--layout` builds only the HTML and styles of the pages, for tests/browser/manual.mjs.
+// live preview. `--layout` builds only the HTML and styles of the pages, for tests/programs/browser/manual.mjs.
 
 import { readFileSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -9,7 +9,7 @@ import { root } from './lock.mjs'
 import { sourceFiles } from './source-files.mjs'
 
 /** @param {string} file */
-const suiteOf = (file) => /^tests\/(?!kit\/)([^/]+)\//.exec(file)?.[1]
+const suiteOf = (file) => /^tests\/(?!kit\/)((?:programs\/|simulations\/)?[^/]+)\//.exec(file)?.[1]
 
 /**
  * Returns one problem for each import from another suite, types included.

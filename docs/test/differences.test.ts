@@ -96,7 +96,7 @@ describe('docs/reference/differences.md', () => {
     const visible = differences.filter(([, , , seen]) => seen!.startsWith('a Go peer'))
     expect(visible).not.toEqual([])
     for (const [div, , , , , shown] of visible)
-      expect(shown, div).toMatch(/Go: (every suite|not shown|not automated|`tests\/interop\/test\/)/)
+      expect(shown, div).toMatch(/Go: (every suite|not shown|not automated|`tests\/programs\/interop\/test\/)/)
   })
 
   it('is linked from compatibility.md and protocol.md', () => {

@@ -41,7 +41,7 @@ export const parts = [
   realTime('sharding-speed', 'bench --sharding --write'),
   realTime('scaling', 'bench --scaling --write'),
   realTime('ring-growth', 'bench --growth'),
-  realTime('leases', 'leases faults', { env: { HEARSAY_TEST_RUNS: 'full', HEARSAY_LEASES: 'full' } }),
+  realTime('leases', 'databases faults', { env: { HEARSAY_TEST_RUNS: 'full', HEARSAY_LEASES: 'full' } }),
   experiment('simulator-speed', { clock: 'real-time' }),
   experiment('partition-recovery', { isQuoted: true }),
   experiment('mass-join', { isQuoted: true }),

@@ -11,7 +11,7 @@
 const RETRYABLE_ERRORS = [
   /^(Test|Hook) timed out in \d+ms\./,
   /^(listen|bind) EADDRINUSE\b/,
-  // Third-party servers that do not start, in tests/kit and tests/interop/src/agents.
+  // Third-party servers that do not start, in tests/kit and tests/programs/interop/src/agents.
   /^\S+ did not start: /,
   /^the API server does not become ready$/,
   /^waited \d+ ms in vain: the (agent|Alertmanager) answers(;|$)/,

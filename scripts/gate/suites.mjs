@@ -25,20 +25,20 @@ const simulate = (name, args) => ({ name, run: `npm run -s simulate -- ${args}`,
 const bench = (name, args) => ({ name, run: `npm run bench -- ${args}`, shown: 40 })
 const buildPeers = (folder) =>
   // With fewer garbage collections, the compiler fills an empty build cache sooner.
-  `GOGC=400 node --import ./scripts/vitest/register-hooks.mjs -e "(await import('./tests/${folder}/src/build-peers.ts')).setup()"`
+  `GOGC=400 node --import ./scripts/vitest/register-hooks.mjs -e "(await import('./tests/programs/${folder}/src/build-peers.ts')).setup()"`
 
 // The gate runs a share of each of these suites, and the nightly stage runs them in full.
 const unit = { name: 'npm test', run: 'npm test', shown: 30 }
 const scenarios = { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' }
 const realtime = { name: 'real-time tests', run: 'npm run test:realtime' }
-const peers = { name: 'Go peers and servers', run: ['interop', 'leases'].map(buildPeers).join(' && ') }
+const peers = { name: 'Go peers and servers', run: ['interop', 'databases'].map(buildPeers).join(' && ') }
 const oracles = { name: 'oracles in Go', run: 'npm run interop -- .sim. --maxWorkers=1' }
 const interop = { name: 'interop', run: `npm run interop -- --exclude '**/*.sim.*'`, shown: 40 }
 const networkFaults = { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 }
-const processes = { name: 'real processes', run: 'npx vitest run --root tests/deployment' }
-const leases = { name: 'leases on real servers', run: 'npm run leases', shown: 40 }
-const socketIo = { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io' }
-const browser = { name: 'browser', run: 'node tests/browser/main.mjs' }
+const processes = { name: 'real processes', run: 'npx vitest run --root tests/programs/deployment' }
+const databases = { name: 'real databases', run: 'npm run databases', shown: 40 }
+const socketIo = { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/programs/socket-io' }
+const browser = { name: 'browser', run: 'node tests/programs/browser/main.mjs' }
 const releasedData = {
   name: 'types and data of releases',
   // One file has about 700 simulations. The default reporter prints nothing until it ends, which looks like a hang.
@@ -53,20 +53,20 @@ const gate = [
     peers,
     withOnlyNode(scenarios),
     withOnlyNode(simulate('sampled simulations', 'sample')),
-    { name: 'installing the packages', run: 'node tests/packages/main.mjs install' },
+    { name: 'installing the packages', run: 'node tests/install/main.mjs install' },
     releasedData,
     oracles,
     withOnlyNode({ name: 'types', run: 'npm run -s typecheck' }),
     withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),
-    { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check' },
+    { name: 'recorded vectors', run: 'node tests/programs/interop/src/record-vectors.mjs --check' },
     withOnlyNode({ name: 'generated files', run: 'npm run -s generate -- --check' }),
   ]),
   ...inLane('realtime', [
     interop,
     networkFaults,
     processes,
-    { name: 'running the packages', run: 'node tests/packages/main.mjs run', shown: 40 },
-    leases,
+    { name: 'running the packages', run: 'node tests/install/main.mjs run', shown: 40 },
+    databases,
     withOnlyNode(realtime),
     withOnlyNode({ name: 'the manual and the examples', run: 'npm run test:manual' }),
     browser,
@@ -78,28 +78,28 @@ const gate = [
 /** Everything else, with fixed seeds. */
 const nightly = [
   // Starved of CPU time, a cluster of etcd elects no leader.
-  ...inLane('exclusive', [unit, peers, leases].map(inFull)),
+  ...inLane('exclusive', [unit, peers, databases].map(inFull)),
   ...inLane('cpu', [
-    { name: 'ways to install', run: 'node tests/packages/installs.mjs', shown: 70 },
+    { name: 'ways to install', run: 'node tests/install/installs.mjs', shown: 70 },
     inFull(scenarios),
-    { name: 'packages on every runtime', run: 'node tests/packages/main.mjs --full' },
+    { name: 'packages on every runtime', run: 'node tests/install/main.mjs --full' },
     inFull(releasedData),
     simulate('longer simulations', 'sample --nightly'),
-    { name: 'Node.js for Windows under Wine', run: 'node tests/platforms/wine.mjs', shown: 40 },
-    { name: 'release to a local registry', run: 'node tests/packages/release.mjs --manual', shown: 40 },
-    { name: 'demo and npm test from a source archive', run: `node tests/packages/archive.mjs ${OLDEST_NODE}` },
+    { name: 'Node.js for Windows under Wine', run: 'node tests/install/platforms/wine.mjs', shown: 40 },
+    { name: 'release to a local registry', run: 'node tests/install/release.mjs --manual', shown: 40 },
+    { name: 'demo and npm test from a source archive', run: `node tests/install/archive.mjs ${OLDEST_NODE}` },
     inFull(oracles),
     simulate('mutants', 'mutants'),
-    { name: 'pnpm and turbo commands', run: 'node tests/packages/workspace.mjs' },
-    { name: "the README's quick start", run: 'node tests/packages/readme.mjs' },
+    { name: 'pnpm and turbo commands', run: 'node tests/install/workspace.mjs' },
+    { name: "the README's quick start", run: 'node tests/install/readme.mjs' },
     bench('benchmarks', '--quick --only lzw,claims,memory'),
     { name: 'fuzzing', run: 'npm run -s fuzz' },
-    { name: 'website and its layout', run: 'node scripts/site.mjs && node tests/browser/manual.mjs' },
+    { name: 'website and its layout', run: 'node scripts/site.mjs && node tests/programs/browser/manual.mjs' },
   ]),
   ...inLane('realtime', [
     { name: 'restarts beside dskit', run: 'npm run interop -- --root restarts', shown: 70 },
     ...[networkFaults, processes, interop, releasedPrograms, realtime, socketIo, browser].map(inFull),
-    inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/browser/rooms' }),
+    inFull({ name: 'rooms in a browser', run: 'npx vitest run --root tests/programs/browser/rooms' }),
     bench('gossip settings beside dskit', '--gossip --quick'),
     bench('failover beside memberlist', '--failover --quick'),
     ...SUPPORTED_NODES.filter((node) => node !== DEFAULT_NODE).map((node) => ({
@@ -107,12 +107,12 @@ const nightly = [
       run: 'npm run test:realtime -- daemon.realtime mounting accept-backlog',
       node,
     })),
-    { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs', shown: 25 },
-    { name: 'socket tests on a Mac-like network', run: 'node tests/platforms/socket-tests.mjs' },
+    { name: 'demo in a terminal', run: 'node tests/programs/terminal/demo.mjs', shown: 25 },
+    { name: 'socket tests on a Mac-like network', run: 'node tests/install/platforms/socket-tests.mjs' },
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
-    { name: 'lazy loading on Node.js 22.2', run: 'node tests/platforms/without-get-builtin-module.mjs' },
+    { name: 'lazy loading on Node.js 22.2', run: 'node tests/install/platforms/without-get-builtin-module.mjs' },
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
-    { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
+    { name: 'completion in shells', run: 'node tests/programs/terminal/completion.mjs' },
   ]),
 ]
 
@@ -133,8 +133,8 @@ const explore = [
   ...inLane('realtime', [
     withSeed({ name: 'stores under network faults', run: 'npm run interop -- --root chaos kv.test' }),
     withSeed(inFull({ name: 'malformed input', run: 'npm run interop -- hostile' })),
-    withSeed(inFull({ name: 'durable sharding', run: 'npx vitest run --root tests/deployment durable' })),
-    withSeed(inFull({ name: 'a scheduled job', run: 'npm run leases -- nightly-job' })),
+    withSeed(inFull({ name: 'durable sharding', run: 'npx vitest run --root tests/programs/deployment durable' })),
+    withSeed(inFull({ name: 'a scheduled job', run: 'npm run databases -- nightly-job' })),
   ]),
 ]
 

@@ -2,20 +2,21 @@ import { expect, it } from 'vitest'
 import { problemsOf } from '../test-imports.mjs'
 
 it.each([
-  ['tests/bench/a.ts', "import { b } from '../leases/b.ts'"],
-  ['tests/bench/a.ts', "import type { B } from '../leases/b.ts'"],
-  ['tests/bench/a.mjs', "const b = await import('../leases/b.ts')"],
-  ['tests/kit/a.ts', "export { b } from '../leases/b.ts'"],
-  ['packages/kv/test/a.ts', "import '../../../tests/leases/b.ts'"],
+  ['tests/bench/a.ts', "import { b } from '../programs/databases/b.ts'"],
+  ['tests/bench/a.ts', "import type { B } from '../programs/databases/b.ts'"],
+  ['tests/bench/a.mjs', "const b = await import('../programs/databases/b.ts')"],
+  ['tests/programs/interop/a.ts', "import { b } from '../databases/b.ts'"],
+  ['tests/kit/a.ts', "export { b } from '../programs/databases/b.ts'"],
+  ['packages/kv/test/a.ts', "import '../../../tests/programs/databases/b.ts'"],
 ])('reports %s with %s', (file, code) => {
-  expect(problemsOf(file, code)).toEqual([expect.stringContaining(`${file}: imports tests/leases/b.ts`)])
+  expect(problemsOf(file, code)).toEqual([expect.stringContaining(`${file}: imports tests/programs/databases/b.ts`)])
 })
 
 it.each([
   "import { b } from './src/b.ts'",
   "import { b } from '../kit/b.ts'",
   "import { b } from '../../packages/kv/test/b.ts'",
-  "const sample = `import { b } from '../leases/b.ts'`",
+  "const sample = `import { b } from '../programs/databases/b.ts'`",
 ])('accepts %s', (code) => {
   expect(problemsOf('tests/bench/a.ts', code)).toEqual([])
 })

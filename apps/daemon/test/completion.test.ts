@@ -1,4 +1,5 @@
-// Tests shell completion against a server with canned names. tests/terminal/completion.mjs tests it in real shells.
+// Tests shell completion against a server with canned names. tests/programs/terminal/completion.mjs tests it in real
+// shells.
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

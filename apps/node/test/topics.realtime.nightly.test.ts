@@ -1,5 +1,5 @@
 // Goal: topics deliver messages, enforce limits and report errors. Delivery under faults is tested on virtual time, in
-// tests/whole-nodes.
+// tests/simulations/scripted.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import { assert, describe, expect, it, onTestFinished } from 'vitest'

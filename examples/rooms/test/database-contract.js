@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 
 const post = (position, id = `id-${position}`) => ({ id, author: 'guest-1', text: `'\0 $1 🙂`, position })
 
-/** Tests that both drivers must pass. tests/browser/rooms runs them on PostgreSQL. */
+/** Tests that both drivers must pass. tests/programs/browser/rooms runs them on PostgreSQL. */
 export function testDatabase(database) {
   it('reads pages of a room in order, with their text intact', async () => {
     const posts = Array.from({ length: 12 }, (_, position) => post(position))

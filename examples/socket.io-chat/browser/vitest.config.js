@@ -1,4 +1,4 @@
-// Tests that need Chromium. They are not part of `npm test`; tests/browser/main.mjs runs them.
+// Tests that need Chromium. They are not part of `npm test`; tests/programs/browser/main.mjs runs them.
 import { defineConfig } from 'vitest/config'
 import { nativeSources, shared } from '../../../vitest.shared.ts'
 

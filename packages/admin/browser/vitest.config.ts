@@ -1,4 +1,4 @@
-// Configuration of the tests that need Chromium. tests/browser/main.mjs runs them; `npm test` does not.
+// Configuration of the tests that need Chromium. tests/programs/browser/main.mjs runs them; `npm test` does not.
 import { defineConfig } from 'vitest/config'
 import { nativeSources, shared, usual } from '../../../vitest.shared.ts'
 

@@ -1,5 +1,5 @@
 // Goal: the client copes with responses that a healthy etcd does not send. Method: an HTTP/2 server on loopback.
-// tests/leases has the real server.
+// tests/programs/databases has the real server.
 import { once } from 'node:events'
 import { createServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'

@@ -1,4 +1,5 @@
-// Specific input sequences that a store and a network can produce. Randomized ones are in tests/experiments/src/leases.
+// Specific input sequences that a store and a network can produce. Randomized ones are in
+// tests/simulations/random/src/leases.
 import { expect, it } from 'vitest'
 import { Contender, type ContenderInput } from '../src/contender.ts'
 

@@ -1,5 +1,5 @@
 // An overloaded Kubernetes API server. The responses come from a stand-in on loopback, and the timing of retries is
-// checked on virtual time. tests/leases has a case with the real server.
+// checked on virtual time. tests/programs/databases has a case with the real server.
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,5 +1,5 @@
 // Tests of `runOnce` that need a fake store or precise timing. The other tests run against every real store in
-// tests/leases.
+// tests/programs/databases.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'

@@ -1,4 +1,4 @@
-// Tests which messages and states the relays forward. tests/interop runs them against real Alertmanagers.
+// Tests which messages and states the relays forward. tests/programs/interop runs them against real Alertmanagers.
 import { setImmediate as settle } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { delegateHost } from '../src/io/delegates.ts'

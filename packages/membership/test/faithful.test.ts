@@ -1,5 +1,5 @@
 // With the faithful policy, a member behaves like memberlist v0.7.0. These tests run one state machine with all
-// switches off. `tests/interop` compares it step by step with a real Go member.
+// switches off. `tests/programs/interop` compares it step by step with a real Go member.
 import type { IndirectPing, NodeState, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'

@@ -222,7 +222,8 @@ describe('under a permission model that denies the system resolver files', () =>
   })
 })
 
-// The expected orders are those of glibc 2.36. tests/interop compares these and further values with the real one.
+// The expected orders are those of glibc 2.36. tests/programs/interop compares these and further values with the real
+// one.
 describe('the resolver variables', () => {
   it.each([
     [{ LOCALDOMAIN: 'a\t \tb.' }, ['x.y.a', 'x.y.b', 'x.y']],

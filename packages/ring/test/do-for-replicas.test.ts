@@ -1,5 +1,5 @@
-// Checks that doForReplicas behaves like dskit's ReplicationSet.Do, on virtual time. request-oracle in tests/interop
-// compares random cases.
+// Checks that doForReplicas behaves like dskit's ReplicationSet.Do, on virtual time. request-oracle in
+// tests/programs/interop compares random cases.
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { doForReplicas, type ReplicaCallOptions } from '../src/requests/quorum.ts'

@@ -1,5 +1,6 @@
 /**
- * Messages from a real agent, with the inputs that produced them, recorded by `node tests/interop/src/record-serf.mjs`.
+ * Messages from a real agent, with the inputs that produced them, recorded by
+ * `node tests/programs/interop/src/record-serf.mjs`.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +14,7 @@ interface Line {
   readonly hex: string
 }
 
-const file = join(import.meta.dirname, '../../../tests/interop/vectors/serf/messages.jsonl')
+const file = join(import.meta.dirname, '../../../tests/programs/interop/vectors/serf/messages.jsonl')
 export const lines: readonly Line[] = readFileSync(file, 'utf8')
   .trim()
   .split('\n')

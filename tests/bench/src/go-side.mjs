@@ -10,7 +10,7 @@ import { go, libraryCopy } from '../../../scripts/go-library.mjs'
 import { startChild } from './processes/child.mjs'
 
 const bench = join(import.meta.dirname, '..')
-const interop = join(bench, '..', 'interop', 'go')
+const interop = join(bench, '../programs/interop/go')
 
 /** The Go libraries under comparison, by package name. */
 export const libraries = {

@@ -1,6 +1,6 @@
 /**
  * Restarts, replacements and splits of a dskit cluster. Each situation runs twice, with hearsay and with a dskit member
- * in its place: on virtual time in `beside-dskit.test.ts`, and beside real dskit in `tests/interop/restarts`.
+ * in its place: on virtual time in `beside-dskit.test.ts`, and beside real dskit in `tests/programs/interop/restarts`.
  */
 
 export const RING = 'collectors/ring'

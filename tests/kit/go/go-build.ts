@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'no
 import { join } from 'node:path'
 import { dskitMemberlist } from '../../../scripts/dskit-memberlist.mjs'
 
-const interop = join(import.meta.dirname, '..', '..', 'interop')
+const interop = join(import.meta.dirname, '../../programs/interop')
 
 /** Build options of a Go program. */
 export interface GoBuildOptions {
@@ -14,8 +14,9 @@ export interface GoBuildOptions {
 }
 
 /**
- * Returns the path of a program in `tests/interop/go`, building it if necessary. The build blocks the event loop, so a
- * suite that needs several builds calls this before it starts any member. Throws if Go is missing or the build fails.
+ * Returns the path of a program in `tests/programs/interop/go`, building it if necessary. The build blocks the event
+ * loop, so a suite that needs several builds calls this before it starts any member. Throws if Go is missing or the
+ * build fails.
  */
 export function goBinary(name: string, { modfile = 'go.mod' }: GoBuildOptions = {}): string {
   const binary = join(interop, 'bin', `${name}-${modfile.replace(/\.?mod$/, '')}-${fingerprint(name, modfile)}`)
@@ -39,7 +40,7 @@ function fingerprint(name: string, modfile: string): string {
 
 function build(name: string, modfile: string, binary: string): void {
   mkdirSync(join(interop, 'bin'), { recursive: true })
-  dskitMemberlist(join(interop, '..', '..'))
+  dskitMemberlist(join(interop, '../../..'))
   // Another run may be building the same binary, so each writes a temporary file and renames it.
   const fresh = `${binary}.${randomUUID()}`
   try {

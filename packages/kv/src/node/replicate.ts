@@ -57,7 +57,7 @@ export function replicate(store: KvStore, options: ReplicateOptions): Replicatio
     throw new KvError('OPTION_INVALID', 'the first argument must be a KvStore: call replicate(store, { memberlist })')
   assertOptions(options, checks, invalidOptions)
   store.closing.throwIfAborted()
-  // The published types omit internal members. `ports.types.ts` in tests/whole-nodes checks both casts.
+  // The published types omit internal members. `ports.types.ts` in tests/simulations/scripted checks both casts.
   const memberlist = options.memberlist as MembershipPort
   const messaging = options.messaging as MessagingPort | undefined
   const problem = orderProblem(store, memberlist) ?? messaging?.storeProblem?.(memberlist)

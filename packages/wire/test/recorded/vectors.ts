@@ -1,5 +1,6 @@
 /**
- * Reads the test vectors in tests/interop/vectors, which record how five versions of memberlist handle the same inputs.
+ * Reads the test vectors in tests/programs/interop/vectors, which record how five versions of memberlist handle the
+ * same inputs.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
@@ -42,7 +43,7 @@ export interface Vector {
   readonly note?: string
 }
 
-const interop = join(import.meta.dirname, '../../../../tests/interop')
+const interop = join(import.meta.dirname, '../../../../tests/programs/interop')
 
 /** All recorded library versions. */
 export const libraries: readonly Library[] = JSON.parse(

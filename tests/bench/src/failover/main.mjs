@@ -44,7 +44,7 @@ async function build() {
   const outdir = join(root, 'tests/bench/.build/failover')
   const memberlist = join(root, 'tests/bench/bin/memberlist-peer')
   await bundle({ entryPoints: { member: join(import.meta.dirname, 'member.ts') }, outdir })
-  go(['build', '-buildvcs=false', '-o', memberlist, '.'], join(root, 'tests/interop/go/memberlist-peer'))
+  go(['build', '-buildvcs=false', '-o', memberlist, '.'], join(root, 'tests/programs/interop/go/memberlist-peer'))
   return { hearsay: join(outdir, 'member.mjs'), memberlist }
 }
 

@@ -50,7 +50,7 @@ export async function bundleAt(commit, options) {
 export function buildDskit() {
   const binary = join(bench, 'bin', 'dskit-peer')
   dskitMemberlist(root)
-  go(['build', '-buildvcs=false', '-o', binary, '.'], join(root, 'tests', 'interop', 'go', 'dskit-peer'))
+  go(['build', '-buildvcs=false', '-o', binary, '.'], join(root, 'tests/programs/interop/go/dskit-peer'))
   return [binary, 'propagation']
 }
 

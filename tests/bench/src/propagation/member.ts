@@ -1,6 +1,6 @@
 /**
  * The hearsay side of the propagation benchmark: a process with one or more members. The dskit side is
- * tests/interop/go/dskit-peer/propagation.go. A line is a command and a JSON object, and its answer is JSON:
+ * tests/programs/interop/go/dskit-peer/propagation.go. A line is a command and a JSON object, and its answer is JSON:
  *
  *   start {names, seed, ...}        starts members and joins the seed; the address of the first
  *   members {}                      the fewest members that a member here sees alive

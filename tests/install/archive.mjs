@@ -1,0 +1,79 @@
+// Runs the README's two commands as a newcomer does: from a source archive, with an empty home directory, without git,
+// Go or root.
+//
+//   node tests/install/archive.mjs 20.19.0 22 24 26      on each of these versions of Node.js; by default on the
+//                                                         current one
+
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { root } from '../../scripts/lock.mjs'
+import { nodeBinary } from '../../scripts/node-binary.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { check, finish } from '../kit/reports/check.mjs'
+
+const NOBODY = 65534
+const isRoot = process.getuid() === 0
+const HIDDEN_PROGRAMS = /^(git|go|gofmt|node|nodejs|npm|npx|pnpm|corepack)$/
+/** The variables that a download may need on this network. All others are dropped. */
+const NETWORK_VARIABLES = /^(NODE_EXTRA_CA_CERTS|(https?|no)_proxy)$/i
+
+/** The major version of npm that comes with a version of Node.js. */
+const npmOf = (version) => (Number.parseInt(version, 10) < 24 ? '10' : '11')
+
+/** Creates the only folder on the PATH: this Node.js, its npm, and the system's other programs. */
+function createBin(work, version) {
+  const bin = join(work, 'bin')
+  mkdirSync(bin)
+  // A copy, because the checkout may be in a folder that only root can read.
+  copyFileSync(nodeBinary(version), join(bin, 'node'))
+  run('npm', ['install', '--prefix', join(work, 'npm'), '--no-audit', '--no-fund', `npm@${npmOf(version)}`], work)
+  for (const name of ['npm', 'npx']) symlinkSync(join(work, 'npm/node_modules/.bin', name), join(bin, name))
+  const system = ['/bin', '/usr/bin'].flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)]))
+  for (const [name, path] of new Map(system)) if (!HIDDEN_PROGRAMS.test(name)) symlinkSync(path, join(bin, name))
+  return bin
+}
+
+/** Unpacks the tracked files, with their uncommitted changes. */
+function unpack(work) {
+  const commit = run('git', ['stash', 'create'], root).trim() || 'HEAD'
+  run('git', ['archive', '--prefix=hearsay/', '--output', join(work, 'hearsay.tar'), commit], root)
+  run('tar', ['-xf', 'hearsay.tar'], work)
+  return join(work, 'hearsay')
+}
+
+/** Prepares the newcomer's machine in `work`, and returns a function that runs a shell command there. */
+function createShell(work, version) {
+  const cwd = unpack(work)
+  const env = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => NETWORK_VARIABLES.test(name))),
+    npm_config_registry: run('npm', ['config', 'get', 'registry'], work).trim(),
+    PATH: createBin(work, version),
+    HOME: join(work, 'home'),
+    NO_COLOR: '1',
+  }
+  mkdirSync(env.HOME)
+  if (isRoot) run('chown', ['-hR', `${NOBODY}:${NOBODY}`, work], work)
+  const user = isRoot ? { uid: NOBODY, gid: NOBODY } : {}
+  return (command) => {
+    const options = { ...user, cwd, env, encoding: 'utf8', maxBuffer: 2 ** 26, timeout: 1_200_000 }
+    const { status, stdout, error } = spawnSync('/bin/sh', ['-c', `${command} 2>&1`], options)
+    if (status === 0) return stdout
+    throw new Error(`${command} ended with ${status ?? error}\n${stdout?.split('\n').slice(-300).join('\n')}`)
+  }
+}
+
+const versions = process.argv.slice(2)
+for (const version of versions.length > 0 ? versions : [process.versions.node]) {
+  const work = mkdtempSync(join(tmpdir(), 'hearsay-archive-'))
+  try {
+    const shell = createShell(work, version)
+    const title = `Node.js ${shell('node -p process.versions.node').trim()}`
+    await check(`${title}: npm run demo -- --once, including the install`, () => shell('npm run demo -- --once'))
+    await check(`${title}: npm test`, () => console.log(/^ *Test Files.*/ms.exec(shell('npm test'))[0].trimEnd()))
+  } finally {
+    rmSync(work, { recursive: true, force: true })
+  }
+}
+finish()

@@ -1,9 +1,0 @@
-/** Global setup: checks the required system tools and builds the Go peers. */
-import { goBinary } from '../../../kit/go/go-build.ts'
-import { requireTools } from '../../../kit/namespaces/tools.ts'
-
-export function setup(): void {
-  requireTools()
-  goBinary('memberlist-peer')
-  goBinary('dskit-peer')
-}

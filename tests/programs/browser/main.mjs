@@ -1,0 +1,19 @@
+// Tests a node's live page and the chat example in a real browser. The tests are in folders named `browser`, and save
+// screenshots in `pictures`. Arguments are passed to Vitest.
+
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { root } from '../../../scripts/lock.mjs'
+import { chromiumPath } from '../../kit/processes/chromium.mjs'
+
+const HEARSAY_CHROMIUM = chromiumPath()
+const vitest = join(root, 'node_modules/vitest/vitest.mjs')
+const statuses = ['packages/admin/browser', 'examples/socket.io-chat/browser'].map(
+  (folder) =>
+    spawnSync(process.execPath, [vitest, 'run', '--root', folder, ...process.argv.slice(2)], {
+      cwd: root,
+      stdio: 'inherit',
+      env: { ...process.env, HEARSAY_CHROMIUM },
+    }).status,
+)
+process.exit(statuses.every((status) => status === 0) ? 0 : 1)

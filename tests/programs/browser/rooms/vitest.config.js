@@ -1,0 +1,15 @@
+import { defineConfig } from 'vitest/config'
+import { nativeSources, shared, usual } from '../../../../vitest.shared.ts'
+
+export default defineConfig({
+  ...shared,
+  test: {
+    ...nativeSources,
+    ...usual,
+    name: 'rooms in a browser',
+    globalSetup: '../../../kit/processes/run-folder.ts',
+    // These timeouts only end hangs. The first run installs Chromium and PostgreSQL.
+    expect: { poll: { timeout: 90_000 } },
+    hookTimeout: usual.testTimeout,
+  },
+})

@@ -1,0 +1,18 @@
+/** Installs and compiles the servers before the first test, so that the timeouts of tests need not allow for that. */
+import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
+import { isFull } from '../../../../vitest.runs.ts'
+import { programOf } from '../../../kit/processes/programs.ts'
+import { etcdProgram, etcdVersions } from '../../../kit/servers/etcd.ts'
+import { buildCompetitor } from './go-competitor.ts'
+
+export function setup(): void {
+  requirePrograms({
+    postgres: 'postgresql-15',
+    pgbouncer: 'pgbouncer',
+    'redis-server': 'redis-server',
+    faketime: 'faketime',
+  })
+  programOf('kube-apiserver', { conda: ['kubernetes-server'] })
+  for (const version of etcdVersions) etcdProgram(version)
+  if (isFull) buildCompetitor()
+}

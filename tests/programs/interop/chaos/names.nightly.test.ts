@@ -1,0 +1,34 @@
+// Compares the seed lookups of hearsay and real dskit, in namespaces from which no query can escape.
+import { join } from 'node:path'
+import { beforeAll, expect, it } from 'vitest'
+import { goBinary } from '../../../kit/go/go-build.ts'
+import { run } from '../../../kit/namespaces/tools.ts'
+import { situations } from '../src/names/situations.ts'
+
+/** Lets Node.js 20 run TypeScript. */
+const hooks = new URL('../../../../scripts/vitest/register-hooks.mjs', import.meta.url)
+
+let results: Record<string, object>
+
+beforeAll(async () => {
+  const program = [
+    process.execPath,
+    '-C',
+    '@hearsay/source',
+    `--import=${hooks}`,
+    join(import.meta.dirname, '../src/names/compare.ts'),
+  ]
+  results = JSON.parse(await run('unshare', ['--net', '--mount', '--uts', ...program, goBinary('dskit-peer')]))
+}, 240_000)
+
+/** Node.js 20 lacks the `maxTimeout` option, so only addresses, which are also requested over TCP, can take longer. */
+const needsMaxTimeout = (title: string): boolean =>
+  title.startsWith('timeout:9: dnssrv') && process.version.startsWith('v20.')
+
+for (const { title, only } of situations)
+  it.skipIf(needsMaxTimeout(title))(
+    `${only ? `only ${only} finds` : 'dskit and hearsay find'} the seed with ${title}`,
+    () => {
+      expect(Object.keys(results[title]!).sort()).toEqual(only ? [only] : ['dskit', 'hearsay'])
+    },
+  )

@@ -1,0 +1,46 @@
+/** Measures what whole default nodes cost on virtual time. */
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { figure, table } from '../../../kit/reports/table.ts'
+import { built, compare, recordedRows, report } from './comparison.ts'
+import type { Cost, SizingOrders } from './sizing-process.ts'
+
+const SECTION = 'Cost per member'
+const COLUMNS = ['sent, kB', 'push/pulls', 'dials', 'open connections', 'memory, MB', 'warnings in all']
+
+/** Reports after each phase, because a large cluster takes minutes. The recorded rows of other sizes are kept. */
+export async function sizing(sizes: readonly number[], write = false): Promise<number> {
+  const rows = new Map((write ? recordedRows(SECTION) : []).map((row) => [row[0], row]))
+  for (const count of sizes)
+    await simulate({ bundle: built('current'), count, seed: 1 }, (cost) => {
+      const title = `${count} members, ${cost.phase}`
+      const figures = [cost.sentBytes / 1000, cost.pushPulls, cost.dials, cost.connections, cost.memoryBytes / 1e6]
+      rows.set(title, [title, ...figures.map((value) => figure(value, 2)), `${cost.warnings}`])
+      report(SECTION, table([{ heading: 'phase', align: 'left' }, ...COLUMNS], [...rows.values()]), write)
+    })
+  return 0
+}
+
+export async function coldStart(count: number, write = false): Promise<number> {
+  const comparison = await compare(`${count} members`, async (bundle, seed) => {
+    const costs: Cost[] = []
+    await simulate({ bundle, count, seed, isStartOnly: true }, (cost) => costs.push(cost))
+    const { sentBytes, cpuMs, pushPulls } = costs[0]!
+    return {
+      'sent per member, kB': sentBytes / 1000,
+      'CPU time per member, ms': cpuMs,
+      'push/pulls per member': pushPulls,
+    }
+  })
+  report('A cold start beside a baseline', comparison, write)
+  return 0
+}
+
+/** Each run has its own process, so that it inherits no heap and no optimized code. */
+async function simulate(orders: SizingOrders, onPhase: (cost: Cost) => void): Promise<void> {
+  const execArgv = ['--expose-gc', '--max-old-space-size=8192']
+  const child = fork(built('sizing-process'), [JSON.stringify(orders)], { execArgv })
+  child.on('message', (cost) => onPhase(cost as Cost))
+  const [code, signal] = await once(child, 'close')
+  if (code !== 0) throw new Error(`the simulation of ${orders.count} members ended with ${code ?? signal}`)
+}

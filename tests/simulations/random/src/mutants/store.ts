@@ -1,0 +1,103 @@
+/** Mutants of the key-value store, each with the scripted test that kills it. */
+import type { KvBroadcast } from '@hearsay/kv/internal'
+import type { TestedMutant } from './killing-tests.ts'
+import { argument, code, condition, drop, leftOf, operator, value } from './mutant.ts'
+
+export const storeMutants: readonly TestedMutant[] = [
+  {
+    name: 'tombstones never dropped',
+    wrong: 'removals are kept forever',
+    at: 'tombstone-limit',
+    change: condition(false),
+    file: 'packages/kv/test/merge.test.ts',
+    title: 'drops old tombstones with the next change, and counts them',
+  },
+  {
+    name: 'names of its own',
+    wrong: 'newer changes never replace older ones in the queue',
+    at: 'spread-change',
+    change: value((item: KvBroadcast) => ({ ...item, names: [...item.names, String(item.version)] })),
+    file: 'packages/kv/test/merge.test.ts',
+    title: 'forwards only the new entries',
+  },
+  {
+    name: 'version not raised',
+    wrong: 'a change keeps the version, so that an edit that was overtaken overwrites',
+    at: 'raise-version',
+    change: value((version: number) => Math.max(1, version - 1)),
+    file: 'packages/kv/test/edits.test.ts',
+    title: 'does not overwrite a version that was written while its function ran',
+  },
+  {
+    name: 'resolved one too early',
+    wrong: 'whenPropagated resolves when one member is still missing',
+    at: 'enough-proof',
+    change: operator('<', '+ 1 <'),
+    file: 'packages/kv/test/propagation.test.ts',
+    title: 'resolves when the given fraction of the members has confirmed',
+  },
+  {
+    name: 'deletion not sticky',
+    wrong: 'a deleted key of dskit is alive again with its next change',
+    at: 'stays-deleted',
+    change: leftOf('||'),
+    file: 'packages/kv/test/deletion.test.ts',
+    title: 'takes precedence over later writes, which are merged while the key stays deleted',
+  },
+  {
+    name: 'count of the last',
+    wrong: 'of two counts of one writer the one that arrives last is taken',
+    at: 'greater-count',
+    change: argument(1),
+    file: 'packages/kv/test/counter.test.ts',
+    title: 'keeps the greater count of a store when an older one arrives later',
+  },
+  {
+    name: 'removal of the unseen',
+    wrong: 'a removal from a set also removes additions that it has not seen',
+    at: 'remove-seen',
+    change: value((addedAtMs: number) => addedAtMs + 60_000),
+    file: 'packages/kv/test/or-set.test.ts',
+    title: 'keeps an element that is added concurrently with its removal, in any merge order',
+  },
+  {
+    name: 'digests that never differ',
+    wrong: 'a comparison finds nothing, so that what a connection has lost is never sent',
+    at: 'types-differ',
+    change: condition(false),
+    file: 'packages/kv/test/anti-entropy.test.ts',
+    title: 'repairs lost deletions and removals without resurrecting data',
+  },
+  {
+    name: 'change not sent',
+    wrong: 'a writer does not broadcast its changes',
+    at: 'broadcast-local',
+    change: drop,
+    file: 'packages/kv/test/dissemination.sim.test.ts',
+    title: 'reaches every member in one hop, batched with others and without gossip',
+  },
+  {
+    name: 'always gossip',
+    wrong: 'every change is gossiped as well',
+    at: 'also-gossip',
+    change: condition(true),
+    file: 'packages/kv/test/dissemination.sim.test.ts',
+    title: 'reaches every member in one hop, batched with others and without gossip',
+  },
+  {
+    name: 'slow timeout',
+    wrong: 'a stalled link is noticed after two seconds',
+    at: 'ack-timeout',
+    change: code('pending.sentAt + 2000'),
+    file: 'packages/kv/test/dissemination.sim.test.ts',
+    title: 'is gossiped within 100 ms when a link stalls, and later changes are routed through another member',
+  },
+  {
+    name: 'reconnection as round trip',
+    wrong: 'the wait for a new connection raises the acknowledgement timeout of all links',
+    at: 'same-connection',
+    change: condition(true),
+    file: 'tests/simulations/scripted/test/store/stalled-links.test.ts',
+    title: 'a change is routed around a stalled link within a gossip interval, just after another link was relayed',
+  },
+]

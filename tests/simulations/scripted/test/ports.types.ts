@@ -1,0 +1,42 @@
+// Goal: packages that do not import each other agree on the interfaces between them.
+// Method: `npm run typecheck` compiles this file. A cast or an optional member would otherwise hide a rename.
+
+import type { KvStore } from '@hearsay/kv'
+import type { Delegate, DelegateHost, Memberlist } from '@hearsay/membership'
+import type { Messaging } from '@hearsay/messaging'
+import type { HearsayNode } from '@hearsay/node'
+import type { MemberRingsOptions, RingStore } from '@hearsay/ring'
+import type { MultiRingStore } from '@hearsay/ring-stores'
+import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '../../../../packages/admin/src/admin-node.ts'
+import type { KvHost, KvPeers } from '../../../../packages/kv/src/contract/delegate.ts'
+import type { MembershipPort, MessagingPort, StoreConnections } from '../../../../packages/kv/src/node/ports.ts'
+import type { MessagingHost } from '../../../../packages/messaging/src/sessions/host.ts'
+
+/** Compiles if `Provider` is assignable to `Port`, and also declares each of its optional members. */
+declare function provides<Port, Provider extends Port>(
+  ...missing: keyof Port extends keyof Provider ? [] : [Exclude<keyof Port, keyof Provider>]
+): void
+
+type Connections = ReturnType<Messaging['connectStore']>
+provides<MembershipPort, Memberlist>()
+provides<MessagingPort, Messaging>()
+provides<StoreConnections['shutdown'], Connections['shutdown']>()
+provides<StoreConnections['clocks'], Connections['clocks']>()
+provides<KvPeers, Connections['peers']>()
+// `replicate` adds the omitted members.
+provides<Omit<KvHost, 'peers' | 'isGossipOnly'>, DelegateHost>()
+// Membership must know every hook of the store, except those that `replicate` calls itself.
+type StoreHook = Exclude<keyof Parameters<MembershipPort['use']>[0], 'onPeerMessage' | 'peersChanged'>
+provides<Partial<Record<StoreHook, unknown>>, Delegate>()
+
+provides<MessagingHost, Memberlist>()
+
+provides<MemberRingsOptions['memberlist'], Memberlist>()
+provides<NonNullable<MemberRingsOptions['messaging']>, Messaging>()
+provides<Omit<MemberRingsOptions['store'], 'ringKeys'>, KvStore>()
+provides<RingStore, MultiRingStore>()
+
+type NodeMetrics = ReturnType<HearsayNode['metrics']>
+provides<AdminNode, HearsayNode>()
+provides<AdminNodeMetrics, NodeMetrics>()
+provides<MessagingCounters, NonNullable<NodeMetrics['messaging']>>()
