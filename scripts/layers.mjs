@@ -109,7 +109,7 @@ const folders = {
   'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
   'packages/sharding': ['copies', 'databases', 'placement', 'storage', 'calls', 'keys', 'handover', 'node'],
 }
-const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|deprecated)\.ts$/.test(file)
+const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws)\.ts$/.test(file)
 
 /** Files that touch the process: sockets, the driver with Node's clock, the system.ts of a package, the listener of
  * node:http, and the requests to Kubernetes, whose client offers no watch without an import. */
@@ -131,20 +131,8 @@ const composingApps = ['apps/node', 'apps/daemon']
 /** What an app would need for a timer, a retry or a random choice of its own. */
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
-/** The places where imports of types may form no cycle either. Elsewhere, only imports at run time count. */
-const withoutTypeCycles = [
-  'packages/wire',
-  'packages/transport',
-  'packages/membership',
-  'packages/kv',
-  'packages/ring',
-  'packages/messaging',
-  'apps/node',
-  'apps/daemon',
-]
-
 const problems = []
-/** For each source file, the files of its package that it imports and that count towards a cycle. */
+/** For each source file, the files of its package that it imports, also for types only. */
 const loads = new Map()
 for (const place of composingApps) {
   for (const path of sources(join(root, place, 'src'))) {
@@ -171,7 +159,7 @@ function check(place, allowed, path) {
   for (const { module, typeOnly, names } of imports(text)) {
     if (/^\.\.?\//.test(module)) {
       const target = join(file, '..', module)
-      if (!typeOnly || withoutTypeCycles.includes(place)) loads.get(file).push(target)
+      loads.get(file).push(target)
       checkFolders(place, file, target)
     }
     const ours = /^@hearsay\/([a-z-]+)/.exec(module)?.[1]

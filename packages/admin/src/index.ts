@@ -1,4 +1,4 @@
-export { type Admin, type AdminOptions, AdminOptionsError, createAdmin } from './admin.ts'
+export { type Admin, AdminOptionsError, createAdmin } from './admin.ts'
 export type * from './admin-node.ts'
 export type { KeysJson } from './api/encryption-keys.ts'
 export { type KeyJson, keysJson, type WriteJson } from './api/kv.ts'
@@ -17,6 +17,7 @@ export { HEARTBEAT_MS, MAX_KEPT_EVENTS, MAX_MISSED_HEARTBEATS, MAX_STREAMS } fro
 export { DEFAULT_MAX_BODY_BYTES, type ProblemKind } from './http/requests.ts'
 export { type MetricRegistry, registerMetrics } from './metrics/metrics.ts'
 export type { MetricsProgram } from './metrics/programs.ts'
+export type { AdminOptions } from './options.ts'
 export type { ApplicationJson, ListJson, TopicJson } from './overview/application.ts'
 export type { ChangeJson, FieldJson, SpreadJson } from './overview/changes.ts'
 export {

@@ -3,8 +3,8 @@ import { decodeKey, keyProblems, mergeKeys, readAtMost, readKeyFile } from '@hea
 import { MAX_LABEL_BYTES } from '@hearsay/wire'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
 import { exitCodes } from './errors.ts'
+import type { CliIo } from './io.ts'
 import { printable } from './output.ts'
-import type { CliIo } from './program.ts'
 import { fileExists } from './system.ts'
 
 /** Maximum number of bytes of one entry shown in the JSON output of `hearsay decode`. */

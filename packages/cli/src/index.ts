@@ -1,3 +1,4 @@
 export { exitCodes } from './errors.ts'
+export type { CliIo } from './io.ts'
 export { printable } from './output.ts'
-export { type CliIo, runCli } from './program.ts'
+export { runCli } from './program.ts'

@@ -1,6 +1,5 @@
 /** Defines the commands and options of `hearsay`, parses the arguments and returns the exit status. */
 
-import type { Environment } from '@hearsay/config'
 import { productNames, profileNames, readToken } from '@hearsay/config/internal'
 import { Argument, Command, CommanderError, Option } from 'commander'
 import {
@@ -25,28 +24,11 @@ import { type DecodeFlags, decode } from './decode.ts'
 import { type DoctorFlags, doctor } from './doctor/doctor.ts'
 import { forget, forgetThroughDaemon, forgottenText } from './doctor/forget.ts'
 import { CommandError, exitCodes } from './errors.ts'
+import type { CliIo } from './io.ts'
 import { kvPut, type PutOptions } from './kv-put.ts'
 import { observeCommand } from './observe.ts'
 import { jsonLine, printable, type View } from './output.ts'
 import { randomKey, readStdin } from './system.ts'
-
-/** The I/O and process hooks that {@link runCli} needs from its caller. */
-export interface CliIo {
-  readonly stdout: (text: string) => void
-  readonly stderr: (text: string) => void
-  /** Returns all of standard input. Default: reads the process's standard input. */
-  readonly stdin?: (() => string) | undefined
-  /** Whether to use colours on stdout. Default false. */
-  readonly stdoutColour?: boolean | undefined
-  /** Environment variables to read settings from. Default: none. */
-  readonly environment?: Environment | undefined
-  /** The line that `--version` prints. */
-  readonly version: string
-  /** Runs a long-running command such as `kv watch`. Abort the signal to stop the command. */
-  readonly untilStopped: (work: (signal: AbortSignal) => Promise<void>) => Promise<void>
-  /** Implements `hearsay run`: runs a member with hearsayd's flags. Resolves with the exit status. */
-  readonly runMember: (flags: readonly string[], asJson: boolean) => Promise<number>
-}
 
 /** Runs one command and resolves with its exit status. Failures are reported as one line on stderr. */
 export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {

@@ -2,11 +2,20 @@
  * Reads the YAML configuration file. It has the same structure as the files of Mimir and Loki, and is often shared with
  * them.
  */
+
 import { nearest, type WarningCode } from '@hearsay/runtime'
 import { codeOf, decodeTextFile } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
-import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
-import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
+import {
+  type Assignment,
+  type Elsewhere,
+  type Environment,
+  type Flag,
+  type FlagProblem,
+  type FlagTable,
+  type Source,
+  yamlPath,
+} from './flags/flag.ts'
 import { flags, type Values } from './flags/flags.ts'
 import {
   hasHearsayKey,
@@ -24,6 +33,7 @@ import { readAtMost, whyUnreadable } from './system.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 import { indentContinuations } from './yaml-continuations.ts'
+import type { Entry, Value } from './yaml-value.ts'
 
 /** Maximum size of a configuration file. A larger file is most likely the wrong one. */
 export const MAX_CONFIG_FILE_BYTES = 4 * 1024 * 1024
@@ -180,26 +190,6 @@ function expansionOf(text: string, { environment, expands }: FileOptions): Expan
   const mayBeOfServer = originOf(root) !== 'own' || serverSettings(root) !== undefined
   return expands === true || expansion.isIntended || !mayBeOfServer ? expansion : undefined
 }
-
-/** A key-value pair in a YAML mapping. */
-interface Entry {
-  readonly key: string
-  /** The key's line number, starting at 1. */
-  readonly line: number
-  /** The line on which the value ends. */
-  readonly lastLine: number
-  readonly value: Value
-}
-
-/**
- * A YAML value. A `scalar` holds its source text, without quotes. Lists and blocks are read lazily, because aliases can
- * make them cyclic.
- */
-export type Value =
-  | { readonly kind: 'nothing' }
-  | { readonly kind: 'scalar'; readonly text: string; readonly isQuoted: boolean; readonly isString: boolean }
-  | { readonly kind: 'list'; readonly items: () => readonly Value[] }
-  | { readonly kind: 'block'; readonly entries: () => readonly Entry[] }
 
 const nothing: Value = { kind: 'nothing' }
 

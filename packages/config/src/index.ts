@@ -1,2 +1,3 @@
-export { type Config, nodeOptions, parseConfig, problemLines, type Request } from './config.ts'
+export { nodeOptions, parseConfig, problemLines, type Request } from './config.ts'
 export type { Environment, FlagProblem, Given } from './flags/flag.ts'
+export type { Config } from './resolved-config.ts'

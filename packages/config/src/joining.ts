@@ -1,8 +1,8 @@
 /** Gives the settings for joining the meaning that they have in Mimir, Loki and Tempo. */
 import { isIPv6 } from 'node:net'
-import type { Config } from './config.ts'
 import { isFromFile } from './flags/flags.ts'
 import { avoidsGossip } from './kvstore.ts'
+import type { Config } from './resolved-config.ts'
 
 /** The port that dskit dials for a seed without one, whichever port it listens on. */
 const DSKIT_SEED_PORT = 7946

@@ -1,12 +1,12 @@
 /** Finds the `kvstore` blocks in flags and in a file, where Mimir, Loki and Tempo have them. */
 import type { KvstoreSettings } from '@hearsay/ring-stores'
-import type { Value } from './config-file.ts'
 import type { Environment, Given } from './flags/flag.ts'
 import type { Values } from './flags/flags.ts'
 import { list } from './flags/kinds.ts'
 import { type BlockTexts, blockSettings, DEFAULT_CONSUL, keyOf, readBlock } from './kvstore-block.ts'
 import { ringBlocks, valueAt } from './mimir.ts'
 import type { ClusterSetting } from './setting-scopes.ts'
+import type { Value } from './yaml-value.ts'
 
 const USUAL_PREFIX = 'collectors/'
 const LOKI_INGESTER = 'ingester.lifecycler.ring'

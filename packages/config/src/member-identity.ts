@@ -1,10 +1,11 @@
 /** Queries the seeds before a member starts, to learn whether a server has its name or address. */
 import { type Logger, type Member, observe } from '@hearsay/node'
 import { runsHearsay, stableName } from '@hearsay/runtime/internal'
-import { type Config, optionsOf, warnIgnored } from './config.ts'
+import { optionsOf, warnIgnored } from './config.ts'
 import { isFromFile, type Values } from './flags/flags.ts'
 import { dialsDskitPort, withPort } from './joining.ts'
 import { isFlagOfMimir } from './mimir.ts'
+import type { Config } from './resolved-config.ts'
 import { hostName } from './system.ts'
 
 /** Timeout for each seed. The daemon's start waits for it. */

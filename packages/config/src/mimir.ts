@@ -1,10 +1,11 @@
 /** The flags and file keys of Mimir, Loki and Tempo that hearsayd lacks but that a shared configuration may contain. */
-import type { Value } from './config-file.ts'
+
 import { duration, integer, type Kind, list } from './flags/kinds.ts'
 import { yamlBool } from './kvstore-block.ts'
 import { productDefaults, productOfFile, type ServerSettings } from './products.ts'
 import { type ClusterSetting, hearsaySettings, settingScopes } from './setting-scopes.ts'
 import type { VariableSyntax } from './variables.ts'
+import type { Value } from './yaml-value.ts'
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
 

@@ -1,5 +1,5 @@
 /** Detects whether a file belongs to Mimir, Loki or Tempo, and defines the defaults that differ between them. */
-import type { Value } from './config-file.ts'
+import type { Value } from './yaml-value.ts'
 
 export const productNames = ['mimir', 'loki', 'tempo'] as const
 

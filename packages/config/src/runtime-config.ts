@@ -6,8 +6,9 @@ import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
 import { nearest, nodeClock } from '@hearsay/runtime'
 import { decodeTextFile, messageOf, readFailure } from '@hearsay/runtime/internal'
-import { isUrl, NOT_YAML, readYaml, type Value } from './config-file.ts'
+import { isUrl, NOT_YAML, readYaml } from './config-file.ts'
 import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
+import type { Value } from './yaml-value.ts'
 
 /** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
 const MAX_RUNTIME_CONFIG_BYTES = 16 * 1024 * 1024

@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type Config, flagProblem, nodeOptions, parseConfig, problemLines } from '../src/config.ts'
+import { flagProblem, nodeOptions, parseConfig, problemLines } from '../src/config.ts'
+import type { Config } from '../src/resolved-config.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsayd-'))
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type Config, effectiveConfig, parseConfig } from '../src/config.ts'
+import { effectiveConfig, parseConfig } from '../src/config.ts'
 import { environmentName, type Flag, yamlPath } from '../src/flags/flag.ts'
 import { flags } from '../src/flags/flags.ts'
+import type { Config } from '../src/resolved-config.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsayd-environment-'))
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))

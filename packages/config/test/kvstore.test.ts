@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type Config, configNotes, configYaml, effectiveConfig, parseConfig, problemLines } from '../src/config.ts'
+import { configNotes, configYaml, effectiveConfig, parseConfig, problemLines } from '../src/config.ts'
+import type { Config } from '../src/resolved-config.ts'
 import { readMultiSwitch, watchMultiSwitch } from '../src/runtime-config.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-kvstore-'))

@@ -1,10 +1,8 @@
 /** How checkers and experiments watch a cluster. */
+
 import type { Effect, Input } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
-import type { SimNode } from './node.ts'
-
-/** A lifecycle event of a member's process. */
-export type LifecycleStep = 'start' | 'crash' | 'restart' | 'stall' | 'resume' | 'leave' | 'retire'
+import type { LifecycleStep, SimNode } from './node.ts'
 
 /**
  * What happened to a packet. Every packet is first `sent`, and `duplicated` if a second copy is made. Each copy is then

@@ -1,5 +1,6 @@
 /** One process of a member: the production state machine and driver, running on a world's clock and network. */
-import type { Delegate, NodeSystem, System } from '@hearsay/membership'
+
+import type { Delegate, NodeSystem } from '@hearsay/membership'
 import {
   type Deadline,
   Delegates,
@@ -13,9 +14,10 @@ import {
   MergeDecisions,
 } from '@hearsay/membership/internal'
 import { Fifo } from '@hearsay/runtime'
-import { PacketFlight, type Port } from './network.ts'
-import type { SimNode } from './node.ts'
-import { type StreamGround, Streams } from './streams.ts'
+import type { StreamMessage } from '@hearsay/wire'
+import { type InboundStream, PacketFlight, type Port } from './network.ts'
+import type { NodeProcess, SimNode } from './node.ts'
+import { type Initiator, type StreamGround, Streams } from './streams.ts'
 import { effectRecord, inputRecord, packetRecord, type Trace } from './trace.ts'
 import { type Clock, type Task, TICKS_PER_MS, type World } from './world.ts'
 
@@ -59,17 +61,13 @@ const rethrow = (error: unknown): void => {
 }
 
 /** One process of a member, from its start until it crashes, restarts or stops. */
-export class Life implements DrivenMachine, MembershipHost, System, Task {
+export class Life implements DrivenMachine, MembershipHost, NodeProcess, Initiator, Task {
   // The fields that every packet and timer needs come first, so that they occupy few cache lines.
   readonly node: SimNode
   readonly machine: Machine
   readonly turn: MembershipDriver
   isRunning = true
-  /**
-   * Whether the process has received inputs since startup. If so, a new observer cannot know its pending requests.
-   */
   isUnderWay = false
-  /** Whether the process has received a `join` input. */
   isJoining = false
   /** Whether the process is stalled or still has a backlog. New packets are then queued. */
   #isBehind = false
@@ -115,6 +113,11 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     const watcher = { fault: rethrow, overload: stage.overload }
     this.turn = new MembershipDriver(this, this, this, probeTimeoutMs, watcher, { drainsBeforeVerdicts })
     this.machine = machine(this)
+    port.life = this
+  }
+
+  get endpoint(): string {
+    return this.port.endpoint
   }
 
   // Implementation of `DrivenMachine`.
@@ -172,7 +175,6 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     }
   }
 
-  /** Reschedules timers after the clock or its rate has changed. */
   retime(clock: Clock): void {
     this.#clock = clock
     if (this.#isArmed) this.#callAfter(Math.max(0, this.#timerAt - this.#clock.now) / this.#clock.rate)
@@ -207,24 +209,25 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
 
   // Inbound traffic.
 
-  /** Whether the receive queue has capacity for another packet. */
   get hasRoom(): boolean {
     return !this.#isBehind || this.#waitingPackets < this.#stage.network.receiveQueue
   }
 
-  /** Receives a packet. The receive queue must not be full. */
   receive(flight: PacketFlight): void {
     if (!this.#isBehind) return this.#read(flight)
     this.#waitingPackets++
     this.#inbox.push(flight)
   }
 
-  /** Delivers anything other than a packet. `lost` is called if the process ends before reading it. */
   deliver(open: () => void, lost?: () => void): void {
     if (!this.isRunning) return lost?.()
     if (this.#isBehind) return this.#inbox.push({ open, lost })
     this.activity++
     open()
+  }
+
+  accept(stream: InboundStream, from: string, message: StreamMessage): void {
+    this.turn.input({ kind: 'stream-request', exchange: this.streams.accept(stream), from, message })
   }
 
   stall(): void {
@@ -245,6 +248,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
   stop(): void {
     if (!this.isRunning) return
     this.isRunning = false
+    if (this.port.life === this) this.port.life = undefined
     this.#stalled = false
     this.turn.stop()
     this.streams.stop()
@@ -306,6 +310,20 @@ export interface SimProcess {
   /** Number of restarts of the member; 0 for its first process. */
   readonly life: number
   readonly system: ProcessSystem
+}
+
+/** Application hooks of a simulated member. */
+export interface NodeHooks {
+  /**
+   * Creates the delegates of a process, like calls to `Memberlist.use` before `start`. Called at the start and at every
+   * restart, since a process loses its memory; the caller must keep any state that should survive. Members created by
+   * `form` use the `meta` option as their metadata, since all peers already know it.
+   */
+  readonly delegates?: ((process: SimProcess) => readonly Delegate[]) | undefined
+  /** Returns the application state for a push/pull when no delegate has any. Default: empty. */
+  readonly localState?: ((join: boolean) => Uint8Array) | undefined
+  /** Called for every effect of the machine. */
+  readonly onEffect?: ((effect: Effect) => void) | undefined
 }
 
 /** Clock, timers and random numbers of one process. */

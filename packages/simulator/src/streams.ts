@@ -1,12 +1,12 @@
 /** Streams between simulated members. As in production, each carries one request and at most one reply. */
-import { type Effect, type ExchangeId, hostOf } from '@hearsay/membership/internal'
+
+import { type Effect, type ExchangeId, hostOf, type Input } from '@hearsay/membership/internal'
 import type { StreamMessage } from '@hearsay/wire'
 import type { Codec } from './codec.ts'
 import { Blockade } from './links.ts'
-import type { Network, Port } from './network.ts'
+import type { InboundStream, Listener, Network, Port } from './network.ts'
 import type { SimNode } from './node.ts'
 import type { Observers, StreamFate } from './observer.ts'
-import type { Life } from './process.ts'
 import type { World } from './world.ts'
 
 type Open = Extract<Effect, { readonly kind: 'open-stream' }>
@@ -27,15 +27,23 @@ export interface StreamGround {
   readonly streamTimeoutMs: number
 }
 
+/** A process that opens streams. */
+export interface Initiator extends Listener {
+  /** The driver that receives the outcome of each stream. */
+  readonly turn: { input(input: Input): void }
+  /** Sets a timer. Returns a function that cancels it. */
+  after(delayMs: number, callback: () => void): () => void
+}
+
 /** The streams that a process opened or accepted. */
 export class Streams {
   readonly #ground: StreamGround
-  readonly #life: Life
+  readonly #life: Initiator
   readonly #outgoing = new Map<ExchangeId, Exchange>()
-  readonly #incoming = new Map<ExchangeId, Exchange>()
+  readonly #incoming = new Map<ExchangeId, InboundStream>()
   #lastIncoming = 0
 
-  constructor(ground: StreamGround, life: Life) {
+  constructor(ground: StreamGround, life: Initiator) {
     this.#ground = ground
     this.#life = life
   }
@@ -54,7 +62,7 @@ export class Streams {
   }
 
   /** Registers an inbound request and returns its local exchange ID. */
-  accept(exchange: Exchange): ExchangeId {
+  accept(exchange: InboundStream): ExchangeId {
     const id = --this.#lastIncoming
     this.#incoming.set(id, exchange)
     return id
@@ -69,19 +77,19 @@ export class Streams {
 }
 
 /** One stream, with both of its ends. */
-export class Exchange {
+export class Exchange implements InboundStream {
   readonly #ground: StreamGround
-  readonly #initiator: Life
+  readonly #initiator: Initiator
   readonly #effect: Open
   readonly #to: Port
   readonly #onOver: () => void
   readonly #reported = new Set<StreamFate>()
-  #acceptor: Life | undefined
+  #acceptor: Listener | undefined
   #acceptedAt = 0
   #disarm: () => void = () => {}
   #over = false
 
-  constructor(ground: StreamGround, initiator: Life, effect: Open, onOver: () => void) {
+  constructor(ground: StreamGround, initiator: Initiator, effect: Open, onOver: () => void) {
     this.#ground = ground
     this.#initiator = initiator
     this.#effect = effect
@@ -137,11 +145,11 @@ export class Exchange {
     })
   }
 
-  #requested(acceptor: Life, read: () => StreamMessage): void {
+  #requested(acceptor: Listener, read: () => StreamMessage): void {
     const { world, streamTimeoutMs } = this.#ground
     if (world.now - this.#acceptedAt > streamTimeoutMs) return this.reset()
     const from = `${hostOf(this.#initiator.port.endpoint)}:${FIRST_EPHEMERAL_PORT + (this.#effect.exchange % EPHEMERAL_PORTS)}`
-    acceptor.turn.input({ kind: 'stream-request', exchange: acceptor.streams.accept(this), from, message: read() })
+    acceptor.accept(this, from, read())
   }
 
   #replied(message: StreamMessage | undefined): void {

@@ -1,10 +1,12 @@
 /** Virtual time: a clock that jumps from event to event, and random numbers from one seed. */
+
 import type { NodeSystem } from '@hearsay/membership'
 import { grown } from '@hearsay/membership/internal'
 import { Fifo } from '@hearsay/runtime'
+import { type Checks, must } from '@hearsay/runtime/internal'
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork } from '@hearsay/transport'
 import { SimulatorError } from './errors.ts'
-import { assertValidOptions, worldChecks } from './options.ts'
+import { assertValidOptions } from './options.ts'
 import { labelled } from './random.ts'
 import { afterPromises } from './system.ts'
 
@@ -16,6 +18,10 @@ const WORLD_EPOCH_MS = Date.UTC(2026, 0, 1)
 
 /** Maximum virtual time and delay. Beyond it, ticks can no longer be represented exactly. */
 const MAX_MS = 2 ** 52 / TICKS_PER_MS
+
+export const worldChecks: Checks<{ readonly seed?: number }> = {
+  seed: must('a number', Number.isFinite),
+}
 
 export class World {
   readonly seed: number

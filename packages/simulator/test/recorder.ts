@@ -1,7 +1,7 @@
 /** An observer that records everything that a cluster does. */
 import type { Effect, Input } from '@hearsay/membership/internal'
-import type { SimNode } from '../src/node.ts'
-import type { LifecycleStep, Observer, PacketFate, StreamFate } from '../src/observer.ts'
+import type { LifecycleStep, SimNode } from '../src/node.ts'
+import type { Observer, PacketFate, StreamFate } from '../src/observer.ts'
 
 export interface Seen<Fate> {
   readonly from: SimNode

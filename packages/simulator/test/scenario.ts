@@ -1,7 +1,8 @@
 /** One run that exercises every feature, for tests that compare whole runs. */
 import { lan, type Tuning } from '@hearsay/membership'
 import { varied } from '../../../tests/kit/simulation/seeds.ts'
-import { Cluster, type ClusterOptions } from '../src/cluster.ts'
+import { Cluster } from '../src/cluster.ts'
+import type { ClusterOptions } from '../src/cluster-options.ts'
 
 /** memberlist's LAN timing divided by ten, so that more happens per virtual second. */
 export const brisk: Tuning = {

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type ClusterOptions } from '../src/cluster.ts'
+import { Cluster } from '../src/cluster.ts'
+import type { ClusterOptions } from '../src/cluster-options.ts'
 import type { SimNode } from '../src/node.ts'
 import { Trace } from '../src/trace.ts'
 

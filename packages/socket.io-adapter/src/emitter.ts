@@ -152,7 +152,11 @@ function outboxOf(node: ClusterNode, { key = DEFAULT_KEY, logger }: EmitterOptio
   const link = linkOf(node, key)
   const known = outboxes.get(link)
   if (known) return known
-  const outbox = new Outbox(link, new ThrottledLogger(nodeClock, loggerOf<'warn'>(logger ?? loggerOfNode(node))))
+  const outbox = new Outbox(
+    link.node,
+    link.directory,
+    new ThrottledLogger(nodeClock, loggerOf<'warn'>(logger ?? loggerOfNode(node))),
+  )
   outboxes.set(link, outbox)
   link.directory.watch(() => outbox.refresh())
   void outbox.introduce().then(() => outbox.release())

@@ -2,11 +2,12 @@
  * The state shared by all servers and emitters with the same node and key. It lives as long as the node, so that a
  * closed server can still send.
  */
-import { randomBytes } from 'node:crypto'
+
 import { processWide } from '@hearsay/runtime/internal'
 import type { ClusterNode } from './cluster-node.ts'
 import { Directory } from './directory.ts'
 import { Questions } from './questions.ts'
+import { randomId } from './random-id.ts'
 import { Slots } from './slots.ts'
 
 export interface Link {
@@ -17,9 +18,6 @@ export interface Link {
 }
 
 const links = processWide('socket.io-adapter.links', () => new WeakMap<object, Map<string, Link>>())
-
-/** An id that is unique in the cluster. It is short, because each event carries one under connection state recovery. */
-export const randomId = (): string => randomBytes(9).toString('base64url')
 
 export function linkOf(node: ClusterNode, key: string): Link {
   const ofNode = links.get(node) ?? new Map<string, Link>()

@@ -2,8 +2,8 @@
 import type { MemberEvent } from '@hearsay/membership'
 import type { Effect, Input } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
-import type { SimNode } from '../node.ts'
-import type { LifecycleStep, Observer, PacketFate, StreamFate } from '../observer.ts'
+import type { LifecycleStep, SimNode } from '../node.ts'
+import type { Observer, PacketFate, StreamFate } from '../observer.ts'
 
 /** The labels under which faults and their consequences are counted. */
 export const faultLabels = [

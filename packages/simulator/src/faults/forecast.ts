@@ -1,7 +1,6 @@
 /** Queries a fault plan for the faults in a time interval. Some invariants hold only while there are none. */
 import type { Effect, Input } from '@hearsay/membership/internal'
-import { isUp } from '../laws/checker.ts'
-import type { SimNode } from '../node.ts'
+import { isUp, type SimNode } from '../node.ts'
 import type { Observer } from '../observer.ts'
 import { endOf, type Fault, type FaultKind, type FaultPlan, healedAt } from './plan.ts'
 

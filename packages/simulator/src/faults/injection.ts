@@ -2,10 +2,9 @@
 import { processWide } from '@hearsay/runtime/internal'
 import type { PacketMessage } from '@hearsay/wire'
 import type { Cluster } from '../cluster.ts'
-import { isUp } from '../laws/checker.ts'
 import { counted } from '../laws/gossip.ts'
 import { Blockade, type LinkFaults, noFaults } from '../links.ts'
-import type { SimNode } from '../node.ts'
+import { isUp, type SimNode } from '../node.ts'
 import {
   type Fault,
   type FaultKind,

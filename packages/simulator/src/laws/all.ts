@@ -1,7 +1,7 @@
 /** The list of built-in invariants, and the observer that checks them on a cluster. */
 import type { Effect, Input } from '@hearsay/membership/internal'
-import type { SimNode } from '../node.ts'
-import { type LifecycleStep, type Observer, Observers } from '../observer.ts'
+import type { LifecycleStep, SimNode } from '../node.ts'
+import { type Observer, Observers } from '../observer.ts'
 import { Beliefs, type Setting } from './beliefs.ts'
 import type { Checker, CheckerFactory, Violation } from './checker.ts'
 import * as convergence from './convergence.ts'

@@ -2,7 +2,7 @@
 import type { Member } from '@hearsay/membership'
 import type { Deadline, Input } from '@hearsay/membership/internal'
 import { formatAddress, type PacketMessage, type Part, type PushPull, type StreamMessage } from '@hearsay/wire'
-import { Interest } from './checker.ts'
+import { Interest } from './interest.ts'
 import type { Probes } from './probes.ts'
 
 /**

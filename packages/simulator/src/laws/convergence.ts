@@ -1,14 +1,12 @@
 /** Invariants for the time after the last change: members converge, and gossip stops. */
 import type { Forecast } from '../faults/forecast.ts'
-import type { SimNode } from '../node.ts'
+import { isUp, type SimNode } from '../node.ts'
 import { sameBytes } from '../overlay/storage.ts'
 import type { Beliefs } from './beliefs.ts'
 import {
   type Check,
   detectionBoundMs,
   disseminationBoundMs,
-  Interest,
-  isUp,
   longestSuspicionMs,
   probingBoundMs,
   promise,
@@ -16,6 +14,7 @@ import {
   type Watcher,
   witnesses,
 } from './checker.ts'
+import { Interest } from './interest.ts'
 
 export const convergence = promise(
   {

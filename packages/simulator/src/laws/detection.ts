@@ -1,15 +1,8 @@
 /** Invariants of failure detection: which members must, and must not, be suspected and declared dead. */
 import type { Fault } from '../faults/plan.ts'
-import {
-  detectionBoundMs,
-  gossipBoundMs,
-  Interest,
-  isUp,
-  longestSuspicionMs,
-  promise,
-  reunionBoundMs,
-  witnesses,
-} from './checker.ts'
+import { isUp } from '../node.ts'
+import { detectionBoundMs, gossipBoundMs, longestSuspicionMs, promise, reunionBoundMs, witnesses } from './checker.ts'
+import { Interest } from './interest.ts'
 
 export const crashDetection = promise(
   {

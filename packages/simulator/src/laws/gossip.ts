@@ -3,8 +3,9 @@ import type { Broadcast, BroadcastEnd, Member } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
 import type { SimNode } from '../node.ts'
-import { Interest, law } from './checker.ts'
+import { law } from './checker.ts'
 import { isInquiry } from './claims.ts'
+import { Interest } from './interest.ts'
 
 /** Among up to this many live members, a broadcast is sent to every other one, plus two more times. */
 const SMALL_CLUSTER = 9

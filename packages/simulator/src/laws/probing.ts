@@ -2,7 +2,8 @@
 import { MAX_SEARCHED_RELAYS, MAX_WHOLE_ROUND, type Machine } from '@hearsay/membership/internal'
 import type { SimNode } from '../node.ts'
 import { sameRecord } from './beliefs.ts'
-import { Interest, law, promise } from './checker.ts'
+import { law, promise } from './checker.ts'
+import { Interest } from './interest.ts'
 
 export const singleProbe = law(
   {

@@ -2,8 +2,9 @@
 import type { Member } from '@hearsay/membership'
 import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS, type Machine } from '@hearsay/membership/internal'
 import { agrees, sameRecord } from './beliefs.ts'
-import { Interest, law } from './checker.ts'
+import { law } from './checker.ts'
 import type { Claim } from './claims.ts'
+import { Interest } from './interest.ts'
 
 /** Formats a record for messages, as `alive@3` or `unknown`. */
 const shown = (record: Pick<Member, 'status' | 'incarnation'> | undefined): string =>

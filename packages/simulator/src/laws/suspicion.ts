@@ -2,8 +2,10 @@
 import type { Tuning } from '@hearsay/membership'
 import type { Machine } from '@hearsay/membership/internal'
 import type { Fault } from '../faults/plan.ts'
-import { Interest, isUp, law, longestSuspicionMs, probingBoundMs, promise, shortestSuspicionMs } from './checker.ts'
+import { isUp } from '../node.ts'
+import { law, longestSuspicionMs, probingBoundMs, promise, shortestSuspicionMs } from './checker.ts'
 import { accusesElsewhere } from './claims.ts'
+import { Interest } from './interest.ts'
 import { extendedDeadlineOf, type ReferenceEpisode } from './reference.ts'
 
 export const suspicionEpisode = law(

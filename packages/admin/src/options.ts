@@ -1,0 +1,41 @@
+import type { DistributorSettings } from './api/lookup-settings.ts'
+import type { MetricsProgram } from './metrics/programs.ts'
+import type { AdminSystem } from './system.ts'
+
+/** Options of `createAdmin`. */
+export interface AdminOptions {
+  /** Bearer token required for write requests. Default none: writes are accepted from loopback only. */
+  readonly apiToken?: string | undefined
+  /** Host names accepted in the `Host` header, in addition to `localhost` and IP addresses. Default none. */
+  readonly allowedHosts?: readonly string[] | undefined
+  /** Makes `/ready` return 503 until the node has joined a seed. Default false. */
+  readonly readyRequiresJoin?: boolean | undefined
+  /** Extra readiness check. Return a reason to make `/ready` return 503, or `undefined` when ready. Default none. */
+  readonly whyNotReady?: (() => string | undefined) | undefined
+  /**
+   * Returns the body of `GET /api/v1/config`: the effective configuration as plain data, without secrets. Default: the
+   * route returns 404.
+   */
+  readonly config?: (() => object) | undefined
+  /** Settings from a Mimir, Loki or Tempo configuration file that make lookups match its distributors. Default none. */
+  readonly distributors?: DistributorSettings | undefined
+  /**
+   * Also exports metrics under this program's metric names, so that its dashboards and alerts include the node. Default
+   * none.
+   */
+  readonly metricsOf?: MetricsProgram | undefined
+  /** Maximum size of a request body. Default 1 MiB. */
+  readonly maxBodyBytes?: number | undefined
+  /**
+   * Logs internal errors and encryption key changes; `false` disables logging. Default: the node's logger.
+   */
+  readonly logger?:
+    | false
+    | {
+        error(message: string, fields?: Readonly<Record<string, unknown>>): void
+        info?(message: string, fields?: Readonly<Record<string, unknown>>): void
+      }
+    | undefined
+  /** Clock and timers. Default: the system clock and timers. */
+  readonly system?: AdminSystem | undefined
+}
