@@ -1,5 +1,7 @@
 /** IP addresses as bytes and as strings, and lists of networks in CIDR notation. */
 
+import { isIPv4 } from 'node:net'
+
 /** Returns whether `ip` is an IPv4-mapped IPv6 address, such as `::ffff:10.0.0.1`. */
 const isMapped = (ip: Uint8Array): boolean =>
   ip.length === 16 && ip[10] === 0xff && ip[11] === 0xff && ip.subarray(0, 10).every((byte) => byte === 0)
@@ -15,7 +17,7 @@ export const mappedIp = (ip: Uint8Array): Uint8Array =>
 export function formatAddress(ip: Uint8Array, port: number): string {
   const canonical = canonicalIp(ip)
   if (canonical.length === 4) return `${canonical[0]}.${canonical[1]}.${canonical[2]}.${canonical[3]}:${port}`
-  if (canonical.length === 16) return `[${formatIpv6(canonical)}]:${port}`
+  if (canonical.length === 16) return `${formatIpv6(canonical)}:${port}`
   return `?${[...canonical].map((byte) => byte.toString(16).padStart(2, '0')).join('')}:${port}`
 }
 
@@ -67,56 +69,35 @@ export function parseIp(text: string): Uint8Array | undefined {
   return ip && canonicalIp(ip)
 }
 
-function parseIpv4(text: string): Uint8Array | undefined {
-  const parts = text.split('.')
-  if (parts.length !== 4 || !parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) <= 255))
-    return undefined
-  return Uint8Array.from(parts, Number)
-}
-
-function parseIpv6(text: string): Uint8Array | undefined {
-  const halves = text.split('::')
-  if (halves.length > 2) return undefined
-  const [head, tail] = halves.map((half, index) => groups(half, index === halves.length - 1))
-  if (head === undefined || (halves.length === 2 && tail === undefined)) return undefined
-  const missing = 8 - head.length - (tail?.length ?? 0)
-  if (halves.length === 1 ? missing !== 0 : missing < 1) return undefined
-  const all = [...head, ...Array<number>(Math.max(0, missing)).fill(0), ...(tail ?? [])]
-  return Uint8Array.from(all.flatMap((group) => [group >>> 8, group & 0xff]))
-}
-
-/** Parses the 16-bit groups on one side of `::`. The last two groups of an address may be in IPv4 notation. */
-function groups(text: string, isEnd: boolean): number[] | undefined {
-  if (text === '') return []
-  const found: number[] = []
-  const parts = text.split(':')
-  for (const [index, part] of parts.entries()) {
-    const ipv4 = isEnd && index === parts.length - 1 && part.includes('.') ? parseIpv4(part) : undefined
-    if (ipv4) found.push((ipv4[0]! << 8) | ipv4[1]!, (ipv4[2]! << 8) | ipv4[3]!)
-    else if (/^[0-9a-f]{1,4}$/i.test(part)) found.push(Number.parseInt(part, 16))
-    else return undefined
-  }
-  return found
-}
+const parseIpv4 = (text: string): Uint8Array | undefined =>
+  isIPv4(text) ? Uint8Array.from(text.split('.'), Number) : undefined
 
 /**
- * Formats an IPv6 address per RFC 5952: lowercase, no leading zeros, and `::` for the longest run of two or more zero
- * groups.
+ * Returns an IPv6 address in brackets and in the form of RFC 5952, or `undefined` if it is invalid. The URL parser also
+ * rewrites a trailing IPv4 part as two groups, and `net.isIPv6` would cost each start milliseconds to compile.
  */
-function formatIpv6(ip: Uint8Array): string {
-  const all = Array.from({ length: 8 }, (_, index) => (ip[2 * index]! << 8) | ip[2 * index + 1]!)
-  let best = { start: 0, length: 1 }
-  for (let start = 0; start < 8; start++) {
-    let length = 0
-    while (start + length < 8 && all[start + length] === 0) length++
-    if (length > best.length) best = { start, length }
+const normalizeIpv6 = (text: string): string | undefined =>
+  /^[\da-f:.]+$/i.test(text) ? URL.parse(`http://[${text}]`)?.hostname : undefined
+
+function parseIpv6(text: string): Uint8Array | undefined {
+  const halves = normalizeIpv6(text)?.slice(1, -1).split('::')
+  if (!halves) return undefined
+  const [head = [], tail = []] = halves.map((half) => half.match(/\w+/g) ?? [])
+  const ip = new Uint8Array(16)
+  const zeros = Array<string>(8 - head.length - tail.length).fill('0')
+  for (const [index, group] of [...head, ...zeros, ...tail].entries()) {
+    const value = Number.parseInt(group, 16)
+    ip[2 * index] = value >> 8
+    ip[2 * index + 1] = value & 0xff
   }
-  const hex = (from: number, to: number): string =>
-    all
-      .slice(from, to)
-      .map((group) => group.toString(16))
-      .join(':')
-  return best.length < 2 ? hex(0, 8) : `${hex(0, best.start)}::${hex(best.start + best.length, 8)}`
+  return ip
+}
+
+/** Formats an IPv6 address in brackets. */
+function formatIpv6(ip: Uint8Array): string {
+  const groups: string[] = []
+  for (let at = 0; at < 16; at += 2) groups.push(((ip[at]! << 8) | ip[at + 1]!).toString(16))
+  return normalizeIpv6(groups.join(':'))!
 }
 
 interface Network {
@@ -177,6 +158,10 @@ function parseCidr(text: string): Network | string {
   return { ip, prefixBits: bits }
 }
 
+/**
+ * Runs for each packet. `net.BlockList` takes about 1 µs on Node.js 20, a hundred times as long, and unlike Go it finds
+ * IPv4 addresses in IPv6 networks such as `::/0`.
+ */
 function covers({ ip, prefixBits }: Network, address: Uint8Array): boolean {
   if (address.length !== ip.length) return false
   const wholeBytes = prefixBits >> 3

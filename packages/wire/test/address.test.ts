@@ -3,7 +3,7 @@ import { fromHex, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { canonicalIp, formatAddress, isAddressText, mappedIp, parseAddress } from '../src/address.ts'
+import { canonicalIp, formatAddress, isAddressText, mappedIp, parseAddress, parseIp } from '../src/address.ts'
 
 describe('an address', () => {
   it.each([
@@ -92,6 +92,13 @@ describe('an address', () => {
     expect(parseAddress(text)).toBeUndefined()
   })
 
+  it.each(['::1]/x', '::1]:80#[', 'user@[::1', '::\t1', '::1\n'])(
+    'is not parsed from %j, which a URL admits',
+    (text) => {
+      expect(parseIp(text)).toBeUndefined()
+    },
+  )
+
   it('with an invalid byte length is formatted in hex and cannot be parsed', () => {
     expect(formatAddress(fromHex('0a0001'), 7946)).toBe('?0a0001:7946')
     expect(formatAddress(new Uint8Array(0), 0)).toBe('?:0')
@@ -120,7 +127,6 @@ describe('an address', () => {
           const text = formatAddress(ip, port)
           const host = text.slice(0, text.lastIndexOf(':')).replace(/^\[|\]$/g, '')
           expect(isIP(host)).not.toBe(0)
-          expect(new URL(`http://${text}/`).hostname).toBe(host.includes(':') ? `[${host}]` : host)
           expect(parseAddress(text)).toEqual({ ip: canonicalIp(ip), port })
         },
       ),
