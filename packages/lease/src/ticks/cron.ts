@@ -1,4 +1,8 @@
-/** Parses cron expressions, and finds the latest time that one matches. Time zones are handled in `time-zone.ts`. */
+/**
+ * Parses cron expressions, and finds the latest time that one matches. Time zones are handled in `time-zone.ts`.
+ *
+ * `cron-parser` 5.12 has another dialect: it rejects `monday` and `0,7`, and matches `0 0 1-31 * 1` every day.
+ */
 
 /** Maximum length of a cron expression, in bytes. */
 export const MAX_CRON_BYTES = 500

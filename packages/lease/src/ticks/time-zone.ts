@@ -1,4 +1,9 @@
-/** Maps the local times of a cron expression to instants, across changes to and from daylight saving time. */
+/**
+ * Maps the local times of a cron expression to instants, across changes to and from daylight saving time.
+ *
+ * `cron-parser` 5.12 cannot do this: its `prev()` passes over a skipped time. For `30 2 * * *` in Berlin it returns
+ * 30 March throughout 31 March 2024, so that day's job would count as already run.
+ */
 import { type CronExpression, DAY_MS } from './cron.ts'
 
 /** The UTC offset of a time zone at an instant, in milliseconds. */
