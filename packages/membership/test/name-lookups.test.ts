@@ -1,8 +1,9 @@
 // Names resolve as they do for the system's own programs, and an unresponsive name server blocks nothing. Uses a small
 // name server on loopback, and temporary files in place of /etc/hosts and /etc/resolv.conf.
 import { execFile } from 'node:child_process'
-import { Resolver } from 'node:dns/promises'
+import dns, { Resolver } from 'node:dns/promises'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -213,6 +214,31 @@ describe('under a permission model that denies the system resolver files', () =>
     // Only getaddrinfo accepts this abbreviated IPv4 notation.
     expect(await nameResolver().addresses('127.1')).toEqual(['127.0.0.1'])
     expect(query).not.toHaveBeenCalled()
+  })
+
+  it('getaddrinfo gets one name at a time from all members, and none from a member that has closed', async () => {
+    denyAll()
+    const calls: { host: string; fail(error: Error): void }[] = []
+    const getaddrinfo = vi.spyOn(dns, 'lookup')
+    getaddrinfo.mockImplementation((host) => new Promise((_, fail) => calls.push({ host, fail })))
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      getaddrinfo.mockRestore()
+      syncBuiltinESMExports()
+    })
+    const [closing, staying] = [nameResolver(), nameResolver()]
+    // The real getaddrinfo would send no query for these names either.
+    const cancelled = ['127.1', '127.2'].map((host) => closing.addresses(host).catch(({ code }) => code))
+    await expect.poll(() => calls).toHaveLength(1)
+    const other = staying.addresses('127.3').catch(({ code }) => code)
+    closing.cancel?.()
+    expect(await Promise.all(cancelled)).toEqual(['ECANCELLED', 'ECANCELLED'])
+    expect(calls).toHaveLength(1)
+
+    calls[0]!.fail(dnsError('EAI_AGAIN'))
+    await expect.poll(() => calls.slice(1).map(({ host }) => host)).toEqual(['127.3'])
+    calls[1]!.fail(dnsError('ENOTFOUND'))
+    expect(await other).toBe('ENOTFOUND')
   })
 
   it('a failed SRV lookup names the flag that enables search domains', async () => {

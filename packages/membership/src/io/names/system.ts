@@ -4,7 +4,7 @@ import { lookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { connect, isIP } from 'node:net'
 import { hostname } from 'node:os'
-import { nodeClock, whenAborted } from '@hearsay/runtime'
+import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
 import {
   addressesInHosts,
@@ -37,8 +37,18 @@ export interface NameSources {
   readonly hosts?: string
 }
 
-const lookUpAll = async (host: string): Promise<string[]> =>
-  (await untraced(() => lookup(host, { all: true }))).map(({ address }) => address)
+/** Settles once the `dns.lookup` calls of all members in this process have ended. */
+let systemLookups: Promise<unknown> = Promise.resolve()
+
+/**
+ * Calls `dns.lookup`, one at a time: libuv runs only two such calls at once by default, and the application needs one.
+ * `signal` drops a queued call. A running one continues, but is no longer awaited.
+ */
+async function lookUpAll(host: string, signal: AbortSignal): Promise<string[]> {
+  const found = systemLookups.then(() => (signal.aborted ? [] : untraced(() => lookup(host, { all: true }))))
+  systemLookups = found.catch(() => {})
+  return (await unlessAborted(found, signal)).map(({ address }) => address)
+}
 
 /** Returns false if the Node.js permission model denies reading the file. */
 const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
@@ -107,8 +117,13 @@ const overTcp =
   }
 
 /**
- * Resolves names through the hosts file and DNS. `dns.lookup` is the last resort: it consults further sources, but it
- * cannot be cancelled, and an unresponsive name server makes it block all lookups in the process.
+ * Resolves names through the hosts file and DNS. `dns.lookup` consults further sources, but is only the last resort:
+ *
+ * - It cannot be cancelled, and Node.js waits for it even in `process.exit()` and after an uncaught exception. With
+ *   silent name servers and a pod's resolv.conf, glibc holds the process for 20 s (one server) to 56 s (three).
+ * - glibc ends the search at a silent search domain, and does not try TCP if UDP is blocked. Go finds those seeds.
+ *
+ * `resolveSrv` and the other queries of `node:dns` can be cancelled, but apply no search domains and no hosts file.
  */
 export function nameResolver({
   servers,
@@ -146,7 +161,7 @@ export function nameResolver({
     if (known.length > 0) return known
     if (/^localhost\.?$/.test(host)) return ['127.0.0.1', '::1']
     // `dns.lookup` still honours the files that this process is not permitted to read.
-    if (!servers && !(mayRead(hosts) && mayRead(resolvConf))) return lookUpAll(host)
+    if (!servers && !(mayRead(hosts) && mayRead(resolvConf))) return lookUpAll(host, signal)
     try {
       const planned = await plan(host, signal)
       const routes = overUdp(planned, (client, name, type: AddressType) =>
@@ -161,7 +176,8 @@ export function nameResolver({
         lastRoute: first ? overTcp(first, signal) : undefined,
       })
     } catch (error) {
-      const found = servers || isUnanswered(error) ? [] : await lookUpAll(host).catch(() => [])
+      const found = servers || isUnanswered(error) ? [] : await lookUpAll(host, signal).catch(() => [])
+      signal.throwIfAborted()
       if (found.length === 0) throw error
       return found
     }
