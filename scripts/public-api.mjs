@@ -44,3 +44,82 @@ export function isInternal({ declaration, declarations = declaration ? [declarat
   const isTagged = (each) => ts.getJSDocTags(each).some(({ tagName }) => tagName.text === 'internal')
   return declarations.length > 0 && declarations.every(isTagged)
 }
+
+/**
+ * Returns this project's named types that the published declaration of `symbol` refers to. `inSignatures` holds those
+ * that it names as the type of a parameter or result of a function, constructor or method.
+ */
+export function referencedTypes(checker, symbol) {
+  const all = new Set()
+  const inSignatures = new Set()
+  const visited = new Set()
+  const add = (found) => {
+    const target = found && declared(checker, found)
+    if (!isOwn(target) || !target.declarations.some(isNamedType)) return undefined
+    all.add(target)
+    return target
+  }
+
+  function visitNode(node) {
+    if (ts.isBlock(node) || isHidden(node)) return
+    const name = ts.isExpressionWithTypeArguments(node) ? node.expression : node.typeName
+    const target = name && add(checker.getSymbolAtLocation(name))
+    if (target && isInSignature(node)) inSignatures.add(target)
+    if (ts.isTypeQueryNode(node)) visitType(checker.getTypeAtLocation(node))
+    const isInferred = !node.type && (node.initializer || (node.body && !ts.isConstructorDeclaration(node)))
+    if (isInferred) visitType(checker.getTypeAtLocation(node))
+    ts.forEachChild(node, (child) => {
+      if (child !== node.initializer) visitNode(child)
+    })
+  }
+
+  function visitType(type) {
+    if (visited.has(type)) return
+    visited.add(type)
+    const isReference = type.objectFlags & ts.ObjectFlags.Reference
+    for (const each of type.aliasTypeArguments ?? (isReference ? checker.getTypeArguments(type) : [])) visitType(each)
+    if (add(type.aliasSymbol) || add(type.symbol)) return
+    for (const each of type.types ?? []) visitType(each)
+    if (!isOwn(type.symbol)) return
+    const signatures = type.getCallSignatures()
+    for (const each of [...type.getProperties(), ...signatures.flatMap(({ parameters }) => parameters)])
+      visitType(checker.getTypeOfSymbol(each))
+    for (const each of signatures) visitType(each.getReturnType())
+  }
+
+  for (const declaration of symbol.declarations) visitNode(declaration)
+  return { all, inSignatures }
+}
+
+/** Returns the symbols, and every type that they refer to directly or indirectly. */
+export function withReferencedTypes(checker, symbols) {
+  const reached = new Set(symbols)
+  // Iterating over a Set also visits the elements that are added during the loop.
+  for (const symbol of reached) for (const type of referencedTypes(checker, symbol).all) reached.add(type)
+  return reached
+}
+
+const isNamedType = (node) =>
+  ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node) || ts.isClassDeclaration(node)
+
+/** Whether the published declarations omit the node. A private constructor can still declare public properties. */
+function isHidden(node) {
+  if (node.name && ts.isPrivateIdentifier(node.name)) return true
+  if (isPrivate(node)) return !ts.isConstructorDeclaration(node)
+  const implementsOverloads = node.body && node.symbol?.declarations.filter(({ kind }) => kind === node.kind).length > 1
+  return implementsOverloads || (node.jsDoc && isInternal({ declaration: node }))
+}
+
+const isPrivate = (node) => node.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.PrivateKeyword)
+
+/** Whether the node is the type of a parameter or result, possibly in a union, an array or a promise. */
+function isInSignature({ parent }) {
+  const isWrapper =
+    ts.isUnionTypeNode(parent) ||
+    ts.isArrayTypeNode(parent) ||
+    ts.isTypeOperatorNode(parent) ||
+    parent.typeName?.text === 'Promise'
+  if (isWrapper) return isInSignature(parent)
+  const owner = ts.isParameter(parent) ? parent.parent : parent
+  return ts.isFunctionLike(owner) && !isPrivate(owner)
+}
