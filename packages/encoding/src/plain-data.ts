@@ -7,7 +7,7 @@ import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
 import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue } from './plain-data/values.ts'
 
-export { Scan, scanMsgpack } from './plain-data/reference.ts'
+export { Scan, scanMsgpack } from './plain-data/scan.ts'
 export type { PlainArgument, PlainData } from './plain-data/types.ts'
 export {
   type InvalidData,
