@@ -36,6 +36,7 @@ export { type KubernetesLeasesOptions, kubernetesLeases } from './stores/kuberne
 export type { KubeConfigLike } from './stores/kubernetes-api.ts'
 export { memoryLeases } from './stores/memory.ts'
 export type {
+  Driver as PostgresDriver,
   PostgresClient,
   PostgresJs,
   PostgresJsFactory,
@@ -43,6 +44,7 @@ export type {
   PostgresPool,
 } from './stores/postgres/drivers.ts'
 export { postgresLeasesCleanupSql } from './stores/postgres/fence-floor.ts'
+export type { Fenced } from './stores/postgres/fenced-transaction.ts'
 export { type FencedTransactionOptions, fencedTransaction } from './stores/postgres/fenced-transaction.ts'
 export { postgresLeasesSql } from './stores/postgres/table.ts'
 export { type PostgresLeasesOptions, postgresLeases } from './stores/postgres.ts'

@@ -1,4 +1,4 @@
-export type { RequestContext } from './calls/call-types.ts'
+export type { Abortable, RequestContext } from './calls/call-types.ts'
 export { defineRequest, type HandlerOf, type RequestSchemas } from './calls/define-request.ts'
 export type { HandlerFailure, RequestHandler, UnfinishedCalls } from './calls/handlers.ts'
 export type { Broadcast, MessagingOptions, StalledConsumer } from './calls/options.ts'
@@ -14,7 +14,8 @@ export type {
   PresenceLeave,
 } from './presence/types.ts'
 export type { Call, RetainedCall } from './sessions/call.ts'
-export type { MemberConnection, MessagingHost, PacketEndpoint } from './sessions/host.ts'
+export type { KnownMember, MemberConnection, MessagingHost, PacketEndpoint } from './sessions/host.ts'
+export type { ReplacedProcess } from './sessions/remote-process.ts'
 export type { MessagingSystem } from './system.ts'
 export type { BrokenLink, MessagingMetrics } from './telemetry/metrics.ts'
 export type { RequestMetrics } from './telemetry/request-metrics.ts'

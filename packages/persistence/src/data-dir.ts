@@ -39,7 +39,7 @@ export interface DataDirOptions {
 }
 
 /** The argument of `new DataDir`, whose `system` may be that of a `Memberlist`. */
-interface DataDirInit extends Omit<DataDirOptions, 'system'> {
+export interface DataDirInit extends Omit<DataDirOptions, 'system'> {
   /** Clock, disk and processes. Default: those of Node.js. */
   readonly system?: PartialSystem | undefined
 }

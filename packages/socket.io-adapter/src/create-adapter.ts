@@ -7,7 +7,7 @@ import { type AdapterOptions, assertAdapterArguments, DEFAULT_KEY } from './opti
 import type { SocketIoNamespace } from './socket-io-types.ts'
 
 /** A namespace of any version of Socket.IO. */
-interface Namespace {
+export interface Namespace {
   readonly name: string
   readonly server: object
 }

@@ -16,7 +16,7 @@ type EventName<Events> = keyof Events & string
 type ArgumentsOf<Listener> = Listener extends (...args: infer Arguments) => unknown ? Arguments : never
 
 /** One room or several. */
-type Rooms = string | readonly string[]
+export type Rooms = string | readonly string[]
 
 /** Names that Socket.IO's clients or servers emit themselves. */
 const RESERVED_EVENTS: ReadonlySet<unknown> = new Set([

@@ -1,4 +1,6 @@
 export type { ClusterNode } from './cluster-node.ts'
+export type { Namespace } from './create-adapter.ts'
 export { createAdapter } from './create-adapter.ts'
+export type { Rooms } from './emitter.ts'
 export { BroadcastOperator, Emitter } from './emitter.ts'
 export type { AdapterOptions, EmitterOptions } from './options.ts'

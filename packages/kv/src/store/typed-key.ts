@@ -15,7 +15,7 @@ import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, 
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
 
-type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
+export type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
 
 /** A key that holds one value, as `kv.key` returns it. */
 export interface TypedKey<Value, Input = Value> {

@@ -48,7 +48,7 @@ export interface WaitOptions {
   /** Aborts the call. */
   readonly signal?: AbortSignal | undefined
 }
-type SignalOption = Pick<WaitOptions, 'signal'>
+export type SignalOption = Pick<WaitOptions, 'signal'>
 
 const SIGNAL_OPTION = ['signal']
 const WAIT_OPTIONS = ['timeoutMs', 'signal']

@@ -13,7 +13,7 @@ import type { Sealing } from '../wire/batches.ts'
 export type { MemberConnection, PacketEndpoint }
 
 /** The member fields that messaging uses. */
-interface KnownMember {
+export interface KnownMember {
   readonly name: string
   readonly address: string
   readonly status: string

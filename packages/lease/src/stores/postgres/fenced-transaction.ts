@@ -34,7 +34,7 @@ const LOCATE_TIMEOUT_MS = 30_000
 const TERMINATED = /terminat|CONNECTION_CLOSED|ECONNRESET|EPIPE|not queryable|server conn crashed/i
 const IDLE_REMEDY = 'do slow work before it, or raise `idleMs`'
 
-type Fenced = Pick<HeldLease, 'name' | 'fence'> & Partial<Pick<HeldLease, 'isHeld'>>
+export type Fenced = Pick<HeldLease, 'name' | 'fence'> & Partial<Pick<HeldLease, 'isHeld'>>
 
 const checks = {
   table: checkedLater,
