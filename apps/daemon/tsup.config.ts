@@ -5,7 +5,7 @@ import { defineConfig } from 'tsup'
 import { writeDeclarations } from '../../tsup.declarations.ts'
 import { library, REQUIRE_BANNER } from '../../tsup.shared.ts'
 
-const entry = ['src/index.ts']
+const entry = ['src/index.ts', 'src/internal.ts']
 
 export default defineConfig({
   ...library(entry),

@@ -22,8 +22,7 @@ import {
   type Ring,
   spreadMinimizingTokens,
 } from '@hearsay/node'
-import { droppable, nodeClock } from '@hearsay/runtime'
-import { isAccessDenied } from '@hearsay/runtime/internal'
+import { droppable, isAccessDenied, nodeClock } from '@hearsay/runtime/internal'
 import { listenError, StartError } from './errors.ts'
 import type { DaemonIo } from './io.ts'
 import { createLogger } from './log.ts'

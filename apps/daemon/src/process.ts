@@ -1,6 +1,6 @@
 /** Access to the current process: standard streams, exit status, time and version. */
 import { fstatSync, writeFileSync } from 'node:fs'
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 import manifest from '../package.json' with { type: 'json' }
 import type { CommandIo } from './io.ts'
 import { serviceManager } from './service-manager.ts'

@@ -1,5 +1,5 @@
 /** Turns signals into requests to leave, exit or reload. */
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 
 /** Signals within this time of the first are duplicates. A terminal and a launcher may both deliver the same signal. */
 const SAME_SIGNAL_MS = 1000

@@ -3,9 +3,16 @@ import { type Framing, fetchState } from '@hearsay/discovery/internal'
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
 import { checkEncryptionKeys, encryptionOf, memberOf, statuses } from '@hearsay/membership/internal'
-import { partitionRingDesc, propagationDelayTracker, RingView, replicaDesc, ringDesc } from '@hearsay/ring'
-import { nodeClock, OptionProblems } from '@hearsay/runtime'
-import { type Checks, cancellable, checkedLater, checkOptions } from '@hearsay/runtime/internal'
+import { partitionRingDesc, RingView, ringDesc } from '@hearsay/ring'
+import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
+import {
+  type Checks,
+  cancellable,
+  checkedLater,
+  checkOptions,
+  nodeClock,
+  OptionProblems,
+} from '@hearsay/runtime/internal'
 import { decodeMessage, type SharedState } from '@hearsay/serf'
 import type { TlsOptions } from '@hearsay/transport'
 import type { PushPull } from '@hearsay/wire'

@@ -31,7 +31,7 @@ import {
 import type { PersistenceSystem } from '@hearsay/persistence'
 import type { RingStore } from '@hearsay/ring'
 import { type DelayTrackerOptions, delayTrackerChecks } from '@hearsay/ring/internal'
-import { type Given, loggerOf, type OptionProblem, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
+import type { Given, OptionProblem, ProblemLogger } from '@hearsay/runtime'
 import {
   abortSignal,
   type Check,
@@ -42,23 +42,22 @@ import {
   flag,
   group,
   hexDigits,
+  loggerOf,
   must,
   number,
+  OptionProblems,
   pick,
 } from '@hearsay/runtime/internal'
 import { encodeTags, SerfError } from '@hearsay/serf'
 import {
-  advertiseAddressProblem,
   type BindOptions,
-  defaultPort,
-  ipProblem,
   memoryNetwork,
-  portRangeProblems,
   type TcpOptions,
   type TlsOptions,
   type Transport,
   tlsProblems,
 } from '@hearsay/transport'
+import { advertiseAddressProblem, defaultPort, ipProblem, portRangeProblems } from '@hearsay/transport/internal'
 import { type NodeError, throwIfInvalid } from './errors.ts'
 
 /** A preset that selects the transport and the defaults for timing and limits. */

@@ -1,7 +1,6 @@
 /** Wraps the file seed provider so that it throws `NodeError`. */
 import { fileProvider, type SeedProvider } from '@hearsay/discovery'
-import { OptionProblems, shown } from '@hearsay/runtime'
-import { checkOptions, number } from '@hearsay/runtime/internal'
+import { checkOptions, number, OptionProblems, shown } from '@hearsay/runtime/internal'
 import { throwIfInvalid } from './errors.ts'
 
 /** Options of {@link seedFile}. */

@@ -1,6 +1,7 @@
 /** The key-value store of a node. */
 import { KvStore } from '@hearsay/kv'
-import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
+import { partitionRingDesc, ringDesc } from '@hearsay/ring'
+import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
 import { pick } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
 

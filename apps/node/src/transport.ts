@@ -1,7 +1,8 @@
 /** The transport of a node. */
 
 import { pick } from '@hearsay/runtime/internal'
-import { defaultUdpBudgetBytes, type Transport, tcpTransport, udpTcpTransport } from '@hearsay/transport'
+import { type Transport, tcpTransport, udpTcpTransport } from '@hearsay/transport'
+import { defaultUdpBudgetBytes } from '@hearsay/transport/internal'
 import { CidrList } from '@hearsay/wire'
 import type { Settings } from './options.ts'
 

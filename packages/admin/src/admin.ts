@@ -1,12 +1,12 @@
 /** The HTTP API, metrics and pages of a node as one fetch handler, for any server. */
 
-import { loggerOf } from '@hearsay/runtime'
 import {
   assertOptions,
   brandError,
   type Checks,
   hasMethods,
   isInstance,
+  loggerOf,
   loggerOfNode,
   mustWithoutValue as must,
 } from '@hearsay/runtime/internal'

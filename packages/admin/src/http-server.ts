@@ -2,8 +2,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type RequestListener, type Server, STATUS_CODES } from 'node:http'
 import { type AddressInfo, isIPv6, type Socket } from 'node:net'
-import { nodeClock } from '@hearsay/runtime'
-import { assertNetworkAllowed } from '@hearsay/runtime/internal'
+import { assertNetworkAllowed, nodeClock } from '@hearsay/runtime/internal'
 import type { Admin } from './admin.ts'
 import { type NodeListener, requestListener } from './node.ts'
 

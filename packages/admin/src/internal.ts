@@ -1,20 +1,19 @@
 /** Internal exports for the daemon, the CLI and the demo. They may change in any release. */
 
 export { stableName } from '@hearsay/runtime/internal'
+export type { KeysJson } from './api/encryption-keys.ts'
+export { type KeyJson, keysJson, type WriteJson } from './api/kv.ts'
+export type { LookupJson } from './api/lookup.ts'
+export { type MemberJson, membersJson } from './api/members.ts'
+export { type InstanceJson, type ReplicaJson, type RingJson, type RingSummaryJson, ringViewJson } from './api/rings.ts'
 export { hostOf, isAuxiliaryRing, isIngesterRing } from './checks/components.ts'
-export type {
-  EntryFacts,
-  MemberFacts,
-  MemberView,
-  RingFacts,
-  Silence,
-  Survey,
-  SurveyedRing,
-} from './checks/facts.ts'
+export type { EntryFacts, MemberFacts, MemberView, RingFacts, Silence, Survey } from './checks/facts.ts'
 export { counted, type Finding, isFault } from './checks/findings.ts'
 export { whyNotForgettable } from './checks/forget-rule.ts'
 export { isListedAsRunning, liveMembersOf } from './checks/member-checks.ts'
-export { memberFinder } from './checks/member-finder.ts'
 export { type ClusterFacts, DEFAULT_TIMEOUT_MS, evaluateRing } from './checks/ring-health.ts'
 export { checkSurvey } from './checks/survey-checks.ts'
 export { type HttpServer, serveHttp } from './http-server.ts'
+export type { OverviewJson, TimelineJson } from './overview/overview.ts'
+export type { FindingJson } from './overview/ring-findings.ts'
+export { reasons } from './text.ts'

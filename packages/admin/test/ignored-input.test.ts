@@ -1,5 +1,5 @@
 // Tests that no part of a request is dropped silently: edits of a value that was read, parameters and fields.
-import { propagationDelayTracker, replicaDesc } from '@hearsay/ring'
+import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
 import { describe, expect, it, vi } from 'vitest'
 import { halves, nowSeconds, register, setUp } from './fake-node.ts'
 

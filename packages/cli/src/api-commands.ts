@@ -14,12 +14,12 @@ import {
   type RingSummaryJson,
   reasons,
   type TimelineJson,
-} from '@hearsay/admin'
+} from '@hearsay/admin/internal'
 import { keyProblem } from '@hearsay/config/internal'
 import type { PlainValue } from '@hearsay/kv'
 import { toJsonValue } from '@hearsay/kv/internal'
 import { tagsInMeta } from '@hearsay/membership/internal'
-import { decodeTags } from '@hearsay/node'
+import { decodeTags } from '@hearsay/node/internal'
 import { type Client, keyPath, RefusedError } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import {

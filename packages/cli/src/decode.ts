@@ -1,7 +1,7 @@
 /** `hearsay decode`: prints a packet or a stream as an annotated dump. */
 import { decodeKey, keyProblems, mergeKeys, readAtMost, readKeyFile } from '@hearsay/config/internal'
-import { MAX_LABEL_BYTES } from '@hearsay/wire'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
+import { MAX_LABEL_BYTES } from '@hearsay/wire/internal'
 import { exitCodes } from './errors.ts'
 import type { CliIo } from './io.ts'
 import { printable } from './output.ts'

@@ -1,5 +1,5 @@
 /** `hearsay kv put`: writes a plain value, or a value in the JSON form of its codec. */
-import type { KeyJson, WriteJson } from '@hearsay/admin'
+import type { KeyJson, WriteJson } from '@hearsay/admin/internal'
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
 import { type Client, isUsableKey, keyPath, RefusedError } from './client.ts'
 import { commandLine, type Options } from './doctor/shell.ts'

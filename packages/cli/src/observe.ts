@@ -1,7 +1,6 @@
 /** `hearsay observe SEED…`: prints the state of one member of any cluster, without joining the cluster. */
 
-import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
-import { counted } from '@hearsay/admin/internal'
+import { counted, keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import {
   type NodeError,

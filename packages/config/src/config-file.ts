@@ -3,8 +3,8 @@
  * them.
  */
 
-import { nearest, type WarningCode } from '@hearsay/runtime'
-import { codeOf, decodeTextFile } from '@hearsay/runtime/internal'
+import type { WarningCode } from '@hearsay/runtime'
+import { codeOf, decodeTextFile, nearest } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import {
   type Assignment,

@@ -1,15 +1,8 @@
 /** Parses flags, environment variables and the configuration file, and converts the result to node options. */
 
-import {
-  type Logger,
-  type NodeOptions,
-  type Profile,
-  portRangeProblems,
-  profiles,
-  tlsOptionProblems,
-  unsupportedTls,
-} from '@hearsay/node'
-import { nearest } from '@hearsay/runtime'
+import type { Logger, NodeOptions, Profile } from '@hearsay/node'
+import { portRangeProblems, profiles, tlsOptionProblems, unsupportedTls } from '@hearsay/node/internal'
+import { nearest } from '@hearsay/runtime/internal'
 import { Document, type Node } from 'yaml'
 import { type ConfigWarning, type FileOptions, noConfigFile, readConfigFile } from './config-file.ts'
 import {

@@ -4,8 +4,7 @@
  */
 import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
-import { nearest, nodeClock } from '@hearsay/runtime'
-import { decodeTextFile, messageOf, readFailure } from '@hearsay/runtime/internal'
+import { decodeTextFile, messageOf, nearest, nodeClock, readFailure } from '@hearsay/runtime/internal'
 import { isUrl, NOT_YAML, readYaml } from './config-file.ts'
 import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
 import type { Value } from './yaml-value.ts'

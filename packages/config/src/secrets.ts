@@ -3,9 +3,9 @@
  * daemon runs.
  */
 
-import { type HearsayNode, KEY_LENGTHS_BYTES, type Keyring, keyFingerprint, type Logger, MAX_KEYS } from '@hearsay/node'
-import { nodeClock } from '@hearsay/runtime'
-import { codeOf } from '@hearsay/runtime/internal'
+import type { HearsayNode, Keyring, Logger } from '@hearsay/node'
+import { KEY_LENGTHS_BYTES, keyFingerprint, MAX_KEYS } from '@hearsay/node/internal'
+import { codeOf, nodeClock } from '@hearsay/runtime/internal'
 import type { FlagProblem } from './flags/flag.ts'
 import { isRegularFile, pollFile, readAtMost, whyUnreadable } from './system.ts'
 

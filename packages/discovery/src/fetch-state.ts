@@ -1,15 +1,9 @@
 /** Fetches the cluster state from a seed without joining the cluster. */
-import { nodeSystem, resolveSeed } from '@hearsay/membership'
-import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
-import { withTimeout } from '@hearsay/runtime/internal'
-import {
-  defaultPort,
-  type TlsOptions,
-  type Transport,
-  TransportError,
-  tcpTransport,
-  udpTcpTransport,
-} from '@hearsay/transport'
+import { nodeSystem } from '@hearsay/membership'
+import { resolveSeed } from '@hearsay/membership/internal'
+import { nodeClock, unlessAborted, whenAborted, withTimeout } from '@hearsay/runtime/internal'
+import { type TlsOptions, type Transport, TransportError, tcpTransport, udpTcpTransport } from '@hearsay/transport'
+import { defaultPort } from '@hearsay/transport/internal'
 import {
   type Drop,
   type Encryption,

@@ -1,6 +1,5 @@
 /** Join options, with their defaults and validation. */
-import { shown } from '@hearsay/runtime'
-import { type Check, type Checks, count, flag, group, must, number } from '@hearsay/runtime/internal'
+import { type Check, type Checks, count, flag, group, must, number, shown } from '@hearsay/runtime/internal'
 import { isSeedSource, type SeedSource } from './seed-list.ts'
 
 /** Retries after a first round in which no seed was joined, with exponential backoff and jitter. */

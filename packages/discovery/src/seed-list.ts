@@ -1,6 +1,6 @@
 /** The list of seeds to join, collected from strings, functions, files and custom providers. */
-import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
-import { detached, guarded, messageOf } from '@hearsay/runtime/internal'
+import type { ProblemLogger } from '@hearsay/runtime'
+import { detached, guarded, messageOf, unlessAborted } from '@hearsay/runtime/internal'
 
 /** The result of the latest attempt to join a seed. */
 export interface SeedStatus {

@@ -3,8 +3,7 @@ import { createSocket } from 'node:dgram'
 import { createReadStream, unwatchFile, watchFile } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { unlessAborted, whenAborted } from '@hearsay/runtime'
-import { isAccessDenied, readFailure } from '@hearsay/runtime/internal'
+import { isAccessDenied, readFailure, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 
 /** Reads the first `maxBytes` of a file. */
 export async function readStart(file: string, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {

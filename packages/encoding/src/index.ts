@@ -1,15 +1,21 @@
-export * from './bytes.ts'
+export {
+  BytePages,
+  ByteReader,
+  ByteWriter,
+  fromHex,
+  readUvarint32,
+  readUvarint53,
+  readUvarint64,
+  readVarint,
+  readVarint53,
+  readVarintLow32,
+  toHex,
+  writeUvarint,
+  writeUvarint64,
+  writeVarint,
+} from './bytes.ts'
 export * from './errors.ts'
 export { compressLzw, compressLzwWithin, uncompressLzw } from './lzw.ts'
-export * from './protobuf.ts'
-export { compressSnappy, SnappyPieces, snappyUncompressedSize, uncompressSnappy } from './snappy.ts'
-export {
-  compareBytes,
-  compareText,
-  decodeText,
-  encodeText,
-  MAX_CACHED_TEXT_BYTES,
-  TextCache,
-  textSize,
-  writeText,
-} from './text.ts'
+export { FieldReader, FieldWriter, RepeatedUint32 } from './protobuf.ts'
+export { compressSnappy, uncompressSnappy } from './snappy.ts'
+export { decodeText, encodeText, TextCache } from './text.ts'

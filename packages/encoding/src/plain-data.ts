@@ -7,17 +7,8 @@ import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
 import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue } from './plain-data/values.ts'
 
-export { Scan, scanMsgpack } from './plain-data/scan.ts'
 export type { PlainArgument, PlainData } from './plain-data/types.ts'
-export {
-  type InvalidData,
-  MAX_VALUE_DEPTH,
-  MAX_VALUE_FIELDS,
-  MAX_VALUE_ITEMS,
-  MAX_VALUE_OBJECTS,
-  type PlainValue,
-  wellFormed,
-} from './plain-data/values.ts'
+export type { InvalidData, PlainValue } from './plain-data/values.ts'
 
 /**
  * Maximum size of a value on the fast path, which does not count objects and fields. A value this small cannot exceed

@@ -1,6 +1,5 @@
 /** Logs in, and logs in again when etcd no longer accepts the token. */
-import { droppable, unlessAborted } from '@hearsay/runtime'
-import { backoff, pause, withTimeout } from '@hearsay/runtime/internal'
+import { backoff, droppable, pause, unlessAborted, withTimeout } from '@hearsay/runtime/internal'
 import { EtcdError } from './errors.ts'
 import { sendWithFailover, unavailable } from './failover.ts'
 import { hasCode, isFailure } from './failures.ts'

@@ -1,5 +1,4 @@
 /** The public methods of the client. */
-import { whenAborted } from '@hearsay/runtime'
 import {
   abortSignal,
   assertOptions,
@@ -7,6 +6,7 @@ import {
   cancellable,
   checkedLater,
   flag,
+  whenAborted,
   withTimeout,
 } from '@hearsay/runtime/internal'
 import { Authenticator } from './authenticator.ts'

@@ -1,6 +1,5 @@
 /** Sends one request until it has a result, moving to another member when that is needed and safe. */
-import { unlessAborted } from '@hearsay/runtime'
-import { backoff, pause } from '@hearsay/runtime/internal'
+import { backoff, pause, unlessAborted } from '@hearsay/runtime/internal'
 import type { Connection } from './connection.ts'
 import { EtcdError } from './errors.ts'
 import { isFailure } from './failures.ts'

@@ -1,6 +1,5 @@
 /** Selects the etcd member that the client connects to, and fails over when it stops responding. */
-import { droppable, unlessAborted, whenAborted } from '@hearsay/runtime'
-import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
+import { backoff, droppable, messageOf, pause, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 import { Connection, MIN_RESPONSE_TIMEOUT_MS } from './connection.ts'
 import { EtcdError } from './errors.ts'
 import { hasCode, isFailure } from './failures.ts'

@@ -1,5 +1,4 @@
 /** The options of a client, and their validation. */
-import { OptionProblems } from '@hearsay/runtime'
 import {
   asSentences,
   type Check,
@@ -11,6 +10,7 @@ import {
   mustWithoutValue,
   nonEmptyString,
   number,
+  OptionProblems,
   required,
   throwIfAny,
 } from '@hearsay/runtime/internal'

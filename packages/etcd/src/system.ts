@@ -2,8 +2,7 @@
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, createSecureContext, type SecureContext } from 'node:tls'
-import { nodeClock } from '@hearsay/runtime'
-import { type Clock, trustOptions, untraced } from '@hearsay/runtime/internal'
+import { type Clock, nodeClock, trustOptions, untraced } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 

@@ -1,6 +1,5 @@
 /** Follows keys across failovers, restarts and compactions, without losing or repeating a change. */
-import { unlessAborted, whenAborted } from '@hearsay/runtime'
-import { backoff, pause, withTimeout } from '@hearsay/runtime/internal'
+import { backoff, pause, unlessAborted, whenAborted, withTimeout } from '@hearsay/runtime/internal'
 import type { Authenticator } from './authenticator.ts'
 import { unavailable } from './failover.ts'
 import { AttemptFailure, failureOf, hasCode } from './failures.ts'

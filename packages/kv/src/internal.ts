@@ -5,9 +5,7 @@ export type { KvBroadcast } from './contract/delegate.ts'
 export { valueTypeProblems } from './contract/options.ts'
 export { isStorePair } from './node/shared-channel.ts'
 export { leaveChecks, leaveDefaults } from './node/store-replication.ts'
-export { PROOF_ROUND_MS } from './peers/propagation.ts'
 export {
-  type DecodedFullState,
   decodeFullState,
   decodePair,
   decodeSnapshot,
@@ -22,14 +20,8 @@ export {
   snapshotHeader,
 } from './replication/codec.ts'
 export { concatLogs, EMPTY_LOG, isValidLog } from './replication/deletion-log.ts'
-export { Entry } from './replication/entry.ts'
-export type { KvDeadline, KvDeadlineReason, KvEffect, KvInput } from './replication/inputs-effects.ts'
-export { KvMachine } from './replication/machine.ts'
-export type { ChangeNote } from './replication/pending-changes.ts'
-export { type Content, Reading } from './replication/reading.ts'
 export { PUBLISHED_PREFIX } from './replication/reserves.ts'
 export { LOG_PAIR } from './replication/stale-data.ts'
 export type { SavedStore, SavedValues } from './store/saved-store.ts'
-export { rejectionOf } from './store/subscribers.ts'
-export { Histogram } from './telemetry/metrics.ts'
-export { encodeValueAt, toJsonValue } from './values/msgpack.ts'
+export { DEFAULT_BUCKETS_S, Histogram } from './telemetry/metrics.ts'
+export { toJsonValue } from './values/msgpack.ts'

@@ -1,6 +1,6 @@
 // Storing an edit of an outdated copy is reported if it removes what the copy never had, and a deliberate restore is
 // not.
-import { MAX_LOGGED_SUBJECTS } from '@hearsay/runtime'
+import { MAX_LOGGED_SUBJECTS } from '@hearsay/runtime/internal'
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract/value-type.ts'
 import { type Counter, counter, defineKey, type LastWriterMap, lastWriterMap, type OrSet, orSet } from '../src/index.ts'

@@ -1,6 +1,6 @@
 // A value that readers would reject is rejected on write, with the limit in the message, so that no accepted write is
 // lost.
-import { MAX_VALUE_FIELDS } from '@hearsay/encoding/plain-data'
+import { MAX_VALUE_FIELDS } from '@hearsay/encoding/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'

@@ -1,6 +1,7 @@
 /** Runs a store's background removal of unused lease names. */
-import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
-import { isInstance, pause, untraced } from '@hearsay/runtime/internal'
+
+import type { ThrottledLogger } from '@hearsay/runtime'
+import { isInstance, nodeClock, pause, untraced } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseStore } from './lease-store.ts'
 

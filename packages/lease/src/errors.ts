@@ -1,4 +1,4 @@
-import type { OptionProblems } from '@hearsay/runtime'
+import type { OptionProblems } from '@hearsay/runtime/internal'
 import {
   asSentences,
   brandError,

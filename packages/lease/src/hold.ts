@@ -1,6 +1,6 @@
 /** One lease of this process: runs a contender against the store, and notifies the owner when the lease ends. */
-import { Driver, droppable, type ThrottledLogger } from '@hearsay/runtime'
-import { deferred, detached, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
+import { Driver, type ThrottledLogger } from '@hearsay/runtime'
+import { deferred, detached, droppable, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
 import { Contender, type ContenderEffect, type ContenderInput } from './contender.ts'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'

@@ -1,6 +1,5 @@
 /** Tracks the holder of a lease. A dead holder causes no change in the store, so missed renewals are detected here. */
-import { whenAborted } from '@hearsay/runtime'
-import { untraced } from '@hearsay/runtime/internal'
+import { untraced, whenAborted } from '@hearsay/runtime/internal'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
 import { retryAfterMs } from './retry-after.ts'
 import type { LeaseSystem } from './system.ts'

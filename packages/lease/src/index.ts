@@ -11,15 +11,7 @@ export type {
   RenewRequest,
   SwapRecordRequest,
 } from './lease-store.ts'
-export {
-  createLeases,
-  Leases,
-  type LeasesOptions,
-  MAX_HOLDER_BYTES,
-  MAX_LEASE_NAME_BYTES,
-  type PreferenceRing,
-  type WaitOptions,
-} from './leases.ts'
+export { createLeases, Leases, type LeasesOptions, type PreferenceRing, type WaitOptions } from './leases.ts'
 export { type EtcdClusterOptions, type EtcdLeasesOptions, etcdLeases } from './stores/etcd.ts'
 export type {
   EtcdCall,
@@ -36,7 +28,6 @@ export { type KubernetesLeasesOptions, kubernetesLeases } from './stores/kuberne
 export type { KubeConfigLike } from './stores/kubernetes-api.ts'
 export { memoryLeases } from './stores/memory.ts'
 export type {
-  Driver as PostgresDriver,
   PostgresClient,
   PostgresJs,
   PostgresJsFactory,
@@ -44,7 +35,6 @@ export type {
   PostgresPool,
 } from './stores/postgres/drivers.ts'
 export { postgresLeasesCleanupSql } from './stores/postgres/fence-floor.ts'
-export type { Fenced } from './stores/postgres/fenced-transaction.ts'
 export { type FencedTransactionOptions, fencedTransaction } from './stores/postgres/fenced-transaction.ts'
 export { postgresLeasesSql } from './stores/postgres/table.ts'
 export { type PostgresLeasesOptions, postgresLeases } from './stores/postgres.ts'

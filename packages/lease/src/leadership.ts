@@ -1,5 +1,6 @@
 /** Leader election: holds a lease for as long as the process runs, and competes for it again after losing it. */
-import { EventStream, nodeClock, unlessAborted } from '@hearsay/runtime'
+import { EventStream } from '@hearsay/runtime'
+import { nodeClock, unlessAborted } from '@hearsay/runtime/internal'
 import type { HeldLease, Hold } from './hold.ts'
 
 /** Emitted when this process gains or loses leadership. */

@@ -1,16 +1,6 @@
 /** Runs work under leases, so that one member does it at a time. */
-import {
-  droppable,
-  droppableIf,
-  EventStream,
-  type Logger,
-  loggerOf,
-  OptionProblems,
-  type ProblemLogger,
-  shown,
-  ThrottledLogger,
-  whenAborted,
-} from '@hearsay/runtime'
+
+import { EventStream, type Logger, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import {
   abortSignal,
   assertOptions,
@@ -18,16 +8,22 @@ import {
   callable,
   checkedLater,
   detached,
+  droppable,
+  droppableIf,
   hasMethods,
   isInstance,
+  loggerOf,
   loggerWith,
   must,
   mustWithoutValue,
+  OptionProblems,
   pause,
   required,
+  shown,
   stringOf,
   text,
   textProperty,
+  whenAborted,
 } from '@hearsay/runtime/internal'
 import { cleanUp } from './cleanup.ts'
 import { RELIABLE_PART } from './contender.ts'

@@ -1,7 +1,8 @@
 /** The clock, the timers and the random numbers of this package. */
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
-import { type DriverSystem, nodeClock } from '@hearsay/runtime'
+import type { DriverSystem } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock, timers and random source that leases use. Tests can replace them. */
 export interface LeaseSystem extends DriverSystem {

@@ -3,40 +3,20 @@
  * every release.
  */
 
-export { runsHearsay, startedAtMs } from '@hearsay/runtime/internal'
+export { runsHearsay } from '@hearsay/runtime/internal'
 export type { MachineHooks } from './contract/hooks.ts'
-export * from './contract/inputs-effects.ts'
+export type { Effect, ExchangeId, Input, Outcome, RequestId } from './contract/inputs-effects.ts'
 export { mixed } from './contract/integer-hash.ts'
-export {
-  Circle,
-  hostOf,
-  indices,
-  isAlivePeer,
-  isLive,
-  isLivePeer,
-  memberOf,
-  StateNumber,
-  statuses,
-} from './contract/members.ts'
-export { completePolicy, noResearch, type Research } from './contract/policy.ts'
+export { Circle, hostOf, memberOf, statuses } from './contract/members.ts'
+export { noResearch, type Research } from './contract/policy.ts'
 export { nameInUse } from './contract/problems.ts'
 export {
-  ACCUSATION_CEILING,
-  checkTuning,
-  JOIN_CONCURRENCY,
-  MAX_INBOUND_PUSH_PULLS,
-  MAX_INCARNATION,
-  MAX_JOIN_BATCH,
   MAX_MEMBERS,
+  MAX_PING_PAYLOAD_BYTES,
   MAX_QUEUED_BYTES,
   MAX_QUEUED_ITEMS,
-  MAX_RELAYS,
-  MAX_REMEMBERED_SEEDS,
-  MAX_SEED_ADDRESSES,
-  MAX_UNFINISHED_REQUEST_BYTES,
-  MAX_WAITING_NOTICE_BYTES,
-  MAX_WAITING_NOTICES,
   MAX_WHOLE_ROUND,
+  MIN_PACKET_BUDGET_BYTES,
 } from './contract/tuning.ts'
 export {
   completeTuning,
@@ -46,11 +26,11 @@ export {
   withMoves,
 } from './contract/tuning-overrides.ts'
 export { MAX_SEARCHED_RELAYS } from './detection/relay-routes.ts'
-export { MAX_BURST_BYTES } from './dissemination/outbox.ts'
+export { decodeZoneMeta } from './dissemination/zone-routing.ts'
 export { Delegates, delegateHost } from './io/delegates.ts'
-export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
+export { type DrivenMachine, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { demandListener } from './io/events.ts'
-export { MergeDecisions, type MergeDecisionsOptions } from './io/merge-decisions.ts'
+export { MergeDecisions } from './io/merge-decisions.ts'
 export { checkMemberName, memberlistChecks } from './io/options.ts'
 export * from './machine/machine.ts'
 export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
@@ -69,10 +49,8 @@ export { failedSeedWarning } from './node/split-diagnostics.ts'
 export { isAlone, whileOthersListen } from './node/while-others-listen.ts'
 export { checkZone, zonePlace } from './node/zone-options.ts'
 export { noAnswer } from './seeds/join-seeds.ts'
-export type { MachineOptions } from './status/context.ts'
-export { judge, type Verdict } from './status/status-changes.ts'
+export { resolveSeed, seedProblem } from './seeds/seeds.ts'
 export { grown } from './table/column-growth.ts'
-export type { Deadline, DeadlineReason } from './table/deadlines.ts'
+export type { Deadline } from './table/deadlines.ts'
 export { hashEndpoint } from './table/endpoint-index.ts'
-export { PeerColumns, snapshot } from './table/member-table.ts'
 export { sameVersions } from './table/version-pool.ts'

@@ -1,6 +1,8 @@
 // The queue orders, replaces and ends items as documented. It is compared with the tests of memberlist and dskit, and
 // with a list that is sorted at each step.
-import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
+
+import { Part } from '@hearsay/wire'
+import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

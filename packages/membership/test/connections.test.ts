@@ -1,15 +1,8 @@
 // Persistent streams between members. Runs complete `Memberlist`s over a memory network on virtual time. A raw stream
 // from another transport, with messages built by the codec, acts as a foreign peer.
 import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
-import {
-  defaultVersions,
-  encodePacket,
-  encodeStreamMessage,
-  Part,
-  type Ping,
-  parseAddress,
-  StreamReader,
-} from '@hearsay/wire'
+import { encodePacket, encodeStreamMessage, Part, type Ping, parseAddress, StreamReader } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { afterEach, describe, expect, it } from 'vitest'
 import { faithful } from '../src/contract/policy.ts'
 import { MAX_UNREAD_CONNECTION_BYTES, type MemberConnection } from '../src/io/connections.ts'

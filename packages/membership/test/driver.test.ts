@@ -1,7 +1,7 @@
 // Tests the driver's guarantees on ordering, timing and fairness. The host's clock, event loop and socket buffer are
 // plain variables, so that a packet can have arrived but be unread. The machine is scripted, except in the failure
 // detection tests.
-import { defaultVersions } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { describe, expect, it, vi } from 'vitest'
 import type { MemberEvent } from '../src/contract/members.ts'
 import { MembershipDriver, PACKETS_PER_TURN, WAITING_PACKETS_LIMIT } from '../src/io/driver.ts'

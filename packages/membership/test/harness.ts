@@ -4,7 +4,6 @@
  */
 import {
   type Alive,
-  defaultVersions,
   formatAddress,
   type IndirectPing,
   type NodeState,
@@ -14,6 +13,7 @@ import {
   type StreamMessage,
   type Versions,
 } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { varied } from '../../../tests/kit/simulation/seeds.ts'
 import type { Effect, Input, Outcome } from '../src/contract/inputs-effects.ts'
 import type { MemberEvent, MemberStatus, PeerRecord } from '../src/contract/members.ts'

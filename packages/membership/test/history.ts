@@ -3,7 +3,9 @@
  * suspect and dead messages about a few members with push/pulls, commands and time. Each check receives the state
  * before and after an input.
  */
-import { defaultVersions, type NodeState, type PacketMessage } from '@hearsay/wire'
+
+import type { NodeState, PacketMessage } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,5 +1,5 @@
 // A message that is ignored for an incarnation near 2^32 is logged and counted with its sender.
-import { LOG_PERIOD_MS } from '@hearsay/runtime'
+import { LOG_PERIOD_MS } from '@hearsay/runtime/internal'
 import { encodePacket, encodeStreamMessage, type PacketMessage, Part } from '@hearsay/wire'
 import { expect, it } from 'vitest'
 import { ACCUSATION_CEILING } from '../src/contract/tuning.ts'

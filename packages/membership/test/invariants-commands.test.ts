@@ -1,6 +1,6 @@
 // Each request of the application settles exactly once. One state machine receives commands while other members join
 // and leave.
-import { OptionProblems } from '@hearsay/runtime'
+import { OptionProblems } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 

@@ -1,6 +1,8 @@
 // Invariants of the broadcast queue and of packets, checked with random items and budgets. Each item's completion is
 // recorded.
-import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, Part } from '@hearsay/wire'
+
+import { Part } from '@hearsay/wire'
+import { MAX_COMPOUND_PARTS, MAX_PART_BYTES } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,6 +1,8 @@
 // Invariants of records and suspicions, checked after every input of the random histories from `history.ts`. See also
 // `invariants-detector.test.ts`, `invariants-queue.test.ts` and `invariants-commands.test.ts`.
-import { defaultVersions, type PacketMessage } from '@hearsay/wire'
+
+import type { PacketMessage } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,7 +1,8 @@
 // Tests a `Memberlist` under faults: slow DNS, early shutdown, unresponsive peers and API misuse. Runs complete members
 // on virtual time.
 import type { TransportStream } from '@hearsay/transport'
-import { defaultVersions, encodePacket, encodeStreamMessage, labelHeader, Part } from '@hearsay/wire'
+import { encodePacket, encodeStreamMessage, labelHeader, Part } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { describe, expect, it } from 'vitest'
 import type { MemberlistOptions } from '../src/io/options.ts'
 import { Memberlist } from '../src/node/memberlist.ts'

@@ -1,6 +1,6 @@
 // The membership options that nodes share: tags, encryption keys and the zone.
-import { OptionProblems } from '@hearsay/runtime'
-import { MAX_KEYS } from '@hearsay/wire'
+import { OptionProblems } from '@hearsay/runtime/internal'
+import { MAX_KEYS } from '@hearsay/wire/internal'
 import { expect, it } from 'vitest'
 import { checkEncryptionKeys, encryptionOf } from '../src/node/encryption-options.ts'
 import { checkTags } from '../src/node/member-tags.ts'

@@ -3,7 +3,9 @@
  * same history each receive one form. States mix known and unknown names in any order, all statuses, and compatible and
  * incompatible versions, as both requests and replies.
  */
-import { defaultVersions, encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
+
+import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,6 +1,8 @@
 // A probe tries every route before it accuses a member. One state machine runs on virtual time, and the test answers
 // for 40 peers, of which only n2 can reach n3 and n4.
-import { defaultVersions, type IndirectPing, type PacketMessage } from '@hearsay/wire'
+
+import type { IndirectPing, PacketMessage } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { faithful } from '../src/contract/policy.ts'

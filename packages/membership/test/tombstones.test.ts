@@ -1,6 +1,6 @@
 // After a record is reaped, stale messages do not resurrect its member, and a member that really has restarted receives
 // the dead message to refute.
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import { describe, expect, it } from 'vitest'
 import type { MemberStatus } from '../src/contract/members.ts'
 import { deadMessageOf, MAX_TOMBSTONES, remember, type Tombstone } from '../src/status/reaping.ts'

@@ -28,3 +28,4 @@ export {
   type TopicListener,
 } from './topics/definition.ts'
 export { isBytes } from './wire/bodies.ts'
+export { MAX_BODY_BYTES } from './wire/frames.ts'

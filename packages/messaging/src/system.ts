@@ -1,6 +1,7 @@
 /** The clocks, timers and random numbers of this package. */
 import { randomFillSync } from 'node:crypto'
-import { type DriverSystem, nodeClock } from '@hearsay/runtime'
+import type { DriverSystem } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock and timers that messaging depends on. A simulation provides its own. */
 export interface MessagingSystem extends DriverSystem {

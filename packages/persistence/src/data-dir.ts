@@ -4,12 +4,14 @@ import { join } from 'node:path'
 import type { KvStore } from '@hearsay/kv'
 import type { IncarnationStore } from '@hearsay/membership'
 import type { TokenStore } from '@hearsay/ring'
-import { given, type Logger, loggerOf, type ProblemLogger } from '@hearsay/runtime'
+import type { Logger, ProblemLogger } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
   configError,
+  given,
   hasMethods,
+  loggerOf,
   loggerWith,
   must,
   nonEmptyString,

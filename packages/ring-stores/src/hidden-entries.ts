@@ -2,7 +2,8 @@
  * Entries of a stored ring that hearsay's readers never see: tombstones, and entries with timestamp 0, which decoding
  * drops as gossip does. dskit keeps both in etcd and Consul, so a write must preserve them.
  */
-import { compressSnappy, concatBytes, FieldReader, uncompressSnappy, WireType } from '@hearsay/encoding'
+import { compressSnappy, FieldReader, uncompressSnappy } from '@hearsay/encoding'
+import { concatBytes, WireType } from '@hearsay/encoding/internal'
 import { MAX_RING_BYTES } from '@hearsay/ring/internal'
 
 /** Encoded protobuf fields by the name of their entry. */

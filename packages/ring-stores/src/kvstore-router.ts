@@ -1,7 +1,6 @@
 /** Sends each ring to the store of its `kvstore` block. Mimir and Loki have one block for each ring. */
 import { type JoinOptions, type Ring, RingError, type RingLogger, type RingStore } from '@hearsay/ring'
-import { loggerOf } from '@hearsay/runtime'
-import { messageOf, pause } from '@hearsay/runtime/internal'
+import { loggerOf, messageOf, pause } from '@hearsay/runtime/internal'
 import type { KvstoreSettings } from './kvstore-settings.ts'
 import type { MultiSwitch } from './multi.ts'
 import { type OpenedRingStore, openRingStore } from './open.ts'

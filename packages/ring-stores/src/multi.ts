@@ -1,19 +1,21 @@
 /** Combines several stores so that rings can migrate between them at run time, like dskit's `multi`. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import type { RingLogger, RingStore } from '@hearsay/ring'
-import { EventStream, loggerOf, ThrottledLogger, unlessAborted } from '@hearsay/runtime'
+import { EventStream, ThrottledLogger } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
   cancellable,
   flag,
   hasMethods,
+  loggerOf,
   loggerWith,
   messageOf,
   mustWithoutValue,
   nonEmptyString,
   number,
   required,
+  unlessAborted,
   withTimeout,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingStoreError } from './errors.ts'

@@ -10,8 +10,16 @@ import {
   type RingStore,
   ringDesc,
 } from '@hearsay/ring'
-import { loggerOf, type ProblemFields, ThrottledLogger, unlessAborted } from '@hearsay/runtime'
-import { type Checks, cancellable, loggerWith, must, withTimeout } from '@hearsay/runtime/internal'
+import { type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
+import {
+  type Checks,
+  cancellable,
+  loggerOf,
+  loggerWith,
+  must,
+  unlessAborted,
+  withTimeout,
+} from '@hearsay/runtime/internal'
 import { type Backend, covers, type Scope } from './backend.ts'
 import { ChangeSignals } from './change-signals.ts'
 import { compareAndSwap } from './compare-and-swap.ts'

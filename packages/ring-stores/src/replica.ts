@@ -2,7 +2,7 @@
  * The local copy of the watched keys. Orders the results of watches and writes, and keeps the last valid ring of each
  * key.
  */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import { decodeValue, emptyValue, type RingValue } from './values.ts'

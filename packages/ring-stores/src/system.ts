@@ -3,8 +3,7 @@ import { Agent, type IncomingHttpHeaders, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { createSecureContext } from 'node:tls'
 import type { EtcdTlsOptions } from '@hearsay/etcd'
-import { nodeClock } from '@hearsay/runtime'
-import { type Clock, trustOptions, untraced } from '@hearsay/runtime/internal'
+import { type Clock, nodeClock, trustOptions, untraced } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 

@@ -1,6 +1,7 @@
 /** Checks that warn instead of throwing, for arguments that releases have accepted. */
-import { OptionProblems, type ProblemLogger } from '@hearsay/runtime'
-import { type Check, warnOfIgnored } from '@hearsay/runtime/internal'
+
+import type { ProblemLogger } from '@hearsay/runtime'
+import { type Check, OptionProblems, warnOfIgnored } from '@hearsay/runtime/internal'
 
 /** Warns of each value that fails its check. Values without a check, and those that are not set, are skipped. */
 export function warnOfInvalid(

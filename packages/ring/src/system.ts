@@ -1,5 +1,5 @@
 import type { UnixMs } from '@hearsay/kv/contract'
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 
 /** Cancels a timer. Does nothing if the timer has already fired. */
 export type Disarm = () => void

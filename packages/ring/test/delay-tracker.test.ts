@@ -1,6 +1,6 @@
 // Goal: a member measures the delay of each beacon once, and never of its own. Method: one tracker on virtual time.
-import { asUnixMs, DEFAULT_BUCKETS_S } from '@hearsay/kv'
-import { Histogram } from '@hearsay/kv/internal'
+import { asUnixMs } from '@hearsay/kv'
+import { DEFAULT_BUCKETS_S, Histogram } from '@hearsay/kv/internal'
 import { describe, expect, it } from 'vitest'
 import { warningLogger } from '../../../tests/kit/simulation/loggers.ts'
 import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../src/instances/other-dskit-values.ts'

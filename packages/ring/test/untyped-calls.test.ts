@@ -4,6 +4,8 @@ import { inspect } from 'node:util'
 import { TimeLimit } from '@hearsay/runtime/internal'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import * as api from '../src/index.ts'
+import { rangesInclude } from '../src/lookup/key-ranges.ts'
+import { fnv1a32 } from '../src/lookup/ring-view.ts'
 import { listed, Members } from './members.ts'
 
 const untyped = (value: unknown) => value as never
@@ -117,8 +119,8 @@ it.each<[string, (world: World) => unknown]>([
   ['ring.view() ignores "zone"', ({ ring }) => ring.view(untyped({ zone: 'a' }))],
   ['size must be a number', ({ view }) => view.shard('tenant', untyped(undefined))],
   ['does not know the operation "Read"', ({ view }) => view.allHealthy(untyped('Read'))],
-  ['same hash for every value', () => api.fnv1a32(untyped(42))],
-  ['does not hash a key', ({ view }) => api.rangesInclude(view.tokenRanges('a'), untyped('job'))],
+  ['same hash for every value', () => fnv1a32(untyped(42))],
+  ['does not hash a key', ({ view }) => rangesInclude(view.tokenRanges('a'), untyped('job'))],
   ['whenInState() ignores "timeout"', ({ ring }) => api.whenInState(ring, 'a', 'ACTIVE', untyped({ timeout: 5 }))],
   ['did you mean minReadyMs?', () => new api.Readiness(untyped({ minReady: 0 }))],
   ['doBatch() ignores "op"', ({ view }) => api.doBatch(untyped({ ring: view, keys: [], send() {}, op: 'read' }))],

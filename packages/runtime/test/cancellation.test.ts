@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { unlessAborted } from '../src/index.ts'
+import { unlessAborted } from '../src/cancellation.ts'
 
 describe('unlessAborted', () => {
   const never = new Promise<never>(() => {})

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { EventStream, Fifo, MAX_WAITING_EVENTS } from '../src/index.ts'
+import { Fifo, MAX_WAITING_EVENTS } from '../src/events.ts'
+import { EventStream } from '../src/index.ts'
 
 describe('EventStream', () => {
   it('resolves concurrent pending reads in order', async () => {

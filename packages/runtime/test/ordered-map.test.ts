@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { OrderedMap } from '../src/index.ts'
+import { OrderedMap } from '../src/ordered-map.ts'
 
 it('OrderedMap behaves like a Map in which each key is deleted before it is set', () => {
   const step = fc.record({ key: fc.integer({ min: 0, max: 9 }), value: fc.option(fc.integer(), { nil: undefined }) })

@@ -2,8 +2,9 @@
  * The messages of Serf, which are sent inside of memberlist's user messages and push/pulls. `time` is always the time
  * of a logical clock.
  */
-import { ByteReader, ByteWriter, concatBytes, DecodeError } from '@hearsay/encoding'
+import { ByteReader, ByteWriter, DecodeError } from '@hearsay/encoding'
 import {
+  concatBytes,
   putBool,
   putBytes,
   putContainerHeader,

@@ -1,5 +1,5 @@
-import { nodeClock } from '@hearsay/runtime'
 import type { Timers } from '@hearsay/runtime/internal'
+import { nodeClock } from '@hearsay/runtime/internal'
 
 export interface System extends Timers {
   /** Returns a uniformly distributed number in [0, 1). */

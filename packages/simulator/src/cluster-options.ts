@@ -1,9 +1,10 @@
 /** The options of a cluster and of its members, and their checks. */
 
-import { MAX_META_BYTES, MIN_PACKET_BUDGET_BYTES, type Policy, type Tuning } from '@hearsay/membership'
+import { MAX_META_BYTES, type Policy, type Tuning } from '@hearsay/membership'
 import {
   checkMemberName,
   type MachineHooks,
+  MIN_PACKET_BUDGET_BYTES,
   memberlistChecks,
   noResearch,
   type Research,

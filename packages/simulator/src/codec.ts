@@ -1,18 +1,14 @@
 /**
  * Codecs that pass messages either by reference or in the production wire format. The receiver sees the same messages.
  */
+
 import {
-  CHECKSUM_BYTES,
-  COMPOUND_HEADER_BYTES,
-  COMPOUND_PART_BYTES,
   type Compression,
   decodePacket,
   type Encryption,
   encodePacket,
   encodeStreamMessage,
-  encryptionOverheadBytes,
   labelHeader,
-  labelOverheadBytes,
   openPacket,
   type PacketMessage,
   type Part,
@@ -21,6 +17,13 @@ import {
   type StreamRole,
   sealPacket,
 } from '@hearsay/wire'
+import {
+  CHECKSUM_BYTES,
+  COMPOUND_HEADER_BYTES,
+  COMPOUND_PART_BYTES,
+  encryptionOverheadBytes,
+  labelOverheadBytes,
+} from '@hearsay/wire/internal'
 
 /**
  * The label, encryption and compression of packets and streams. Their overhead counts towards the packet size even when

@@ -1,5 +1,4 @@
-import { OptionProblems } from '@hearsay/runtime'
-import { type Checks, checkOptions, type ErrorFactory, throwIfAny } from '@hearsay/runtime/internal'
+import { type Checks, checkOptions, type ErrorFactory, OptionProblems, throwIfAny } from '@hearsay/runtime/internal'
 import { SimulatorError } from './errors.ts'
 
 export const badOption: ErrorFactory = (message) => new SimulatorError('BAD_OPTION', message)

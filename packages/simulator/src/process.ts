@@ -13,7 +13,7 @@ import {
   type MembershipHost,
   MergeDecisions,
 } from '@hearsay/membership/internal'
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { StreamMessage } from '@hearsay/wire'
 import { type InboundStream, PacketFlight, type Port } from './network.ts'
 import type { NodeProcess, SimNode } from './node.ts'

@@ -2,8 +2,7 @@
 
 import type { NodeSystem } from '@hearsay/membership'
 import { grown } from '@hearsay/membership/internal'
-import { Fifo } from '@hearsay/runtime'
-import { type Checks, must } from '@hearsay/runtime/internal'
+import { type Checks, Fifo, must } from '@hearsay/runtime/internal'
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork } from '@hearsay/transport'
 import { SimulatorError } from './errors.ts'
 import { assertValidOptions } from './options.ts'

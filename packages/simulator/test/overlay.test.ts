@@ -4,7 +4,8 @@
  */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { hashEndpoint, mixed } from '@hearsay/membership/internal'
-import { defaultVersions, formatAddress, type NodeState, type NodeStates } from '@hearsay/wire'
+import { formatAddress, type NodeState, type NodeStates } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,6 +1,7 @@
 /** Sends events to the clients of Socket.IO servers from a process that is not one of them. */
-import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
-import { loggerOfNode } from '@hearsay/runtime/internal'
+
+import { ThrottledLogger } from '@hearsay/runtime'
+import { loggerOf, loggerOfNode, nodeClock } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, MessageType } from 'socket.io-adapter'
 import { plainOptions } from './answers.ts'
 import type { ClusterNode } from './cluster-node.ts'

@@ -1,5 +1,5 @@
 /** The options of adapters and emitters, and their checks. */
-import { type Logger, OptionProblems } from '@hearsay/runtime'
+import type { Logger } from '@hearsay/runtime'
 import {
   type Checks,
   checkOptions,
@@ -8,6 +8,7 @@ import {
   flag,
   hasMethods,
   loggerWith,
+  OptionProblems,
   text,
   throwIfAny,
 } from '@hearsay/runtime/internal'

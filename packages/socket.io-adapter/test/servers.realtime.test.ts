@@ -1,6 +1,6 @@
 // Goal: a new server receives all events, in order and encoded once, and server groups in one cluster are isolated.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 import { Server } from 'socket.io'
 import { Decoder, Encoder } from 'socket.io-parser'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'

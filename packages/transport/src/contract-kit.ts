@@ -1,7 +1,6 @@
 /** Helpers for the contract tests: a pair of recording transports, and polling with a timeout. */
 import assert from 'node:assert/strict'
-import { nodeClock } from '@hearsay/runtime'
-import { pause as pauseOn } from '@hearsay/runtime/internal'
+import { nodeClock, pause as pauseOn } from '@hearsay/runtime/internal'
 import type { Address, Listening, StreamHandler, Transport, TransportDropReason, TransportStream } from './transport.ts'
 
 /** Two transports that can reach each other. `cleanup` is called after both were closed. */

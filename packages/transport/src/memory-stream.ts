@@ -1,4 +1,4 @@
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import { alreadyReceiving, closedEarly, TransportError } from './errors.ts'
 import type { Schedule } from './system.ts'
 import {

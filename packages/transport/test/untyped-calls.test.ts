@@ -1,7 +1,8 @@
 // Tests calls that plain JavaScript allows, and what a printed transport shows.
 import { inspect } from 'node:util'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { encodePacketFrame, type MemoryNetwork, memoryNetwork, tcpTransport } from '../src/index.ts'
+import { type MemoryNetwork, memoryNetwork, tcpTransport } from '../src/index.ts'
+import { encodePacketFrame } from '../src/node/dskit-packets.ts'
 import { authority } from './certificates.ts'
 import { Recorder } from './recorder.ts'
 

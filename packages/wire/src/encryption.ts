@@ -4,7 +4,7 @@
  */
 
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type DecipherGCM } from 'node:crypto'
-import { concatBytes, equalBytes } from '@hearsay/encoding'
+import { concatBytes, equalBytes } from '@hearsay/encoding/internal'
 import { brandError, brandValue, warnOfIgnored } from '@hearsay/runtime/internal'
 import { assertBytes, isArrayLike, kindOf } from './byte-arguments.ts'
 import { labelBytes } from './label.ts'

@@ -1,49 +1,29 @@
-export { decodeName } from '@hearsay/encoding/internal'
-export * from './address.ts'
+export { CidrList, canonicalIp, formatAddress, parseAddress } from './address.ts'
 export { BodyOpener, BodySealer } from './body-sequence.ts'
 export type { Compression } from './compression.ts'
 export * from './drop.ts'
-export {
-  ENCRYPTION_OVERHEAD_BYTES,
-  type Encryption,
-  type EncryptionVersion,
-  encryptionOverheadBytes,
-  isFrameTooLarge,
-  KEY_LENGTHS_BYTES,
-  Keyring,
-  KeyringError,
-  type KeyringErrorCode,
-  keyFingerprint,
-  openBody,
-  sealBody,
-} from './encryption.ts'
-export * from './label.ts'
-export * from './limits.ts'
-export { decodeMemberTags, encodeMemberTags, type MemberTags } from './member-tags.ts'
-export {
-  type Ack,
-  type Alive,
-  type Dead,
-  type ErrorReply,
-  type IndirectPing,
-  type KnownNames,
-  type MessageDraft,
-  MessageType,
-  type Nack,
-  type NodeState,
-  type NodeStates,
-  nameSize,
-  type PacketMessage,
-  type Ping,
-  type PushPull,
-  type StreamMessage,
-  type Suspect,
-  type User,
+export { type Encryption, type EncryptionVersion, Keyring, KeyringError, type KeyringErrorCode } from './encryption.ts'
+export { type LabelMode, labelHeader } from './label.ts'
+export type { MemberTags } from './member-tags.ts'
+export type {
+  Ack,
+  Alive,
+  Dead,
+  ErrorReply,
+  IndirectPing,
+  KnownNames,
+  MessageDraft,
+  Nack,
+  NodeState,
+  NodeStates,
+  PacketMessage,
+  Ping,
+  PushPull,
+  StreamMessage,
+  Suspect,
+  User,
 } from './messages.ts'
 export {
-  CHECKSUM_BYTES,
-  COMPOUND_HEADER_BYTES,
-  COMPOUND_PART_BYTES,
   type DecodedPacket,
   decodePacket,
   encodePacket,
@@ -56,15 +36,6 @@ export {
   type Seal,
   sealPacket,
 } from './packet.ts'
-export { PackedStates } from './push-pull-entries.ts'
 export { type PacketForm, packetForm } from './recognition.ts'
-export {
-  type Bytes,
-  decodeVersions,
-  defaultVersions,
-  putVersions,
-  VERSIONS_BYTES,
-  type Versions,
-} from './schema.ts'
+export type { Bytes, Versions } from './schema.ts'
 export * from './stream.ts'
-export { NONCE_BYTES } from './system.ts'

@@ -5,8 +5,8 @@
  * invalid UTF-8, so that a name can be forwarded unchanged. Byte fields are `null` where Go sends nil, which differs
  * from an empty field. Decoded byte fields are views of the packet, and must be copied if they are retained.
  */
-import { ByteReader, ByteWriter, textSize } from '@hearsay/encoding'
-import { bytesSize, textFieldSize, uintSize } from '@hearsay/encoding/internal'
+import { ByteReader, ByteWriter } from '@hearsay/encoding'
+import { bytesSize, textFieldSize, textSize, uintSize } from '@hearsay/encoding/internal'
 import { type BodyCodec, type Bytes, bodyCodec, VERSIONS_BYTES, type Versions } from './schema.ts'
 
 /** Message type numbers. The type is the first byte of a message. */

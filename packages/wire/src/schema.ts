@@ -2,9 +2,10 @@
  * Schema-based codecs for message bodies. A schema lists a message's fields with their Go types, sorted by name as Go
  * writes them. Size calculation, encoding and decoding are derived from the schema.
  */
-import { type ByteReader, type ByteWriter, DecodeError, equalWindows } from '@hearsay/encoding'
+import { type ByteReader, type ByteWriter, DecodeError } from '@hearsay/encoding'
 import {
   bytesSize,
+  equalWindows,
   intSize,
   putBool,
   putBytes,

@@ -6,7 +6,8 @@ import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { toHex } from '@hearsay/encoding'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { BodyOpener, BodySealer, openBody, sealBody } from '../src/index.ts'
+import { openBody, sealBody } from '../src/encryption.ts'
+import { BodyOpener, BodySealer } from '../src/index.ts'
 
 // Avoid `vi.mock`, which has no effect on modules that another test file has already loaded.
 beforeEach(() => {

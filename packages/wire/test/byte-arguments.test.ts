@@ -2,7 +2,8 @@
 import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { encodeStreamMessage, Keyring, keyFingerprint, Part, sealBody, sealPacket } from '../src/index.ts'
+import { keyFingerprint, sealBody } from '../src/encryption.ts'
+import { encodeStreamMessage, Keyring, Part, sealPacket } from '../src/index.ts'
 
 const key = Uint8Array.from({ length: 32 }, (_, index) => 8 * index)
 const passphrase = 'correcthorsebatterystaplecorrect'

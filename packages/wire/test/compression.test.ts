@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { concatBytes } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import { describe, expect, it } from 'vitest'
 import { compressMessage, looksRandom } from '../src/compression.ts'
 import { encodeCompound, encodePacket, Part } from '../src/packet.ts'

@@ -1,6 +1,8 @@
 // Dumps and decoders agree on the messages and problems of packets and streams, valid and damaged, with every
 // combination of wrappers.
-import { concatBytes, encodeText, toHex } from '@hearsay/encoding'
+
+import { encodeText, toHex } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

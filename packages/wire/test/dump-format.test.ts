@@ -1,5 +1,7 @@
 // Tests the text formatting of dumps and packet diffs.
-import { concatBytes, fromHex } from '@hearsay/encoding'
+
+import { fromHex } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import { describe, expect, it } from 'vitest'
 import { describePacketDifference, explain, formatDump, formatProblem } from '../src/dump/format.ts'
 import { dumpPacket } from '../src/dump/packet.ts'

@@ -1,6 +1,7 @@
 // Dumps of streams and of dskit's framing.
 import { createHash } from 'node:crypto'
-import { concatBytes, fromHex, toHex } from '@hearsay/encoding'
+import { fromHex, toHex } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import { describe, expect, it } from 'vitest'
 import { MAX_DUMP_ENTRIES } from '../src/dump/entries.ts'
 import { formatDump } from '../src/dump/format.ts'

@@ -1,4 +1,5 @@
-import { concatBytes, fromHex } from '@hearsay/encoding'
+import { fromHex } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import { describe, expect, it } from 'vitest'
 import { dumpPacket } from '../src/dump/packet.ts'
 import { dumpStream } from '../src/dump/stream.ts'

@@ -1,5 +1,5 @@
 /** Benchmarks building and splitting compound packets. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { encodePacket } from '@hearsay/wire'
 import { splitCompound } from '../../../packages/wire/src/packet.ts'
 import { aliveParts } from './inputs.ts'

@@ -1,6 +1,8 @@
 /** Benchmarks LZW in memberlist's wrapper, and snappy blocks as stores write them. */
-import { ByteReader, compressSnappy, equalBytes, uncompressSnappy } from '@hearsay/encoding'
-import { encodePacket, MAX_DECOMPRESSED_BYTES, Part } from '@hearsay/wire'
+import { ByteReader, compressSnappy, uncompressSnappy } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
+import { encodePacket, Part } from '@hearsay/wire'
+import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire/internal'
 import { compressMessage, expandMessage } from '../../../packages/wire/src/compression.ts'
 import { compressed } from '../../../packages/wire/src/messages.ts'
 import { aliveParts, pushPullState, randomBytes, ringBytes } from './inputs.ts'

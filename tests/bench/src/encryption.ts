@@ -1,5 +1,5 @@
 /** Benchmarks packet encryption. Before timing, each side decrypts the other's output. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { Keyring, openBody, sealBody } from '../../../packages/wire/src/encryption.ts'
 import { freshNonce, NONCE_BYTES } from '../../../packages/wire/src/system.ts'
 import { randomBytes } from './inputs.ts'

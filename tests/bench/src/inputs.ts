@@ -1,5 +1,6 @@
 /** Deterministic inputs for the compression, encryption and compound benchmarks. */
-import { type Alive, defaultVersions, encodeStreamMessage, type NodeState, Part } from '@hearsay/wire'
+import { type Alive, encodeStreamMessage, type NodeState, Part } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { encodeRing } from '../../../packages/ring/src/instances/encode.ts'
 import { InstanceDesc } from '../../../packages/ring/src/instances/instance-desc.ts'
 import { RingDesc } from '../../../packages/ring/src/instances/ring-desc.ts'

@@ -3,16 +3,10 @@
  * names.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { ByteReader, ByteWriter, concatBytes, equalBytes } from '@hearsay/encoding'
-import {
-  decodePacket,
-  defaultVersions,
-  type ErrorReply,
-  MessageType,
-  type NodeState,
-  type PacketMessage,
-  Part,
-} from '@hearsay/wire'
+import { ByteReader, ByteWriter } from '@hearsay/encoding'
+import { concatBytes, equalBytes } from '@hearsay/encoding/internal'
+import { decodePacket, type ErrorReply, type NodeState, type PacketMessage, Part } from '@hearsay/wire'
+import { defaultVersions, MessageType } from '@hearsay/wire/internal'
 import * as bodies from '../../../packages/wire/src/messages.ts'
 import type { BodyCodec } from '../../../packages/wire/src/schema.ts'
 import { aliveParts } from './inputs.ts'

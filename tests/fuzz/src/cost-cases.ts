@@ -1,6 +1,6 @@
 /** The most expensive known inputs, one for each way in which work could grow faster than the input. */
 import { compressLzw, fromHex } from '@hearsay/encoding'
-import { MAX_DECOMPRESSED_BYTES, MessageType } from '@hearsay/wire'
+import { MAX_DECOMPRESSED_BYTES, MessageType } from '@hearsay/wire/internal'
 import { bigEndian, compound, compress, compressWrapper, concat } from './forms.ts'
 
 /** One worst-case input. */

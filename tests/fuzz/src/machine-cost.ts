@@ -4,7 +4,8 @@
  */
 import { lan } from '@hearsay/membership'
 import { Machine } from '@hearsay/membership/internal'
-import { defaultVersions, type NodeState } from '@hearsay/wire'
+import type { NodeState } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { Finding } from './finding.ts'
 import { measure } from './meter.ts'
 

@@ -1,6 +1,7 @@
 /** Generates well-formed messages with random fields, both plausible and malicious. */
 import { decodeText, encodeText } from '@hearsay/encoding'
-import { defaultVersions, type NodeState, type PacketMessage, type StreamMessage } from '@hearsay/wire'
+import type { NodeState, PacketMessage, StreamMessage } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import type { Random } from './random.ts'
 
 /** Names that are used often, so that many claims are about existing members. */

@@ -1,5 +1,5 @@
 /** Generates random plain data, often at the boundaries between MessagePack formats. */
-import { MAX_VALUE_DEPTH } from '@hearsay/encoding/plain-data'
+import { MAX_VALUE_DEPTH } from '@hearsay/encoding/internal'
 import type { Random } from './random.ts'
 
 /** `__proto_^` is one flipped bit from the name that must be refused. */

@@ -3,7 +3,7 @@
  * codec.
  */
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { referenceDecode, referenceEncode } from '../../../packages/encoding/src/plain-data/reference.ts'
 import { Damage } from './damage.ts'
 import { type Evidence, Finding } from './finding.ts'

@@ -5,7 +5,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:tls'
 import { createNode, orSet, seedFile } from '@hearsay/node'
-import { canonicalIp, tcpTransport } from '@hearsay/transport'
+import { tcpTransport } from '@hearsay/transport'
+import { canonicalIp } from '@hearsay/transport/internal'
 
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0 }
 const print = (result) => console.log(JSON.stringify(result))

@@ -1,7 +1,6 @@
 /** Decides whether the command, the API and the page may forget an instance without `force`. */
 import type { InstanceView } from '@hearsay/ring'
-import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
-import { runsHearsay } from '@hearsay/runtime/internal'
+import { MAX_CLOCK_DIFFERENCE_MS, runsHearsay } from '@hearsay/runtime/internal'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'

@@ -1,6 +1,6 @@
 /** Evaluates rings from a node's member list and store. */
 import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
-import { given } from '@hearsay/runtime'
+import { given } from '@hearsay/runtime/internal'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { prefixOf } from './components.ts'
 import type { RingFacts } from './facts.ts'

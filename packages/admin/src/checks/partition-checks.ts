@@ -1,5 +1,6 @@
 /** Checks of partition rings, through which ingest storage assigns Kafka partitions to the instances of a ring. */
-import type { InstanceView, OwnerState, PartitionRingDesc, PartitionState } from '@hearsay/ring'
+import type { InstanceView, PartitionRingDesc, PartitionState } from '@hearsay/ring'
+import type { OwnerState } from '@hearsay/ring/internal'
 import { names } from '../text.ts'
 import { baseName, isIngesterRing, prefixOf } from './components.ts'
 import type { PartitionRingFacts, RingFacts } from './facts.ts'

@@ -1,7 +1,7 @@
 /**
  * Server-sent events: a bounded number of streams with backpressure, and an event log from which clients can resume.
  */
-import { whenAborted } from '@hearsay/runtime'
+import { whenAborted } from '@hearsay/runtime/internal'
 import type { AdminSystem } from '../system.ts'
 import { ProblemError } from './requests.ts'
 

@@ -1,6 +1,5 @@
 /** Checks the names in a query, a form or a JSON object, so that a request never means less than its sender thinks. */
-import { shown } from '@hearsay/runtime'
-import { noSuchOption } from '@hearsay/runtime/internal'
+import { noSuchOption, shown } from '@hearsay/runtime/internal'
 import { ProblemError, readText } from './requests.ts'
 
 /** Describes an unknown name, and suggests a similar one or lists the valid ones. */

@@ -1,5 +1,6 @@
 /** Flag definitions for hearsayd. Each flag is also an environment variable and a key in the YAML file. */
-import { type NodeOptions, type Profile, profiles } from '@hearsay/node'
+import type { NodeOptions, Profile } from '@hearsay/node'
+import { profiles } from '@hearsay/node/internal'
 import type { Kind } from './kinds.ts'
 
 /** Paths in the options of `createNode` that flags set, such as `tuning.gossip.intervalMs`. */

@@ -3,7 +3,7 @@
  * hearsay.
  */
 import { isIP } from 'node:net'
-import { advertiseAddressProblem, cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node'
+import { advertiseAddressProblem, cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node/internal'
 import { keysProblem } from '../secrets.ts'
 import { flagGroup } from './flag.ts'
 import {

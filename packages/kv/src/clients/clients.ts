@@ -1,9 +1,12 @@
 /** Store wrappers: one that prefixes keys, and one that switches between several stores. */
-import { type Logger, loggerOf, OptionProblems, type ProblemLogger, shown } from '@hearsay/runtime'
+import type { Logger, ProblemLogger } from '@hearsay/runtime'
 import {
   cancellable,
   isInstance,
+  loggerOf,
   messageOf,
+  OptionProblems,
+  shown,
   throwIfAny,
   warnOfIgnored,
   warnOfIgnoredOptions,

@@ -1,5 +1,5 @@
 /** Clocks, timers and time types. */
-import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, unlessAborted } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, unlessAborted } from '@hearsay/runtime/internal'
 
 /**
  * Wall-clock time in milliseconds since the Unix epoch. The type is branded to prevent mixing it with monotonic time.

@@ -1,5 +1,5 @@
 /** Buffers changes while the gossip queue is full. */
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { KvBroadcastEnd, QueuedBroadcast } from '../contract/delegate.ts'
 
 /**

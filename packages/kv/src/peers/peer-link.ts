@@ -2,7 +2,7 @@
  * The state of replication to one member: a send window, the deliveries that are overdue, and what is known about the
  * member's ability to relay. The owner supplies the time and does the I/O.
  */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { AckTimeout } from './ack-timeout.ts'
 import type { ReceiptMessage } from './messages.ts'
 

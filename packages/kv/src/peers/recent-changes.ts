@@ -1,5 +1,5 @@
 /** Changes that were sent or received over connections in the last seconds and have not been gossiped. */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { KvBroadcast } from '../contract/delegate.ts'
 import { digestOf } from '../replication/digests.ts'
 

@@ -1,18 +1,7 @@
 /** The encodings of key-value pairs: as a broadcast, as the full state of a push/pull, and as a snapshot. */
 import { crc32 } from 'node:zlib'
-import {
-  ByteWriter,
-  concatBytes,
-  delimitedSize,
-  FieldReader,
-  FieldWriter,
-  MAX_VARINT_BYTES,
-  TextCache,
-  tagSize,
-  textSize,
-  WireType,
-  writeUvarint,
-} from '@hearsay/encoding'
+import { ByteWriter, FieldReader, FieldWriter, TextCache, writeUvarint } from '@hearsay/encoding'
+import { concatBytes, delimitedSize, MAX_VARINT_BYTES, tagSize, textSize, WireType } from '@hearsay/encoding/internal'
 import { KvError } from '../contract/errors.ts'
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
 

@@ -1,6 +1,6 @@
 /** Bounds the decoded states that a store keeps beside the encodings of its entries. */
 
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { Entry } from './entry.ts'
 
 /** Maximum number of small values that stay decoded after a read. Older ones stay while the application holds them. */

@@ -1,5 +1,5 @@
 /** The stored form of one version of a key. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'

@@ -1,6 +1,6 @@
 /** Changes that await delivery to watchers. */
 
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 

@@ -1,6 +1,7 @@
 /** Warnings about arguments that plain JavaScript can pass to a store, and that have no effect. */
-import { loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { type Checks, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+
+import type { ProblemLogger } from '@hearsay/runtime'
+import { type Checks, loggerOf, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import { checkCallOptions } from '../contract/options.ts'
 
 /** A store, whose `logger` is `undefined` if its warnings are disabled. */

@@ -1,7 +1,6 @@
 /** Keys that are defined once, with their type, and used by both writers and readers. */
 import type { PlainData } from '@hearsay/encoding/plain-data'
-import { shown } from '@hearsay/runtime'
-import { isStandardSchema, type StandardSchema, warnOfIgnored } from '@hearsay/runtime/internal'
+import { isStandardSchema, type StandardSchema, shown, warnOfIgnored } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks, checkCallOptions, valueTypeProblems } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'

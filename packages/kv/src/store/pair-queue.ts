@@ -1,5 +1,5 @@
 /** The queue of received pairs waiting to be merged. */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { RemotePair } from '../replication/inputs-effects.ts'
 
 /** A group of received key-value pairs and full states, delimited by calls of `Receiver.idle`. */

@@ -3,7 +3,7 @@
  * few milliseconds. Large states and large values are decoded in steps, interleaved with the merges of other keys.
  */
 import { BytePages } from '@hearsay/encoding'
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { KvSystem } from '../contract/system.ts'
 import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'

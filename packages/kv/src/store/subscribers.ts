@@ -4,8 +4,8 @@
  */
 
 import { EventEmitter } from 'node:events'
-import { EventStream, Fifo, shown } from '@hearsay/runtime'
-import { guarded } from '@hearsay/runtime/internal'
+import { EventStream } from '@hearsay/runtime'
+import { Fifo, guarded, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import type { KvSystem } from '../contract/system.ts'
 import type { ImplausibleEntry } from '../contract/value-type.ts'

@@ -1,7 +1,6 @@
 /** Reads, writes and watches one defined key of a store. */
-import { compareBytes } from '@hearsay/encoding'
-import { droppableIf, shown } from '@hearsay/runtime'
-import { isThenable, messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
+import { compareBytes } from '@hearsay/encoding/internal'
+import { droppableIf, isThenable, messageOf, type StandardSchema, shown, validate } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'

@@ -1,7 +1,7 @@
 /** Helpers shared by the built-in value types: writer names, timestamps, TTLs and encoding. */
 import { hash } from 'node:crypto'
-import { wellFormed } from '@hearsay/encoding/plain-data'
-import { shown } from '@hearsay/runtime'
+import { wellFormed } from '@hearsay/encoding/internal'
+import { shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { callChecks, checkCallOptions } from '../contract/options.ts'
 import { asUnixMs, type UnixMs } from '../contract/system.ts'

@@ -1,5 +1,5 @@
 /** Joins and splits encoded MessagePack arrays, so that long ones can be encoded and decoded incrementally. */
-import { Scan } from '@hearsay/encoding/plain-data'
+import { Scan } from '@hearsay/encoding/internal'
 import { invalidValue } from './msgpack.ts'
 
 const SHORT = 0x90

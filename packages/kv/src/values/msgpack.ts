@@ -12,13 +12,8 @@ import {
 } from '@hearsay/encoding/plain-data'
 import { KvError } from '../contract/errors.ts'
 
-export {
-  MAX_VALUE_DEPTH,
-  MAX_VALUE_ITEMS,
-  type PlainArgument,
-  type PlainData,
-  type PlainValue,
-} from '@hearsay/encoding/plain-data'
+export { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '@hearsay/encoding/internal'
+export type { PlainArgument, PlainData, PlainValue } from '@hearsay/encoding/plain-data'
 
 export const invalidValue: InvalidData = (message) => new KvError('VALUE_INVALID', message)
 

@@ -1,5 +1,5 @@
 /** Shares one publish/subscribe connection between all leases that this process watches in a store. */
-import { nodeClock, unlessAborted } from '@hearsay/runtime'
+import { nodeClock, unlessAborted } from '@hearsay/runtime/internal'
 
 /** Idle time after the last watcher leaves before the connection is closed. */
 const IDLE_MS = 1000

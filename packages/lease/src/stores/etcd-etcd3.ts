@@ -1,6 +1,5 @@
 /** Adapts a client of the `etcd3` package to the interface that the etcd lease store uses. */
-import { nodeClock, unlessAborted } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { messageOf, nodeClock, unlessAborted } from '@hearsay/runtime/internal'
 import type { EtcdAccess, StoredKey } from './etcd-access.ts'
 
 /** The subset of an `Etcd3` client or namespace from the `etcd3` package that the store uses. */

@@ -2,8 +2,7 @@
  * Leases in etcd 3. Each lease is a key attached to an etcd lease, so the key is deleted on expiry. The fence is the
  * revision that created the key. etcd counts in seconds, so durations are rounded up.
  */
-import { unlessAborted } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { messageOf, unlessAborted } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 import type {
   AcquireRequest,

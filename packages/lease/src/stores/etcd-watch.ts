@@ -1,5 +1,5 @@
 /** Reports the state of one lease in etcd, including the renewals for which etcd sends no event. */
-import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 import type { LeaseState } from '../lease-store.ts'
 import type { StoredKey } from './etcd-access.ts'
 

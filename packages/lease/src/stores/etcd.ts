@@ -1,7 +1,6 @@
 /** Creates the etcd store, from endpoints or from a client of the package `etcd3`. */
 import { createEtcdClient, type EtcdClientOptions, EtcdError } from '@hearsay/etcd'
-import { OptionProblems } from '@hearsay/runtime'
-import { type Checks, checkedLater, each, hasMethods, text } from '@hearsay/runtime/internal'
+import { type Checks, checkedLater, each, hasMethods, OptionProblems, text } from '@hearsay/runtime/internal'
 import { assertValidOptions, LeaseError, requireClient } from '../errors.ts'
 import type { LeaseStore } from '../lease-store.ts'
 import { directAccess } from './etcd-direct.ts'

@@ -1,8 +1,7 @@
 /** Sends requests to the Kubernetes API server, with the connection settings of the user's `KubeConfig`. */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent, request as httpsRequest, type RequestOptions } from 'node:https'
-import { unlessAborted, whenAborted } from '@hearsay/runtime'
-import { intermediateCaProblem, trustOptions } from '@hearsay/runtime/internal'
+import { intermediateCaProblem, trustOptions, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 
 /** The subset of `KubeConfig` from `@kubernetes/client-node` that the store uses. */

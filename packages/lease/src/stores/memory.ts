@@ -1,5 +1,5 @@
 /** Leases in the memory of one process, for tests of your application. */
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 import type {
   AcquireRequest,
   LeaseState,

@@ -3,8 +3,17 @@
  * that it also works behind a pooler in transaction mode. A lease expires when waiters have seen no renewal for its
  * whole duration: see {@link Silence}.
  */
-import { type Logger, loggerOf, nodeClock, OptionProblems, ThrottledLogger } from '@hearsay/runtime'
-import { type Checks, callable, checkedLater, flag, loggerWith } from '@hearsay/runtime/internal'
+import { type Logger, ThrottledLogger } from '@hearsay/runtime'
+import {
+  type Checks,
+  callable,
+  checkedLater,
+  flag,
+  loggerOf,
+  loggerWith,
+  nodeClock,
+  OptionProblems,
+} from '@hearsay/runtime/internal'
 import { assertValidOptions, requireClient } from '../errors.ts'
 import type {
   AcquireRequest,

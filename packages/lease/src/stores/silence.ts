@@ -2,7 +2,7 @@
  * Detects missed renewals with this process's monotonic clock. The server's clock may jump by hours, which would expire
  * held leases or keep dead ones indefinitely.
  */
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 import type { LeaseState } from '../lease-store.ts'
 
 /** A lease as it is stored. */

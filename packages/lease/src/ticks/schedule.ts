@@ -2,8 +2,7 @@
  * Identifies the tick that a call belongs to. A tick is a scheduled time, so replicas agree on it even if their clocks
  * differ.
  */
-import { shown } from '@hearsay/runtime'
-import { type Checks, count, messageOf, must, text } from '@hearsay/runtime/internal'
+import { type Checks, count, messageOf, must, shown, text } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 import { CronExpression, MAX_CRON_BYTES } from './cron.ts'
 import { latestOccurrence, utcOffsetOf } from './time-zone.ts'

@@ -3,8 +3,7 @@
  * durable record decides which replica runs a tick. It is updated by compare-and-swap at the start and the end of a
  * run, so a replaced process cannot change it.
  */
-import { droppable, whenAborted } from '@hearsay/runtime'
-import { backoff, pause } from '@hearsay/runtime/internal'
+import { backoff, droppable, pause, whenAborted } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 import type { Hold } from '../hold.ts'
 import { wallNowOf } from '../system.ts'

@@ -1,6 +1,15 @@
 /** The store requests of one `runOnce` call, each retried until it succeeds or `storeTimeoutMs` elapses. */
-import { type ThrottledLogger, unlessAborted } from '@hearsay/runtime'
-import { backoff, isInstance, messageOf, pause, stringOf, textProperty, withTimeout } from '@hearsay/runtime/internal'
+import type { ThrottledLogger } from '@hearsay/runtime'
+import {
+  backoff,
+  isInstance,
+  messageOf,
+  pause,
+  stringOf,
+  textProperty,
+  unlessAborted,
+  withTimeout,
+} from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 import type { LeaseState, LeaseStore } from '../lease-store.ts'
 import { retryAfterMs } from '../retry-after.ts'

@@ -1,6 +1,7 @@
 /** Types that describe members, and the interface of the table that holds one record per name. */
 import { runsHearsay } from '@hearsay/runtime/internal'
-import { type Alive, formatAddress, type NodeState, type NodeStates, PackedStates, type Versions } from '@hearsay/wire'
+import { type Alive, formatAddress, type NodeState, type NodeStates, type Versions } from '@hearsay/wire'
+import { PackedStates } from '@hearsay/wire/internal'
 import { mixed } from './integer-hash.ts'
 
 /** A member's status. `left` means that it announced a graceful leave, and `dead` that it was detected as failed. */

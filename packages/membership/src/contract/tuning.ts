@@ -3,7 +3,8 @@
  * fixed ones.
  */
 
-import type { OptionProblems, ProblemFields } from '@hearsay/runtime'
+import type { ProblemFields } from '@hearsay/runtime'
+import type { OptionProblems } from '@hearsay/runtime/internal'
 import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
 import type { Policy } from './policy.ts'
 

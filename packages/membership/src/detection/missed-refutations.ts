@@ -2,7 +2,7 @@
  * Fetches a refutation that gossip has not delivered. A Go member refutes each incarnation only once, and acknowledges
  * later probes without repeating its alive message.
  */
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import { NO_PEER, StateNumber } from '../contract/members.ts'
 import { extendsHeardSuspicions, recoversMissedRefutations } from '../contract/policy.ts'
 import type { Context } from '../status/context.ts'

@@ -4,7 +4,8 @@
  * is reported to its owner.
  */
 
-import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
+import { Part } from '@hearsay/wire'
+import { MAX_STREAM_USER_BYTES } from '@hearsay/wire/internal'
 import type { Broadcast, BroadcastClass, BroadcastEnd } from '../contract/broadcast.ts'
 import { NO_PEER, type PeerIndex } from '../contract/members.ts'
 import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '../contract/tuning.ts'

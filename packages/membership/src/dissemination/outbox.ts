@@ -1,6 +1,7 @@
 /** The output of the state machine: its effects, and packets filled with messages and queued broadcasts. */
 
-import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'
+import { type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'
+import { MAX_COMPOUND_PARTS, MAX_PART_BYTES } from '@hearsay/wire/internal'
 import type { Effect, ExchangeId } from '../contract/inputs-effects.ts'
 import { type Evidence, type MemberEvent, NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
 import type { Policy } from '../contract/policy.ts'

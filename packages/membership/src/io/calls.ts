@@ -1,7 +1,6 @@
 /** Turns application calls into state machine requests, and their outcomes into results or errors. */
 import { isUint8Array } from 'node:util/types'
-import { shown, whenAborted } from '@hearsay/runtime'
-import { isInstance, stringOf } from '@hearsay/runtime/internal'
+import { isInstance, shown, stringOf, whenAborted } from '@hearsay/runtime/internal'
 import type { Input, Outcome, RequestId } from '../contract/inputs-effects.ts'
 import { aborted, MemberlistError } from '../errors.ts'
 

@@ -2,8 +2,8 @@
  * Delivers events to the application's delegates, listeners and event streams, and catches the errors that they throw.
  */
 
-import { EventStream, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
-import { clustersMerged, stackOf } from '@hearsay/runtime/internal'
+import { EventStream, ThrottledLogger } from '@hearsay/runtime'
+import { clustersMerged, ListenerList, MAX_WAITING_EVENTS, shown, stackOf } from '@hearsay/runtime/internal'
 import type { MessageSource } from '../contract/hooks.ts'
 import type { IncarnationClaim, OtherCluster } from '../contract/inputs-effects.ts'
 import { hostOf, type Member, type MemberEvent } from '../contract/members.ts'

@@ -1,5 +1,7 @@
 /** The network layer of a member: turns inbound traffic into inputs, and effects into packets and streams. */
-import { MAX_CLOCK_DIFFERENCE_MS, OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
+
+import { type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, OwnClock } from '@hearsay/runtime/internal'
 import type { Address, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import {
   type DecodedPacket,
@@ -7,10 +9,6 @@ import {
   decodePacket,
   encodePacket,
   encodeStreamMessage,
-  encryptionOverheadBytes,
-  isFrameTooLarge,
-  labelOverheadBytes,
-  MAX_FRAME_BYTES,
   openPacket,
   type PacketLimits,
   type PacketMessage,
@@ -19,6 +17,7 @@ import {
   type StreamMessage,
   sealPacket,
 } from '@hearsay/wire'
+import { encryptionOverheadBytes, isFrameTooLarge, labelOverheadBytes, MAX_FRAME_BYTES } from '@hearsay/wire/internal'
 import type { Input } from '../contract/inputs-effects.ts'
 import { hostOf } from '../contract/members.ts'
 import { hashBytes } from '../table/endpoint-index.ts'

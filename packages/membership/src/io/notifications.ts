@@ -1,6 +1,6 @@
 /** The queue of notifications for the application's listeners and hooks. */
 
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../contract/tuning.ts'
 import type { System } from './driver.ts'
 

@@ -1,14 +1,6 @@
 /** Options of a `Memberlist`, with their defaults and validation. */
 
-import {
-  given,
-  type Logger,
-  loggerOf,
-  type OptionProblem,
-  type OptionProblems,
-  type Some,
-  shown,
-} from '@hearsay/runtime'
+import type { Logger, OptionProblem, Some } from '@hearsay/runtime'
 import {
   assertOptions,
   brandError,
@@ -17,17 +9,22 @@ import {
   count,
   each,
   flag,
+  given,
   group,
   internal,
+  loggerOf,
   loggerWith,
   mustWithoutValue,
+  type OptionProblems,
   objectWith,
   oneOf,
   required,
+  shown,
   text,
 } from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
-import { CidrList, cidrProblem, type Encryption, Keyring, MAX_LABEL_BYTES } from '@hearsay/wire'
+import { CidrList, type Encryption, Keyring } from '@hearsay/wire'
+import { cidrProblem, MAX_LABEL_BYTES } from '@hearsay/wire/internal'
 import type { IncarnationStore } from '../contract/incarnation-store.ts'
 import { improved, type Policy } from '../contract/policy.ts'
 import {

@@ -1,5 +1,5 @@
 /** Detects flapping members, which are declared dead repeatedly. */
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 
 /** Number of failures within {@link WITHIN_MS} that counts as flapping. */
 const FAILURES = 3

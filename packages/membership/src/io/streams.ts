@@ -4,15 +4,8 @@
  */
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
-import {
-  type Drop,
-  isFrameTooLarge,
-  labelHeader,
-  type Ping,
-  type StreamMessage,
-  StreamReader,
-  type StreamRole,
-} from '@hearsay/wire'
+import { type Drop, labelHeader, type Ping, type StreamMessage, StreamReader, type StreamRole } from '@hearsay/wire'
+import { isFrameTooLarge } from '@hearsay/wire/internal'
 import type { Effect, ExchangeId, Input } from '../contract/inputs-effects.ts'
 import {
   MAX_INBOUND_PUSH_PULLS,

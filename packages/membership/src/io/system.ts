@@ -2,8 +2,7 @@
 
 import { randomFillSync } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
-import { nodeClock } from '@hearsay/runtime'
-import { listInterfaces } from '@hearsay/runtime/internal'
+import { listInterfaces, nodeClock } from '@hearsay/runtime/internal'
 import type { System } from './driver.ts'
 import { nameResolver, type Resolver } from './names/system.ts'
 

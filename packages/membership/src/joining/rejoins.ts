@@ -1,6 +1,6 @@
 /** Reconnects to lost members, for example after a partition. */
 
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { Ping, PushPull } from '@hearsay/wire'
 import { NO_PEER, type PeerIndex, type PeerTable, StateNumber } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'

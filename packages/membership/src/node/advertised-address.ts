@@ -1,6 +1,7 @@
 /** Diagnoses why peers cannot reach the address that this member advertises, and suggests remedies. */
 import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
-import { parseAddress, parseIp } from '@hearsay/wire'
+import { parseAddress } from '@hearsay/wire'
+import { parseIp } from '@hearsay/wire/internal'
 import type { Reach } from '../contract/inputs-effects.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { NodeSystem } from '../io/system.ts'

@@ -1,6 +1,7 @@
 /** The encryption options of a node. */
 import type { Check } from '@hearsay/runtime/internal'
-import { type Encryption, KEY_LENGTHS_BYTES, Keyring, MAX_KEYS } from '@hearsay/wire'
+import { type Encryption, Keyring } from '@hearsay/wire'
+import { KEY_LENGTHS_BYTES, MAX_KEYS } from '@hearsay/wire/internal'
 
 interface EncryptionOptions {
   readonly encryptionKeys?: readonly Uint8Array[] | undefined

@@ -1,7 +1,8 @@
 /** Decodes the tags in member metadata, and validates a node's `tags` option. */
-import type { OptionProblems } from '@hearsay/runtime'
+import type { OptionProblems } from '@hearsay/runtime/internal'
 import { messageOf } from '@hearsay/runtime/internal'
-import { decodeMemberTags, encodeMemberTags, type MemberTags } from '@hearsay/wire'
+import type { MemberTags } from '@hearsay/wire'
+import { decodeMemberTags, encodeMemberTags } from '@hearsay/wire/internal'
 import type { Member, MemberEvent } from '../contract/members.ts'
 import { MAX_META_BYTES } from '../contract/tuning.ts'
 import { afterZoneMeta, encodeZoneMeta, ZoneRole } from '../dissemination/zone-routing.ts'

@@ -1,10 +1,12 @@
 /**
  * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
  */
-import { droppable, ThrottledLogger } from '@hearsay/runtime'
-import { pause, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+
+import { ThrottledLogger } from '@hearsay/runtime'
+import { droppable, pause, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
-import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
+import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
+import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { clockIncarnation } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'

@@ -1,7 +1,6 @@
 /** Joins the addresses of seeds, and reports the result for each. */
 
-import { unlessAborted } from '@hearsay/runtime'
-import { pause, type Timers } from '@hearsay/runtime/internal'
+import { pause, type Timers, unlessAborted } from '@hearsay/runtime/internal'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'
 import { aborted, MemberlistError } from '../errors.ts'

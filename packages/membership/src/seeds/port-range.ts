@@ -2,8 +2,7 @@
  * Joins members that each listen on a free port of a range. Any port may be unused, so an address in the range
  * represents its whole host.
  */
-import { droppable, unlessAborted } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
+import { droppable, pause, unlessAborted } from '@hearsay/runtime/internal'
 import type { PortRange } from '@hearsay/transport'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { hostOf } from '../contract/members.ts'

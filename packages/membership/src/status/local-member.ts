@@ -1,6 +1,7 @@
 /** The local member: its incarnation, its alive messages, its refutations, and its leave message. */
 import type { Listening } from '@hearsay/transport'
-import { type Alive, type Dead, formatAddress, Part, parseAddress, parseIp } from '@hearsay/wire'
+import { type Alive, type Dead, formatAddress, Part, parseAddress } from '@hearsay/wire'
+import { parseIp } from '@hearsay/wire/internal'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { MAX_INCARNATION, MAX_WHOLE_ROUND } from '../contract/tuning.ts'
 import type { Context } from './context.ts'

@@ -2,7 +2,7 @@
  * Reaps the records of dead and left members, and keeps tombstones with the incarnation that they must exceed to
  * rejoin.
  */
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { Dead } from '@hearsay/wire'
 import { isLive, type PeerIndex } from '../contract/members.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'

@@ -1,6 +1,6 @@
 /** Resends suspect and dead messages to live members that must refute them. */
 
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { Alive, Dead, Suspect } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { remember } from './reaping.ts'

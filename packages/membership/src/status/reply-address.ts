@@ -1,6 +1,7 @@
 /** Decides where the reply to a ping goes. */
 
-import { formatAddress, isAddressText, type Ping } from '@hearsay/wire'
+import { formatAddress, type Ping } from '@hearsay/wire'
+import { isAddressText } from '@hearsay/wire/internal'
 import { hostOf, NO_PEER } from '../contract/members.ts'
 import type { Context } from './context.ts'
 

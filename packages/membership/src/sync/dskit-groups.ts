@@ -3,8 +3,7 @@
  * only if they were one cluster within the lifetime of tombstones. Otherwise each could bring stopped instances into
  * the other's rings.
  */
-import { OrderedMap } from '@hearsay/runtime'
-import { runsHearsay, stableName } from '@hearsay/runtime/internal'
+import { OrderedMap, runsHearsay, stableName } from '@hearsay/runtime/internal'
 import type { PushPull } from '@hearsay/wire'
 import { hostOf, indices, isAlivePeer, isLivePeer, type PeerIndex, StateNumber } from '../contract/members.ts'
 import { type Context, endpointOf } from '../status/context.ts'

@@ -1,6 +1,5 @@
 /** Requests that are defined once and used by both the caller and the handler. */
 import type { PlainData, PlainValue } from '@hearsay/encoding/plain-data'
-import { shown } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
@@ -10,6 +9,7 @@ import {
   type RequestDefinition,
   type RequestTypes,
   type StandardSchema,
+  shown,
   type Validation,
   validate,
 } from '@hearsay/runtime/internal'

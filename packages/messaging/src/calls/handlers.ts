@@ -1,8 +1,7 @@
 /** The request handlers of one member, and the memory limits on their unfinished calls. */
 
 import { asReceived } from '@hearsay/encoding/internal'
-import { shown } from '@hearsay/runtime'
-import { detached, isInstance, isThenable, stringOf, textProperty } from '@hearsay/runtime/internal'
+import { detached, isInstance, isThenable, shown, stringOf, textProperty } from '@hearsay/runtime/internal'
 import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { OTHER_REQUESTS, type RequestHistogram } from '../telemetry/request-metrics.ts'

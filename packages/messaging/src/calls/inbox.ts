@@ -2,7 +2,7 @@
  * Buffers acknowledged frames that the application cannot accept yet, in order for each sender. Senders are paused when
  * the buffer uses too much memory, so that no frame has to be dropped.
  */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
 import type { MessagingSystem } from '../system.ts'
 import { Flow, frameRoom, type ReceivedFrame, withOwnBody } from '../wire/frames.ts'

@@ -1,4 +1,4 @@
-import { droppable } from '@hearsay/runtime'
+import { droppable } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'
 

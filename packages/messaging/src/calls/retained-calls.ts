@@ -4,7 +4,7 @@
  * healthy members meanwhile. Only the caller is released: the frames stay queued in the session, which delivers or
  * discards them later.
  */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'

@@ -1,6 +1,6 @@
 /** Routes outgoing calls to the local inbox, the pending batch or a session, and rejects those that fail. */
 import { asReceived } from '@hearsay/encoding/internal'
-import { whenAborted } from '@hearsay/runtime'
+import { whenAborted } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
 import type { MessagingHost } from '../sessions/host.ts'

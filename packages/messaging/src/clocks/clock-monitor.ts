@@ -3,8 +3,8 @@
  * kept after its idle connection closes, until the member dies or leaves.
  */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
-import { MAX_CLOCK_DIFFERENCE_MS, type ProblemLogger } from '@hearsay/runtime'
-import { pause, watchClockJumps } from '@hearsay/runtime/internal'
+import type { ProblemLogger } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, pause, watchClockJumps } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { ClocksPort } from '../calls/options.ts'
 import { isLiveMember } from '../live-members.ts'

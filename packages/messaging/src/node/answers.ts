@@ -1,5 +1,5 @@
 /** Encodes what the handlers of a node return. */
-import { MAX_VALUE_DEPTH } from '@hearsay/encoding/plain-data'
+import { MAX_VALUE_DEPTH } from '@hearsay/encoding/internal'
 import { isInstance } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import { type Body, encodePooledBody } from '../wire/bodies.ts'

@@ -1,8 +1,7 @@
 /**
  * Validates the bodies of requests before their handlers run, without changing the order in which the handlers start.
  */
-import { shown, whenAborted } from '@hearsay/runtime'
-import { type StandardSchema, type Validation, validate } from '@hearsay/runtime/internal'
+import { type StandardSchema, shown, type Validation, validate, whenAborted } from '@hearsay/runtime/internal'
 import { InvalidBody } from '../calls/call-errors.ts'
 import type { RequestHandler } from '../calls/call-types.ts'
 import type { Answering } from '../calls/handlers.ts'

@@ -1,6 +1,5 @@
 /** Validates the arguments of the exported `Messaging`, which are easily confused with those of a node's methods. */
-import { shown } from '@hearsay/runtime'
-import { hasMethods } from '@hearsay/runtime/internal'
+import { hasMethods, shown } from '@hearsay/runtime/internal'
 import type { Broadcast } from '../calls/options.ts'
 import { invalidArgument, type MessagingError } from '../errors.ts'
 import type { MessagingHost } from '../sessions/host.ts'

@@ -2,7 +2,8 @@
  * The iterators of `node.messages()`. While one of them is full, messages wait in the inbox and their senders are
  * paused.
  */
-import { EventStream, Fifo } from '@hearsay/runtime'
+import { EventStream } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { NodeMessage } from '../calls/call-types.ts'
 import { CONSUMER_STALL_MS, PAUSE_BYTES } from '../calls/inbox.ts'
 import { ReceivedMessage } from './node-message.ts'

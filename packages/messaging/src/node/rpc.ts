@@ -3,12 +3,12 @@
  * wrappers of those.
  */
 import type { Member } from '@hearsay/membership'
-import { shown } from '@hearsay/runtime'
 import {
   isRequestDefinition,
   type RequestArguments,
   type RequestDefinition,
   type RequestTypes,
+  shown,
 } from '@hearsay/runtime/internal'
 import type { NotifyOptions, RequestHandler, RequestOptions } from '../calls/call-types.ts'
 import type { HandlerOf } from '../calls/define-request.ts'

@@ -1,5 +1,5 @@
 /** The membership interface that connections depend on. */
-import { concatBytes } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import type {
   ConnectionHandler,
   LinkMonitor,

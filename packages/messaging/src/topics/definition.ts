@@ -1,7 +1,13 @@
 /** The public types of topics, and the contract that publishers and subscribers share. */
 import type { PlainData } from '@hearsay/encoding/plain-data'
-import { shown } from '@hearsay/runtime'
-import { assertOptions, type Checks, isStandardSchema, must, type StandardSchema } from '@hearsay/runtime/internal'
+import {
+  assertOptions,
+  type Checks,
+  isStandardSchema,
+  must,
+  type StandardSchema,
+  shown,
+} from '@hearsay/runtime/internal'
 import type { Abortable, GapEvent } from '../calls/call-types.ts'
 import { invalidArgument } from '../errors.ts'
 import type { MessageHeaders } from '../wire/headers.ts'

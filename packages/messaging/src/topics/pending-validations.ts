@@ -2,7 +2,7 @@
  * Applies a timeout to the asynchronous schema validation of a published message, which blocks all later messages of
  * its topic.
  */
-import { shown } from '@hearsay/runtime'
+import { shown } from '@hearsay/runtime/internal'
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import { MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'

@@ -2,8 +2,8 @@
  * One subscription: it decodes and validates messages, calls the listener, and queues what arrives while the listener
  * is busy.
  */
-import { Fifo } from '@hearsay/runtime'
 import {
+  Fifo,
   guarded,
   isThenable,
   messageOf,

@@ -1,5 +1,5 @@
 /** The spans of topic messages, which follow OpenTelemetry's semantic conventions for messaging. */
-import { droppable } from '@hearsay/runtime'
+import { droppable } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import { OpenSpan, type Sdk, spanKinds } from '../telemetry/opentelemetry.ts'
 import { encodeHeaders, type MessageHeaders } from '../wire/headers.ts'

@@ -2,8 +2,9 @@
  * Batches on the wire: a type, the length, and the frames, which are encrypted if the cluster encrypts. The encryption
  * also covers the connection, the direction and the sequence number of the batch, which prevents replay.
  */
-import { concatBytes } from '@hearsay/encoding'
-import { BodyOpener, BodySealer, type Encryption, labelBytes } from '@hearsay/wire'
+import { concatBytes } from '@hearsay/encoding/internal'
+import { BodyOpener, BodySealer, type Encryption } from '@hearsay/wire'
+import { labelBytes } from '@hearsay/wire/internal'
 import { BATCH_HEADER_BYTES, MAX_BODY_BYTES, uint32, withHeaderRoom, writeUint32 } from './frames.ts'
 
 const PLAIN = 0

@@ -7,7 +7,7 @@ import {
   encodePooledData,
   type InvalidData,
 } from '@hearsay/encoding/plain-data'
-import { shown } from '@hearsay/runtime'
+import { shown } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import { Format } from './frames.ts'
 

@@ -2,7 +2,7 @@
  * Headers of requests and topic messages. On the wire they are a count byte, then for each header a length byte and the
  * name, and a 16-bit big-endian length and the value in UTF-8.
  */
-import { shown } from '@hearsay/runtime'
+import { shown } from '@hearsay/runtime/internal'
 import { invalidArgument, MessagingError } from '../errors.ts'
 
 /** Maximum number of headers on one request or topic message. */

@@ -1,8 +1,10 @@
 /**
  * The frames that a member and a relay exchange on a hop, the stream between them. Each batch of a hop holds one frame.
  */
-import { concatBytes, decodeText, encodeText } from '@hearsay/encoding'
-import { MAX_HELLO_BYTES } from '@hearsay/wire'
+
+import { decodeText, encodeText } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
+import { MAX_HELLO_BYTES } from '@hearsay/wire/internal'
 import { BATCH_HEADER_BYTES, uint32, writeUint32 } from './frames.ts'
 
 /** Maximum payload of one data frame on a relayed connection. */

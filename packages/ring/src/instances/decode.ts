@@ -2,16 +2,8 @@
  * Decodes a ring from snappy-compressed protobuf. Data that is unchanged from an earlier version is shared instead of
  * decoded again.
  */
-import {
-  BytePages,
-  concatBytes,
-  DecodeError,
-  FieldReader,
-  RepeatedUint32,
-  TextCache,
-  uncompressSnappy,
-  WireType,
-} from '@hearsay/encoding'
+import { BytePages, DecodeError, FieldReader, RepeatedUint32, TextCache, uncompressSnappy } from '@hearsay/encoding'
+import { concatBytes, WireType } from '@hearsay/encoding/internal'
 import { CONTINUATION_BITS, LONG, MapField } from './encode.ts'
 import {
   Field,

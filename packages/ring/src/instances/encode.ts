@@ -5,18 +5,16 @@
  *        0a <length> <name>    key, written even when empty
  *        12 <length> <entry>   value, written even when empty
  */
+import { ByteWriter, FieldWriter, writeUvarint } from '@hearsay/encoding'
 import {
-  ByteWriter,
   concatBytes,
   delimitedSize,
   equalBytes,
-  FieldWriter,
   packedUint32Size,
   SnappyPieces,
   textSize,
   WireType,
-  writeUvarint,
-} from '@hearsay/encoding'
+} from '@hearsay/encoding/internal'
 import { Field, INSTANCES, type InstanceDesc, type Int64, type Places } from './instance-desc.ts'
 import type { RingDesc } from './ring-desc.ts'
 

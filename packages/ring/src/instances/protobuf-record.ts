@@ -2,7 +2,8 @@
  * Codecs between small protobuf messages and plain objects. Unknown fields are preserved and written after the known
  * ones.
  */
-import { ByteWriter, concatBytes, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
+import { ByteWriter, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import { MapField, writeField } from './encode.ts'
 import { type Int64, tokenList } from './instance-desc.ts'
 

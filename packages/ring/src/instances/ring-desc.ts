@@ -1,6 +1,6 @@
 /** A ring as stored: an immutable list of entries, split into chunks that successive versions share. */
 
-import { compareText } from '@hearsay/encoding'
+import { compareText } from '@hearsay/encoding/internal'
 import { brandValue } from '@hearsay/runtime/internal'
 import type { InstanceDesc } from './instance-desc.ts'
 import { firstWhere } from './token-index.ts'

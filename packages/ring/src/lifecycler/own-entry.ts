@@ -1,5 +1,5 @@
 /** The local instance's entry in a ring: builds registrations and heartbeats, and checks what the store kept. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { encodeInstance } from '../instances/encode.ts'
 import {

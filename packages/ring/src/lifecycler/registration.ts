@@ -2,16 +2,17 @@
  * One registration of an instance in a ring, from join to leave. Runs the lifecycler and settles its callers' promises.
  */
 
+import { type Driver, type ProblemFields, type ProblemLogger, type Some, ThrottledLogger } from '@hearsay/runtime'
 import {
-  type Driver,
+  codeOf,
+  type Deferred,
+  deferred,
+  detached,
   droppable,
-  type ProblemFields,
-  type ProblemLogger,
-  type Some,
-  ThrottledLogger,
+  stringOf,
+  watchClockJumps,
   whenAborted,
-} from '@hearsay/runtime'
-import { codeOf, type Deferred, deferred, detached, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
+} from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { type MemberMarks, withMark } from '../instances/marks.ts'

@@ -1,6 +1,5 @@
 /** Operations: the instance states that serve a lookup, and those that extend its replica set. */
-import { shown } from '@hearsay/runtime'
-import { warnOfIgnored } from '@hearsay/runtime/internal'
+import { shown, warnOfIgnored } from '@hearsay/runtime/internal'
 
 /**
  * The purpose of a lookup, as a 32-bit mask. Bit s (0-15) is set if an instance in state s can serve the operation. Bit

@@ -1,5 +1,5 @@
 /** Token ownership and zones, from which replicas, shards and key ranges are computed. */
-import { compareText } from '@hearsay/encoding'
+import { compareText } from '@hearsay/encoding/internal'
 import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
 import { insertionPoint } from '../instances/ring-desc.ts'
 import {

@@ -1,10 +1,10 @@
 /** The rings of one member: their defaults, their link to membership, and the routing of their requests. */
-import { given } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
   callable,
   checkedLater,
+  given,
   hasMethods,
   internal,
   mustWithoutValue,

@@ -1,6 +1,6 @@
 /** The options of a ring and their validation: store, local instance, lookups, joining and leaving. */
 import type { ValueType } from '@hearsay/kv/contract'
-import { loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
+import type { ProblemLogger } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
@@ -12,10 +12,12 @@ import {
   flag,
   hasMethods,
   internal,
+  loggerOf,
   loggerWith,
   must,
   mustWithoutValue,
   nonEmptyString,
+  OptionProblems,
   oneOf,
   required,
   throwIfAny,

@@ -1,6 +1,5 @@
 import { ByteWriter, compressSnappy, DecodeError, FieldReader, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
-import { shown } from '@hearsay/runtime'
-import { brandValue } from '@hearsay/runtime/internal'
+import { brandValue, shown } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { assertEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
 import { MapField } from '../instances/encode.ts'

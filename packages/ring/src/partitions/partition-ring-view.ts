@@ -1,7 +1,7 @@
 /**
  * A read-only snapshot of a partition ring: key lookups, tenant shards, and the instances that serve each partition.
  */
-import { compareText } from '@hearsay/encoding'
+import { compareText } from '@hearsay/encoding/internal'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { assertCompatible, RingError } from '../errors.ts'
 import { firstWhere, indexTokens, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'

@@ -1,6 +1,5 @@
 /** Sends each key of a batch to its replicas, with one call per instance. */
-import { whenAborted } from '@hearsay/runtime'
-import { cancellable, guarded, warnOfCallback, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+import { cancellable, guarded, warnOfCallback, warnOfIgnoredOptions, whenAborted } from '@hearsay/runtime/internal'
 import { emptyRing, RingError } from '../errors.ts'
 import { type Operation, operations } from '../lookup/operations.ts'
 import type { Replicas } from './quorum.ts'

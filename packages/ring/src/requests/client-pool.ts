@@ -1,5 +1,6 @@
 /** Keeps one client for each address of a ring. */
-import { droppable, type ProblemLogger, unlessAborted } from '@hearsay/runtime'
+
+import type { ProblemLogger } from '@hearsay/runtime'
 import {
   assertOptions,
   type Check,
@@ -7,11 +8,13 @@ import {
   callable,
   checkedLater,
   detached,
+  droppable,
   each,
   loggerWith,
   must,
   required,
   stringOf,
+  unlessAborted,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
 import { operations } from '../lookup/operations.ts'

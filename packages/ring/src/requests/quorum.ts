@@ -1,6 +1,12 @@
 /** Calls the replicas of a key, or of all keys, until a quorum has responded. */
-import { whenAborted } from '@hearsay/runtime'
-import { cancellable, guarded, inCurrentContext, warnOfCallback, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+import {
+  cancellable,
+  guarded,
+  inCurrentContext,
+  warnOfCallback,
+  warnOfIgnoredOptions,
+  whenAborted,
+} from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 

@@ -1,5 +1,5 @@
 /** Token sources for an instance: random, spread-minimizing, or saved by the previous run. */
-import { compareText } from '@hearsay/encoding'
+import { compareText } from '@hearsay/encoding/internal'
 import { messageOf } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { tokenList } from '../instances/instance-desc.ts'

@@ -2,8 +2,7 @@
  * Follows a call that a callback has made. Only an awaited call can deadlock, so its holder learns who is waiting from
  * probes, which are sent for as long as the callback awaits it (edge chasing).
  */
-import { droppable } from '@hearsay/runtime'
-import { asyncStack } from '@hearsay/runtime/internal'
+import { asyncStack, droppable } from '@hearsay/runtime/internal'
 import type { ShardingError } from '../errors.ts'
 import type { Reports } from '../reports.ts'
 import type { System } from '../system.ts'

@@ -1,7 +1,15 @@
 /** Storage in PostgreSQL. Each operation is one statement, so it works behind a pooler in transaction mode. */
 import { createHash } from 'node:crypto'
-import { OptionProblems } from '@hearsay/runtime'
-import { assertOptions, backoff, codeOf, hasMethods, must, pause, required } from '@hearsay/runtime/internal'
+import {
+  assertOptions,
+  backoff,
+  codeOf,
+  hasMethods,
+  must,
+  OptionProblems,
+  pause,
+  required,
+} from '@hearsay/runtime/internal'
 import { ShardingError } from '../errors.ts'
 import { nodeSystem } from '../system.ts'
 import {

@@ -1,6 +1,5 @@
 /** Storage in SQLite, through a synchronous driver. */
-import { OptionProblems } from '@hearsay/runtime'
-import { hasMethods, messageOf, must } from '@hearsay/runtime/internal'
+import { hasMethods, messageOf, must, OptionProblems } from '@hearsay/runtime/internal'
 import {
   assertValidOptions,
   isStorableText,

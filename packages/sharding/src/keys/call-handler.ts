@@ -1,6 +1,6 @@
 /** Admits local and remote calls in the order in which each caller made them. */
 import type { RequestContext } from '@hearsay/node'
-import { shown } from '@hearsay/runtime'
+import { shown } from '@hearsay/runtime/internal'
 import { holderError } from '../errors.ts'
 import { type CallReply, parseCall, parseProbe, UNLOAD } from '../protocol.ts'
 import type { Entry, Invocation } from './entry.ts'

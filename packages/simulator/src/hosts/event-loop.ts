@@ -2,7 +2,7 @@
  * The event loop of a simulated process. Every callback of the process passes through it, so it can be paused and
  * stopped.
  */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { World } from '../world.ts'
 
 /** Node.js reads at most this many datagrams from a socket in one turn of its event loop. */

@@ -1,6 +1,7 @@
 /** Simulated hosts and processes, which let a complete `createNode` application run on virtual time. */
 import type { NodeSystem } from '@hearsay/membership'
-import { type Address, type MemoryNetwork, parseAddress, type Transport } from '@hearsay/transport'
+import type { Address, MemoryNetwork, Transport } from '@hearsay/transport'
+import { parseAddress } from '@hearsay/transport/internal'
 import { SimulatorError } from '../errors.ts'
 import type { World } from '../world.ts'
 import { FileSystem, type SimDisk, type SimFile } from './disk.ts'

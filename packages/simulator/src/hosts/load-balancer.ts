@@ -1,5 +1,5 @@
 /** A simulated TCP load balancer, such as the virtual IP address of a Kubernetes or Swarm service. */
-import { droppable } from '@hearsay/runtime'
+import { droppable } from '@hearsay/runtime/internal'
 import type { Address, MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
 
 const DIAL_TIMEOUT_MS = 10_000

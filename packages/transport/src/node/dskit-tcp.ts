@@ -1,8 +1,7 @@
 /** The transport of dskit's memberlist KV, which opens one TCP connection for each packet and each stream. */
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
-import { nodeClock } from '@hearsay/runtime'
-import { type Checks, checkedLater, count, TimeLimit } from '@hearsay/runtime/internal'
+import { type Checks, checkedLater, count, nodeClock, TimeLimit } from '@hearsay/runtime/internal'
 import { invalidAddress, systemCode, TransportError } from '../errors.ts'
 import { realSchedule, socketTimeout } from '../system.ts'
 import {

@@ -1,6 +1,6 @@
 /** Tracks inbound connections and limits their number. */
 import type { Socket } from 'node:net'
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import { realSchedule } from '../system.ts'
 import type { Address } from '../transport.ts'
 

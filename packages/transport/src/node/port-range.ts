@@ -1,5 +1,6 @@
 /** Validates the `bindPortRange` option, and binds the first free port of the range. */
-import { type OptionProblem, shown } from '@hearsay/runtime'
+import type { OptionProblem } from '@hearsay/runtime'
+import { shown } from '@hearsay/runtime/internal'
 import { isPortDenied, isPortInUse, TransportError } from '../errors.ts'
 import type { PortRange } from '../transport.ts'
 import type { BindOptions } from './bind-options.ts'

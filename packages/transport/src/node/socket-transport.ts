@@ -1,8 +1,7 @@
 /** The base class of socket-based transports: binding, admission of connections, and the open/close lifecycle. */
 import { randomInt } from 'node:crypto'
 import { isIPv4, type Socket } from 'node:net'
-import { shown } from '@hearsay/runtime'
-import { type Checks, isAccessDenied, permissionRemedy } from '@hearsay/runtime/internal'
+import { type Checks, isAccessDenied, permissionRemedy, shown } from '@hearsay/runtime/internal'
 import { isPortDenied, isPortInUse, notOpen, TransportError } from '../errors.ts'
 import { realSchedule } from '../system.ts'
 import {

@@ -2,7 +2,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { SecureContext, SecureContextOptions } from 'node:tls'
-import { OptionProblems } from '@hearsay/runtime'
 import {
   type Checks,
   checkedLater,
@@ -10,6 +9,7 @@ import {
   each,
   flag,
   mustWithoutValue,
+  OptionProblems,
   oneOf,
   readFailure,
   trustOptions,

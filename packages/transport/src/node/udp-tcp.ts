@@ -1,8 +1,7 @@
 /** The transport of memberlist: packets over UDP and streams over TCP, on one port. */
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { isIPv4, type Socket } from 'node:net'
-import { Fifo, OrderedMap } from '@hearsay/runtime'
-import { type Checks, checkedLater, count } from '@hearsay/runtime/internal'
+import { type Checks, checkedLater, count, Fifo, OrderedMap } from '@hearsay/runtime/internal'
 import { listenFailed, systemCode } from '../errors.ts'
 import {
   type Address,

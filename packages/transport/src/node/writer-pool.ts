@@ -1,5 +1,5 @@
 /** Schedules the packet writes of dskit's transport, and drops packets that are queued for too long. */
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { Address, TransportDropReason } from '../transport.ts'
 
 export interface WriterPoolLimits {

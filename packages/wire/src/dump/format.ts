@@ -1,6 +1,6 @@
 /** Formats dumps for a terminal, and diffs two packets for test failure messages. */
 
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import type { Dump, DumpEntry, DumpProblem } from './entries.ts'
 import { dumpPacket, type PacketDumpOptions } from './packet.ts'
 import { dumpStream } from './stream.ts'

@@ -1,12 +1,4 @@
-export {
-  type Dump,
-  type DumpEntry,
-  type DumpOptions,
-  type DumpProblem,
-  type DumpReason,
-  MAX_DUMP_ENTRIES,
-  MAX_DUMP_PROBLEMS,
-} from './entries.ts'
+export type { Dump, DumpEntry, DumpOptions, DumpProblem, DumpReason } from './entries.ts'
 export {
   describePacketDifference,
   type ExplainOptions,

@@ -4,7 +4,8 @@
 
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
-import { ByteReader, DecodeError, decodeText, equalBytes, toHex } from '@hearsay/encoding'
+import { ByteReader, DecodeError, decodeText, toHex } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { parseAddress } from '../address.ts'
 import { expandMessage } from '../compression.ts'
 import { ENCRYPTION_OVERHEAD_BYTES, type Encryption, Keyring, keyFingerprint, openBody } from '../encryption.ts'

@@ -1,5 +1,6 @@
 /** Produces annotated dumps of stream messages. */
-import { ByteReader, concatBytes, DecodeError, decodeText } from '@hearsay/encoding'
+import { ByteReader, DecodeError, decodeText } from '@hearsay/encoding'
+import { concatBytes } from '@hearsay/encoding/internal'
 import { FRAME_HEADER_BYTES, frameBodyBytes, Keyring } from '../encryption.ts'
 import { checkLabel, labelBytes } from '../label.ts'
 import {

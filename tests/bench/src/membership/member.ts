@@ -1,5 +1,7 @@
 /** Members without a network, identical to those that `go/memberlist/membership_test.go` creates. */
-import { defaultVersions, type PacketMessage } from '@hearsay/wire'
+
+import type { PacketMessage } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { improved, type Policy } from '../../../../packages/membership/src/contract/policy.ts'
 import { lan, type Tuning } from '../../../../packages/membership/src/contract/tuning.ts'
 import { nodeSystem } from '../../../../packages/membership/src/io/system.ts'

@@ -1,5 +1,5 @@
 /** Benchmarks receiving a packet, from its bytes to the updated member table. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { Keyring } from '@hearsay/wire'
 import type { Effect } from '../../../../packages/membership/src/contract/inputs-effects.ts'
 import { MembershipDriver } from '../../../../packages/membership/src/io/driver.ts'

@@ -1,5 +1,5 @@
 /** Benchmarks picking a few random members from a large cluster. */
-import { defaultVersions } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { isLivePeer } from '../../../../packages/membership/src/contract/members.ts'
 import { pickPeers } from '../../../../packages/membership/src/dissemination/peer-selection.ts'
 import { PeerColumns } from '../../../../packages/membership/src/table/member-table.ts'

@@ -1,5 +1,5 @@
 /** Benchmarks sending and merging push/pull states. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import type { Machine } from '../../../../packages/membership/src/machine/machine.ts'
 import { stateOf } from '../inputs.ts'

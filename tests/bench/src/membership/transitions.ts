@@ -1,5 +1,5 @@
 /** Benchmarks the state transition that one decoded message causes. */
-import { equalBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding/internal'
 import type { Alive } from '@hearsay/wire'
 import { improved } from '../../../../packages/membership/src/contract/policy.ts'
 import { aliveOf } from '../inputs.ts'

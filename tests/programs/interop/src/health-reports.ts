@@ -1,6 +1,5 @@
 /** Collects what each command, page and API route reports about the rings of one cluster, in comparable form. */
-import type { FindingJson, LookupJson, OverviewJson, RingJson, RingSummaryJson } from '@hearsay/admin'
-import type { Finding } from '@hearsay/admin/internal'
+import type { Finding, FindingJson, LookupJson, OverviewJson, RingJson, RingSummaryJson } from '@hearsay/admin/internal'
 import { hearsay } from './hearsay-command.ts'
 
 /** The IDs of the unhealthy instances, by ring key. */

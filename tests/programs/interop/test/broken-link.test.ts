@@ -1,6 +1,7 @@
 // Goal: `hearsay doctor` and the live page name a broken link until it heals. Method: three nodes on loopback, once
 // with TLS. The transports of one pair refuse to dial each other.
-import { createAdmin, type OverviewJson } from '@hearsay/admin'
+import { createAdmin } from '@hearsay/admin'
+import type { OverviewJson } from '@hearsay/admin/internal'
 import { createNode } from '@hearsay/node'
 import { type TlsOptions, tcpTransport } from '@hearsay/transport'
 import { expect, it, type TestContext } from 'vitest'

@@ -5,13 +5,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { decodePair, encodePair, type KvPair } from '@hearsay/kv/internal'
 import { lan, Memberlist } from '@hearsay/membership'
 import type { HearsayNode } from '@hearsay/node'
-import {
-  DELAY_TRACKER_KEY,
-  PartitionRingDesc,
-  partitionRingDesc,
-  propagationDelayTracker,
-  replicaDesc,
-} from '@hearsay/ring'
+import { PartitionRingDesc, partitionRingDesc } from '@hearsay/ring'
+import { DELAY_TRACKER_KEY, propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
 import { tcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { DskitPeer } from '../../../kit/go/dskit-peer.ts'

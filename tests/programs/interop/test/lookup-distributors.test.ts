@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { LookupJson } from '@hearsay/admin'
+import type { LookupJson } from '@hearsay/admin/internal'
 import { parseConfig } from '@hearsay/config'
 import { runDaemon } from '@hearsay/daemon'
 import { operations, ringDesc } from '@hearsay/ring'

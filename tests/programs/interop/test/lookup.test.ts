@@ -1,8 +1,8 @@
 // Goal: `hearsay lookup` names the ingesters that Loki and Mimir send a stream or series to. Method: Go's standard
 // library hashes the labels, and a real dskit ring picks the replicas for that token.
 
-import { createAdmin, type LookupJson } from '@hearsay/admin'
-import { serveHttp } from '@hearsay/admin/internal'
+import { createAdmin } from '@hearsay/admin'
+import { type LookupJson, serveHttp } from '@hearsay/admin/internal'
 import { createNode } from '@hearsay/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { lookupKey } from '../../../../packages/admin/src/api/lookup-key.ts'

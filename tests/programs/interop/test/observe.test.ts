@@ -2,7 +2,7 @@
 // memberlist, dskit and Serf members, whose tables and logs are compared before and after.
 
 import { EventEmitter } from 'node:events'
-import { command } from '@hearsay/daemon'
+import { command } from '@hearsay/daemon/internal'
 import { observe } from '@hearsay/node'
 import { afterAll, describe, expect, it } from 'vitest'
 import { DskitPeer } from '../../../kit/go/dskit-peer.ts'

@@ -3,7 +3,8 @@
  * request.
  */
 import { createHash } from 'node:crypto'
-import { createNode, type HearsayNode, lastWriterMap, profiles } from '@hearsay/node'
+import { createNode, type HearsayNode, lastWriterMap } from '@hearsay/node'
+import { profiles } from '@hearsay/node/internal'
 
 /** The start-up arguments of a process. */
 export interface Orders {

@@ -1,6 +1,7 @@
 /** Deletes the rows of leases that are no longer used. It runs after releases, so an idle store costs nothing. */
-import { nodeClock, type ProblemLogger } from '@hearsay/runtime'
-import { messageOf, TimeLimit } from '@hearsay/runtime/internal'
+
+import type { ProblemLogger } from '@hearsay/runtime'
+import { messageOf, nodeClock, TimeLimit } from '@hearsay/runtime/internal'
 import { Silence } from '../silence.ts'
 import type { ExecuteOptions } from './database.ts'
 import { DUPLICATE_OBJECT, INSUFFICIENT_PRIVILEGE, LOCK_NOT_AVAILABLE, PoolEndedError, sqlStateOf } from './errors.ts'

@@ -1,5 +1,5 @@
 /** A pool of the store's own connections. They are opened on demand, and one is reserved for renewals and releases. */
-import { nodeClock, unlessAborted } from '@hearsay/runtime'
+import { nodeClock, unlessAborted } from '@hearsay/runtime/internal'
 import { type Connection, ignore } from './connection.ts'
 import { isConnectionUsableAfter } from './errors.ts'
 

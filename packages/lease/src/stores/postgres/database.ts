@@ -2,8 +2,7 @@
  * Access to the database of an application's pool. All stores and fenced transactions on that pool share one instance
  * and its connections.
  */
-import { nodeClock, unlessAborted } from '@hearsay/runtime'
-import { untraced, withTimeout } from '@hearsay/runtime/internal'
+import { nodeClock, unlessAborted, untraced, withTimeout } from '@hearsay/runtime/internal'
 import type { Connection, Connector } from './connection.ts'
 import { ConnectionPool } from './connection-pool.ts'
 import { type Driver, isPostgresJs, type PostgresJsFactory } from './drivers.ts'

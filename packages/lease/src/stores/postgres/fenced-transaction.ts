@@ -1,6 +1,5 @@
 /** Transactions that only the holder of a lease can commit. */
-import { nodeClock } from '@hearsay/runtime'
-import { assertOptions, checkedLater, hasMethods, oneOf } from '@hearsay/runtime/internal'
+import { assertOptions, checkedLater, hasMethods, nodeClock, oneOf } from '@hearsay/runtime/internal'
 import { invalidOptions, LeaseError } from '../../errors.ts'
 import type { HeldLease } from '../../hold.ts'
 import { Database } from './database.ts'

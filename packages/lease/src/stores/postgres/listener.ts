@@ -1,5 +1,5 @@
 /** Receives the notifications of PostgreSQL: one connection for all watched leases of a store. */
-import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 import { uniqueText } from '../../system.ts'
 import { ChangeListener } from '../change-listener.ts'
 import type { LeaseRecord } from '../silence.ts'

@@ -1,6 +1,5 @@
 /** Opens dedicated connections with `pg`, using the settings of the application's pool. */
-import { unlessAborted } from '@hearsay/runtime'
-import { hasMethods } from '@hearsay/runtime/internal'
+import { hasMethods, unlessAborted } from '@hearsay/runtime/internal'
 import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
 import type { PostgresClient, PostgresPool } from './drivers.ts'
 import { sqlStateOf, TOO_MANY_CONNECTIONS } from './errors.ts'

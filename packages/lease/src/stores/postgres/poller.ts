@@ -1,6 +1,5 @@
 /** Reads watched leases periodically, in one statement for all of them, while notifications do not arrive. */
-import { nodeClock } from '@hearsay/runtime'
-import { untraced } from '@hearsay/runtime/internal'
+import { nodeClock, untraced } from '@hearsay/runtime/internal'
 import type { LeaseRecord } from '../silence.ts'
 import { ignore } from './connection.ts'
 

@@ -2,7 +2,7 @@
  * Opens dedicated connections with postgres.js. Each is a separate `sql` instance with the settings of the
  * application's instance.
  */
-import { unlessAborted } from '@hearsay/runtime'
+import { unlessAborted } from '@hearsay/runtime/internal'
 import { LeaseError } from '../../errors.ts'
 import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
 import type { PostgresJs, PostgresJsFactory } from './drivers.ts'

@@ -1,5 +1,5 @@
 /** Turns values and table names into SQL. A message with several statements cannot have parameters. */
-import { OptionProblems } from '@hearsay/runtime'
+import { OptionProblems } from '@hearsay/runtime/internal'
 import { LeaseError } from '../../errors.ts'
 
 export const DEFAULT_TABLE = 'hearsay_leases'

@@ -1,5 +1,5 @@
 /** Runs a transaction on a connection of the application, through either driver. */
-import { nodeClock } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime/internal'
 import type { PostgresJs, PostgresPool } from './drivers.ts'
 
 /** An open transaction. */

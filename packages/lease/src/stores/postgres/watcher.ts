@@ -1,6 +1,5 @@
 /** Reports lease changes from LISTEN/NOTIFY, and falls back to polling if notifications do not arrive. */
-import { nodeClock, unlessAborted } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
+import { nodeClock, pause, unlessAborted } from '@hearsay/runtime/internal'
 import { LeaseError } from '../../errors.ts'
 import type { LeaseState } from '../../lease-store.ts'
 import type { LeaseRecord, Silence } from '../silence.ts'

@@ -4,8 +4,7 @@ import { lookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { connect, isIP } from 'node:net'
 import { hostname } from 'node:os'
-import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
-import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
+import { nodeClock, permissionRemedy, unlessAborted, untraced, whenAborted } from '@hearsay/runtime/internal'
 import {
   addressesInHosts,
   fullNames,

@@ -7,7 +7,7 @@
  * while a connection to the old name is open, and the successor, which has none yet, waits until a peer has accepted
  * it.
  */
-import { OrderedMap } from '@hearsay/runtime'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { Dead, NodeState, Ping } from '@hearsay/wire'
 import {
   aliveOf,

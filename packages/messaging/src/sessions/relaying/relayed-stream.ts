@@ -1,5 +1,5 @@
 /** One endpoint of a relayed connection, which the session uses as an ordinary stream. */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { MAX_RELAY_DATA_BYTES, MAX_RELAY_WINDOW_BYTES, windowBytesOf } from '../../wire/relay-frames.ts'
 import type { Hop } from './hops.ts'

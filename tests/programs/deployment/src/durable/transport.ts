@@ -1,5 +1,7 @@
 /** A transport on loopback whose links to chosen peers can be cut silently. A partition needs a cut at both ends. */
-import { parseAddress, type Transport, udpTcpTransport } from '@hearsay/transport'
+
+import { type Transport, udpTcpTransport } from '@hearsay/transport'
+import { parseAddress } from '@hearsay/transport/internal'
 import { HOST } from '../../../../kit/processes/programs.ts'
 import { type CutNetwork, startNetwork } from '../../../../kit/servers/cut-network.ts'
 

@@ -1,7 +1,8 @@
 /** hearsay's membership state machine with the `faithful` policy, behind the same interface as the Go member. */
 import { faithful, lan, type Tuning } from '@hearsay/membership'
 import { type Effect, Machine } from '@hearsay/membership/internal'
-import { decodePacket, defaultVersions, type NodeState, StreamReader } from '@hearsay/wire'
+import { decodePacket, type NodeState, StreamReader } from '@hearsay/wire'
+import { defaultVersions } from '@hearsay/wire/internal'
 import { bytesOf, hexOf } from './hex.ts'
 import type { Belief, Dial, MemberSettings, Observation, SentPacket, Subject, Told } from './observation.ts'
 

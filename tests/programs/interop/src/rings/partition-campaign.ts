@@ -1,15 +1,8 @@
 /** Runs random queries and merges on random partition rings in both dskit and hearsay. */
 import { isDeepStrictEqual } from 'node:util'
 import { asUnixMs, type Merged } from '@hearsay/kv'
-import {
-  OwnerState,
-  owner,
-  PartitionRingDesc,
-  partition,
-  partitionRingDesc,
-  partitionTokens,
-  ringDesc,
-} from '@hearsay/ring'
+import { PartitionRingDesc, partitionRingDesc, ringDesc } from '@hearsay/ring'
+import { OwnerState, owner, partition, partitionTokens } from '@hearsay/ring/internal'
 import { Chance } from '../../../../kit/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 import { normal, ourAnswers, randomQuestions } from './partition-questions.ts'

@@ -2,16 +2,12 @@
 import {
   InstanceDesc,
   type OwnerDesc,
-  OwnerState,
-  owner,
-  ownerName,
   type PartitionDesc,
   PartitionRingDesc,
   PartitionState,
-  partition,
-  partitionTokens,
   RingDesc,
 } from '@hearsay/ring'
+import { OwnerState, owner, ownerName, partition, partitionTokens } from '@hearsay/ring/internal'
 import type { Chance } from '../../../../kit/chance.ts'
 
 /** A ring of partitions and one of instances. */

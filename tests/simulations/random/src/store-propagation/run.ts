@@ -1,7 +1,7 @@
 /** One writer in one cluster of stores with Mimir's defaults. */
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import { mimir } from '@hearsay/membership'
-import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '@hearsay/ring'
+import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '@hearsay/ring/internal'
 import { type DelayModel, logNormal, type SimProcess } from '@hearsay/simulator'
 import { formed } from '../profiles/formed.ts'
 import type { ProfileName } from '../profiles/profile.ts'

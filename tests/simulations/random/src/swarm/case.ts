@@ -1,15 +1,7 @@
 /** Generates a swarm case from a seed. A case is plain data, so that it can be printed, stored, shrunk and replayed. */
 import { lan, local, type Tuning, wan } from '@hearsay/membership'
-import {
-  detectionBoundMs,
-  type FaultKind,
-  type FaultPlan,
-  fairKinds,
-  healedAt,
-  randomPlan,
-  reunionBoundMs,
-  World,
-} from '@hearsay/simulator'
+import { type FaultKind, type FaultPlan, randomPlan, World } from '@hearsay/simulator'
+import { detectionBoundMs, fairKinds, healedAt, reunionBoundMs } from '@hearsay/simulator/internal'
 
 /** The policies that members can follow: hearsay's, memberlist's, or a mix of both. */
 export const profiles = ['improved', 'faithful', 'mixed'] as const

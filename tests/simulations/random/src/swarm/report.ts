@@ -1,5 +1,5 @@
 /** Formats the results of a swarm as tables. */
-import { allLaws, faultLabels } from '@hearsay/simulator'
+import { allLaws, faultLabels } from '@hearsay/simulator/internal'
 import type { SwarmResults } from './results.ts'
 
 /** Lists the faults that never occurred, and the invariants that were never evaluated. */

@@ -1,20 +1,16 @@
 /** Runs one case and checks all invariants. */
 import { faithful, improved } from '@hearsay/membership'
 import {
-  Acquaintances,
-  allLaws,
   apply,
   type CheckerFactory,
   Cluster,
-  FaultCounts,
   Forecast,
-  isUp,
   Laws,
   type Observer,
   type SimNode,
-  tellSeeds,
   type Violation,
 } from '@hearsay/simulator'
+import { Acquaintances, allLaws, FaultCounts, isUp, tellSeeds } from '@hearsay/simulator/internal'
 import { type Case, endOfCase, type Profile, tuningOf } from './case.ts'
 
 /** The result of a run. */

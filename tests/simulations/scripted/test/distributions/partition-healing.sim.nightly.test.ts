@@ -1,7 +1,8 @@
 // Goal: members of a small cluster find each other soon after a partition, however it cut them, without seeds or
 // options. Method: simulated clusters are cut in two for 90 s, which is longer than failed members are remembered.
 // `rejoin.test.ts` has the exact tests.
-import { Cluster, isUp } from '@hearsay/simulator'
+import { Cluster } from '@hearsay/simulator'
+import { isUp } from '@hearsay/simulator/internal'
 import { expect, it } from 'vitest'
 import { varied } from '../../../../kit/simulation/seeds.ts'
 import { overSeeds, percentile } from './measure.ts'

@@ -7,9 +7,9 @@ import {
   PartitionRingEditor,
   PartitionState,
   partitionRingDesc,
-  replicaDesc,
   ringDesc,
 } from '@hearsay/ring'
+import { replicaDesc } from '@hearsay/ring/internal'
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../../../vitest.runs.ts'
 import { RING as KEY, PARTITIONS as PARTS } from '../../../../kit/go/dskit-situations.ts'
