@@ -10,8 +10,8 @@
 //   node tests/install/main.mjs --full                       the full run, as in the nightly stage
 //   node tests/install/main.mjs --node 20.19.0,22,24,26      also runs the README samples with these versions
 //
-// A full run adds the first release, attw, further TypeScript setups, examples/rooms under load, every supported
-// line of Node.js, Deno and Bun.
+// A full run packs the release instead of bundling it, and adds attw, further TypeScript setups, examples/rooms under
+// load, every supported line of Node.js, Deno and Bun.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -23,7 +23,7 @@ import { nodeBinary, OLDEST_NODE, SUPPORTED_NODES } from '../../scripts/node-bin
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { unpackedPackages } from '../../scripts/packages/standalone.mjs'
-import { RELEASES, requireHistory } from '../../scripts/releases.mjs'
+import { RELEASE, requireHistory } from '../../scripts/releases.mjs'
 import { check, finish } from '../kit/reports/check.mjs'
 import { checkAlone, strictInstaller } from './alone.mjs'
 import { checkComposing } from './composing.mjs'
@@ -47,10 +47,6 @@ import { assertTypesVersions, checkCommonJs, checkTwoVersions } from './type-set
  * @property {string[]} programs The names of the compiled README samples in `user`.
  * @property {Record<string, string>} releases The folder in which each earlier release is installed.
  */
-
-/** Corrects a released sample that expects 200. A PUT that creates a key returns 201 (RFC 9110, 9.3.4). */
-const correctResults = (code) =>
-  code.replace("{ method: 'PUT', body })).status, 200)", "{ method: 'PUT', body })).status, 201)")
 
 requireHistory()
 const { values, positionals } = parseArgs({
@@ -92,13 +88,12 @@ async function installPackages() {
   if (values.full)
     await check('install the last release', () => {
       const earlier = join(work, 'earlier-user')
-      // The README samples of the release must still work, except where they expected an incorrect result.
-      const look = (released) => programs.push(...writeReadmePrograms(folder, released, 'released', correctResults))
-      releases[installEarlier(earlier, work, look)] = earlier
+      releases[installEarlier(earlier, work)] = earlier
     })
-  const latest = RELEASES.at(-1)
-  releases[latest] = join(work, latest)
-  await check(`install ${latest}`, () => installBundled(releases[latest], latest))
+  else {
+    releases[RELEASE] = join(work, RELEASE)
+    await check(`install ${RELEASE}`, () => installBundled(releases[RELEASE], RELEASE))
+  }
 
   await checkTypes(folder, 'node16')
   await check('every entry point is in typesVersions', () => packages.forEach(assertTypesVersions))
@@ -130,20 +125,19 @@ function buildAndInstall(tarballs, folder) {
 async function runPrograms({ work, programs, releases }) {
   const folder = join(work, 'user')
   const installInto = strictInstaller(join(work, 'store'), folder)
-  const programsOf = (prefix) => programs.filter((name) => name.startsWith(prefix))
   await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
   await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
   await checkComposing(join(work, 'composing'), installInto)
   if (values.full) await checkRooms(join(work, 'rooms'), installInto)
-  // The current README programs have already run above, each with only the packages that it needs.
-  await checkUse(folder, packages, programsOf('released'))
+  // The README programs have already run above, each with only the packages that it needs.
+  await checkUse(folder, packages, [])
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
   for (const [release, earlier] of Object.entries(releases)) {
     await checkTogether([earlier, folder], release)
     await checkStored(earlier, folder, work, release)
   }
   for (const version of values.node.split(',').filter(Boolean))
-    await checkUse(folder, packages, programsOf('readme'), nodeBinary(version))
+    await checkUse(folder, packages, programs, nodeBinary(version))
   await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE]).map(nodeBinary), {
     withDenoAndBun: values.full,
   })

@@ -6,7 +6,7 @@
 //                                                 npm 12 needs Node.js 22.22 or newer
 
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -80,8 +80,6 @@ function addChangeset() {
 async function release(url, shell) {
   const refuses = (what, script, message) => check(`${what} is refused`, () => assert.rejects(shell(script), message))
   await refuses('a folder without a repository', 'npm run release', /not a git repository.*git init/)
-  if (!existsSync(join(checkout, 'apps/node/CHANGELOG.md')))
-    await check('the first release has one changeset', () => assert.deepEqual(changesets(), ['first-release.md']))
   if (changesets().length === 0) addChangeset()
   await shell('git init --quiet && git add --all && git commit --quiet --message Import')
   // The steps only read the remote's URL.

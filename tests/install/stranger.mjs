@@ -7,16 +7,13 @@ import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check } from '../kit/reports/check.mjs'
 
-/**
- * Writes every ```ts block of each package's README as a separate program, after applying `correct`. Returns their
- * names.
- */
-export function writeReadmePrograms(folder, packages, prefix = 'readme', correct = (code) => code) {
+/** Writes every ```ts block of each package's README as a separate program. Returns their names. */
+export function writeReadmePrograms(folder, packages) {
   return packages.flatMap(({ name, folder: source }) => {
     const blocks = readFileSync(join(source, 'README.md'), 'utf8').matchAll(/^```ts\n([\s\S]*?)^```$/gm)
     return Array.from(blocks, ([, code], index) => {
-      const program = `${prefix}-${name.split('/')[1]}-${index}`
-      writeFileSync(join(folder, `${program}.mts`), correct(code))
+      const program = `readme-${name.split('/')[1]}-${index}`
+      writeFileSync(join(folder, `${program}.mts`), code)
       return program
     })
   })

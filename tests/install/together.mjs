@@ -8,18 +8,16 @@ import { createInterface } from 'node:readline'
 import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
+import { COMMITS, RELEASE } from '../../scripts/releases.mjs'
 import { withSourceModule } from '../kit/processes/typescript.mjs'
 import { check } from '../kit/reports/check.mjs'
 import { install, pack } from './tarballs.mjs'
 
-/** The commit that counts as the last release while no version is in the registry. */
-const FIRST = '09d4d5194ffc1b1424392e872d9539c977309ef2'
-
 /**
  * Installs the last release in `folder`, or builds and packs the commit that counts as one. Returns the name of the
- * release. `look` is called with the packages and their sources.
+ * release.
  */
-export function installEarlier(folder, work, look) {
+export function installEarlier(folder, work) {
   const tag = run('git', ['tag', '--list', '@hearsay/node@*', '--sort=-v:refname'], root).split('\n')[0]
   if (tag) {
     mkdirSync(folder)
@@ -28,10 +26,9 @@ export function installEarlier(folder, work, look) {
     return tag
   }
   const checkout = join(work, 'earlier-checkout')
-  run('git', ['worktree', 'add', '--detach', checkout, FIRST], root)
+  run('git', ['worktree', 'add', '--detach', checkout, COMMITS[RELEASE]], root)
   try {
     run('pnpm', ['install', '--frozen-lockfile', '--prefer-offline'], checkout)
-    look(published(checkout))
     const packages = published(checkout).filter(({ name }) => name !== '@hearsay/daemon')
     for (const { folder: source, exports } of packages) {
       const entries = Object.values(exports).flatMap((entry) => entry['@hearsay/source'] ?? [])
@@ -41,7 +38,7 @@ export function installEarlier(folder, work, look) {
   } finally {
     run('git', ['worktree', 'remove', '--force', checkout], root)
   }
-  return FIRST.slice(0, 7)
+  return RELEASE
 }
 
 /** Installs `@hearsay/node` of a released commit as one bundle, which is much faster than packing its packages. */
@@ -56,7 +53,7 @@ export async function installBundled(folder, release) {
 
 /**
  * The program of one member. It writes values under its name, reports when it sees all members and their values, and
- * leaves on command. It uses only the API of the first release.
+ * leaves on command.
  */
 const member = `
 import { once } from 'node:events'

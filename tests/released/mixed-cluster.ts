@@ -9,6 +9,7 @@ export type Version = Release | 'today'
 export class MixedCluster extends Simulation {
   readonly #addresses: string[] = []
   readonly #processes = new Map<string, HostProcess>()
+  readonly #warnings = new Map<string, object[]>()
 
   /** Starts a member, which joins `seed` or the first one. `prepare` may instrument its transport. */
   async start(
@@ -24,7 +25,16 @@ export class MixedCluster extends Simulation {
     const process = host.spawn()
     this.#processes.set(name, process)
     prepare?.(process.options.transport)
-    return this.finish(createNode({ name, join, logger: false, ...process.options }))
+    const warnings: object[] = []
+    this.#warnings.set(name, warnings)
+    const warn = (_message: string, fields: object = {}): void => void warnings.push(fields)
+    const logger = { debug() {}, info() {}, warn, error: warn }
+    return this.finish(createNode({ name, join, logger, ...process.options }))
+  }
+
+  /** Returns the fields of the warnings and errors that a member has logged. */
+  warningsOf(name: string): readonly object[] {
+    return this.#warnings.get(name)!
   }
 
   processOf(name: string): HostProcess {

@@ -1,7 +1,7 @@
 // Compares the processor time of everyday calls with that of the latest release, in alternating rounds.
 
 import { join } from 'node:path'
-import { RELEASES } from '../../../../scripts/releases.mjs'
+import { RELEASE } from '../../../../scripts/releases.mjs'
 import { startChild } from '../processes/child.mjs'
 import { bundleAt } from '../propagation/build.mjs'
 import { median, medianInterval } from '../statistics.mjs'
@@ -11,7 +11,7 @@ import { aligned, amount } from '../table.mjs'
 const PAIRS = 11
 
 export async function sinceRelease() {
-  const release = RELEASES.at(-1)
+  const release = RELEASE
   const outdir = join(import.meta.dirname, '..', '..', '.build', 'release')
   const sides = { released: release, current: undefined }
   for (const [side, commit] of Object.entries(sides))

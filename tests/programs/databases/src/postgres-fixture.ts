@@ -6,7 +6,7 @@ import { build } from 'esbuild'
 import type pg from 'pg'
 import { afterAll, beforeAll } from 'vitest'
 import { type ServerProcess, temporaryFolder } from '../../../kit/processes/programs.ts'
-import { packagesAt, RELEASED_COMMITS, type Release } from '../../../kit/releases.ts'
+import { COMMITS, packagesAt, type Release } from '../../../kit/releases.ts'
 import { poolOf, startPgBouncer, startPostgres } from '../../../kit/servers/postgres.ts'
 
 export interface TestDatabase {
@@ -81,7 +81,7 @@ export async function releasedPostgres(
   const outfile = `${temporaryFolder()}/released.mjs`
   const contents = "export { postgresLeases, fencedTransaction } from '@hearsay/lease'"
   await build({
-    stdin: { contents, resolveDir: packagesAt(RELEASED_COMMITS[release]) },
+    stdin: { contents, resolveDir: packagesAt(COMMITS[release]) },
     bundle: true,
     platform: 'node',
     format: 'esm',

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { packagesAt, RELEASED_COMMITS, type Release } from '../../../kit/releases.ts'
+import { COMMITS, packagesAt, type Release } from '../../../kit/releases.ts'
 import type { Target } from './holder-log.ts'
 import type { Commands } from './released-worker.ts'
 
@@ -27,7 +27,7 @@ export async function buildReleased(release: Release): Promise<() => void> {
         fileURLToPath(new URL('holder-log.ts', import.meta.url)),
       ),
       loader: 'ts',
-      resolveDir: packagesAt(RELEASED_COMMITS[release]),
+      resolveDir: packagesAt(COMMITS[release]),
     },
     bundle: true,
     platform: 'node',

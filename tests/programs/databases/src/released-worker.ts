@@ -37,7 +37,6 @@ const leases = createLeases({ store: await open(target), durationMs: target.dura
 const holds = new Map<string, Awaited<ReturnType<typeof leases.hold>>>()
 
 const commands = {
-  hasRunOnce: async (_name: string): Promise<boolean> => 'runOnce' in leases,
   async hold(name: string): Promise<number> {
     holds.set(name, await leases.hold(name))
     return holds.get(name)!.fence

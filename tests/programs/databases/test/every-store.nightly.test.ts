@@ -1,10 +1,10 @@
-// Goal: store-independent guarantees hold in all four stores, including alongside processes of older releases. Method:
+// Goal: store-independent guarantees hold in all four stores, including alongside processes of the release. Method:
 // one server of each kind, which 46ded5b uses first, so that every test runs on the tables and keys that it created.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
 import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
 import { HOST } from '../../../kit/processes/programs.ts'
-import type { Release } from '../../../kit/releases.ts'
+import { RELEASE, type Release } from '../../../kit/releases.ts'
 import { type Backend, backends } from '../src/backends.ts'
 import { clock, type Target } from '../src/holder-log.ts'
 import { buildReleased, type ReleasedProcess, startReleased } from '../src/released-process.ts'
@@ -36,20 +36,21 @@ function longJob() {
 // The tests mostly wait for leases to expire. With more at once, their first requests to Kubernetes, each on a new TLS
 // connection, time out on a busy machine.
 vi.setConfig({ maxConcurrency: 4, testTimeout: 120_000 })
-for (const release of ['46ded5b', '09d4d519'] as const) afterAll(await buildReleased(release))
+for (const release of ['46ded5b', RELEASE] as const) afterAll(await buildReleased(release))
 
 describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
   let backend: Backend
   let released: ReleasedProcess
   /** The term of 46ded5b that created the lease `upgraded`. */
   let firstTerm: Term
-  const startProcess = (release: Release = '46ded5b') =>
+  const startProcess = (release: Release = RELEASE) =>
     startReleased(release, { kind, host: HOST, port: backend.port, durationMs, ...backend.targetOf(backend.port) })
 
   beforeAll(async () => {
     backend = await backends[kind](durationMs)
-    ;[released] = await Promise.all([startProcess(), backend.settled?.()])
-    firstTerm = await released.call('run', 'upgraded')
+    const [first] = await Promise.all([startProcess('46ded5b'), backend.settled?.()])
+    firstTerm = await first.call('run', 'upgraded').finally(first.kill)
+    released = await startProcess()
   })
   afterAll(async () => {
     released?.kill()
@@ -250,11 +251,11 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     ).toBeLessThanOrEqual(6 * 6)
   })
 
-  describe.concurrent.each(['09d4d519'] as const)('compatibility with the older release %s', (release) => {
+  describe.concurrent('compatibility with the release', () => {
     it("both versions respect each other's job records and leases, including after a crash", async (test) => {
       const { expect } = test
-      const name = `shared-${release}`
-      const recent = await startProcess(release)
+      const name = 'shared'
+      const recent = await startProcess()
       test.onTestFinished(recent.kill)
       const { leases } = replica(test)
       const here = async (minute: number, options = {}) =>
@@ -275,13 +276,10 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       // The record says that the run did not finish.
       expect([await here(4, { onCrash: 'retry' }), await here(4, { onCrash: 'retry' })]).toEqual(['ran', 'taken'])
     })
-  })
 
-  describe.concurrent('compatibility with the older release 46ded5b', () => {
     it('both versions exclude each other, fencing tokens increase, and job records are preserved', async (test) => {
       const { expect } = test
       const { leases } = replica(test)
-      expect(await released.call('hasRunOnce', '')).toBe(false)
       const terms = [firstTerm]
       const work = async ({ fence }: { fence: number }) => {
         const from = clock()

@@ -1,5 +1,6 @@
 // Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of older
 // releases.
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createLeases,
@@ -10,6 +11,7 @@ import {
   postgresLeasesSql,
 } from '@hearsay/lease'
 import { describe, expect, it, vi } from 'vitest'
+import { RELEASE } from '../../../kit/releases.ts'
 import { poolOf, startWithClock } from '../../../kit/servers/postgres.ts'
 import {
   ask,
@@ -94,7 +96,7 @@ describe.concurrent('cleanup of unused lease rows', () => {
     }
   })
 
-  it.each(['46ded5b', 'addca39', 'ac46a89', '9c2d927', '8a3fc914', '459834f2', 'c45f64cc'] as const)(
+  it.each([RELEASE])(
     'keeps mutual exclusion and increasing fencing tokens while release %s and this version compete for leases being deleted',
     async (release) => {
       const database = await createDatabase()

@@ -386,7 +386,7 @@ describe.concurrent('the removal of unused names', () => {
     client.disconnect()
   })
 
-  it('logs a warning if the ACL is that of release 46ded5b, and leases still work', async ({ expect }) => {
+  it('logs a warning if the ACL denies the cleanup, and leases still work', async ({ expect }) => {
     const rules = '~* &* +eval +time +hmget +exists +hset +info +publish +subscribe +unsubscribe'.split(' ')
     await admin.call('ACL', 'SETUSER', 'former', 'on', '>secret', ...rules)
     const client = new Redis(url, { username: 'former', password: 'secret' })

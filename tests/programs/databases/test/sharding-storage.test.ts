@@ -17,16 +17,16 @@ import pg from 'pg'
 import postgres from 'postgres'
 import { beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
-import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { HOST, temporaryFolder } from '../../../kit/processes/programs.ts'
-import { importReleased } from '../../../kit/releases.ts'
+import { importReleased, RELEASE, writersSince } from '../../../kit/releases.ts'
 import { startNetwork } from '../../../kit/servers/cut-network.ts'
 import { USER } from '../../../kit/servers/postgres.ts'
 import { type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
 
 const current = { postgresStorage, sqliteStorage, shardedState }
-const releases = await Promise.all(
-  ([...nightlyOnly('8a3fc914', '459834f2'), 'c45f64cc'] as const).map(
+const released = await importReleased<typeof current>(RELEASE, 'sharding')
+const writers = await Promise.all(
+  writersSince('8a3fc914').map(
     async (release) => [release, await importReleased<typeof current>(release, 'sharding')] as const,
   ),
 )
@@ -122,8 +122,8 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
 
   it.each([
     ['a row', current, current] as const,
-    ...releases.map(([name, released]) => [`a row written by ${name}`, released, current] as const),
-    ...releases.map(([name, released]) => [`a row read by ${name}`, current, released] as const),
+    ...writers.map(([name, writer]) => [`a row written by ${name}`, writer, current] as const),
+    ['a row read by the release', current, released] as const,
   ])('keeps the types of plain data in %s', async (_row, writer, reader) => {
     const data = {
       texts: ['', '1', "it's \0 🙂", '2020-01-02T03:04:05.006Z'],
@@ -193,25 +193,25 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     }
   })
 
-  it.each([['this version', current] as const, ...releases])(
-    'stores exactly the acknowledged deposits beside a durable holder of %s',
-    async (_version, other) => {
-      const options = newTable()
-      const start = async (from: typeof current) =>
-        from.shardedState(await startNode(), 'accounts', {
-          ...connect().storage(options, from),
-          durable: true,
-          methods,
-        })
-      const sides = [await start(current), await start(other)]
-      let acknowledged = 0
-      for (let round = 0; round < 5; round++)
-        for (const { status } of await Promise.allSettled(sides.map((side) => side.for('a').deposit(1))))
-          if (status === 'fulfilled') acknowledged++
-      expect(acknowledged).toBeGreaterThanOrEqual(5)
-      expect(await connect().storage(options).load('a')).toMatchObject({ balance: acknowledged })
-    },
-  )
+  it.each([
+    ['this version', current],
+    ['the release', released],
+  ] as const)('stores exactly the acknowledged deposits beside a durable holder of %s', async (_version, other) => {
+    const options = newTable()
+    const start = async (from: typeof current) =>
+      from.shardedState(await startNode(), 'accounts', {
+        ...connect().storage(options, from),
+        durable: true,
+        methods,
+      })
+    const sides = [await start(current), await start(other)]
+    let acknowledged = 0
+    for (let round = 0; round < 5; round++)
+      for (const { status } of await Promise.allSettled(sides.map((side) => side.for('a').deposit(1))))
+        if (status === 'fulfilled') acknowledged++
+    expect(acknowledged).toBeGreaterThanOrEqual(5)
+    expect(await connect().storage(options).load('a')).toMatchObject({ balance: acknowledged })
+  })
 })
 
 describe.each(Object.entries(sqliteDrivers))('sqliteStorage on %s', (_name, connect) => {

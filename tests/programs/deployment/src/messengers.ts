@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeOptions } from '@hearsay/node'
 import { build } from 'esbuild'
-import { packagesAt, RELEASED_COMMITS, type Release } from '../../../kit/releases.ts'
+import { COMMITS, packagesAt, type Release } from '../../../kit/releases.ts'
 import type { commands } from './messenger.ts'
 
 type Commands = typeof commands
@@ -31,7 +31,7 @@ async function bundle(release: Release | undefined): Promise<Uint8Array> {
     stdin: {
       contents: readFileSync(join(import.meta.dirname, 'messenger.ts'), 'utf8'),
       loader: 'ts',
-      resolveDir: release ? packagesAt(RELEASED_COMMITS[release]) : import.meta.dirname,
+      resolveDir: release ? packagesAt(COMMITS[release]) : import.meta.dirname,
     },
     nodePaths: [join(import.meta.dirname, '../../../../packages/kv/node_modules')],
     write: false,

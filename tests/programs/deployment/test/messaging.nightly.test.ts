@@ -1,9 +1,11 @@
 // Goal: the delivery guarantees hold for real processes with default options, also beside each release. Method: blocked
 // event loops, heap limits, and a proxy that is slow or drops flows.
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
 import { describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../../scripts/free-port.mjs'
+import { RELEASE } from '../../../kit/releases.ts'
 import { Link } from '../src/link.ts'
 import { type Messenger, startMessenger } from '../src/messengers.ts'
 
@@ -16,7 +18,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([undefined, '09d4d519'] as const)(
+  it.for([undefined, RELEASE] as const)(
     'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -43,7 +45,7 @@ describe.concurrent('messaging between real processes', () => {
   it('a new member that has announced itself misses no broadcast', async () => {
     using a = await startMessenger('a')
     using b = await startMessenger('b', { join: a })
-    using latest = await startMessenger('latest', { join: a, release: '09d4d519' })
+    using latest = await startMessenger('latest', { join: a, release: RELEASE })
     await allSee(3, a, b, latest)
     using fresh = await startMessenger('fresh', { join: a })
     const { reached, missed } = await fresh.announce()
@@ -141,7 +143,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each(['09d4d519'] as const)(
+it.each([RELEASE])(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

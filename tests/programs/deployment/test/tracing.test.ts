@@ -1,6 +1,7 @@
 // Goal: a trace continues into another process, and a released member keeps answering a traced caller.
 // Method: this process calls bundled programs on loopback. Both sides have the OpenTelemetry SDK with an exporter in
 // memory.
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,6 +11,7 @@ import { createNode } from '@hearsay/node'
 import { context, propagation } from '@opentelemetry/api'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
+import { RELEASE } from '../../../kit/releases.ts'
 import { startMessenger } from '../src/messengers.ts'
 import { registerSdk } from '../src/traced.ts'
 
@@ -42,7 +44,7 @@ it.for(['esm', 'cjs'] as const)('a trace continues in a process that is bundled 
   ])
 })
 
-it.each(['09d4d519'] as const)('release %s answers a traced caller that sends explicit headers', async (release) => {
+it.each([RELEASE])('release %s answers a traced caller that sends explicit headers', async (release) => {
   using old = await startMessenger('old', { release })
   using sdk = registerSdk()
   const a = await joinedTo((await old.state()).address)

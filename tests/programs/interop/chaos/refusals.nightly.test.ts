@@ -1,11 +1,13 @@
 // Goal: a member whose connections are all refused does not cause the death of healthy members. Method: five nodes in
 // network namespaces. One's firewall rejects its traffic until it reaches its first verdict, when the others are still
 // pending. One healthy member runs a release that accepts every gossiped death, as Go members do.
+
 import { lan } from '@hearsay/membership'
 import { expect, it } from 'vitest'
 import { memberPort, Network } from '../../../kit/namespaces/network.ts'
 import { run } from '../../../kit/namespaces/tools.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { RELEASE } from '../../../kit/releases.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { detection } from '../src/patience.ts'
 
@@ -26,7 +28,7 @@ it.concurrent.for(['udp', 'tcp'] as const)(
     await using a = await NodeProcess.start('a', 'today', options, { network, port: 0 })
     await using b = await NodeProcess.start('b', 'today', joining, { network, port: 1 })
     await using c = await NodeProcess.start('c', 'today', joining, { network, port: 2 })
-    await using d = await NodeProcess.start('d', '09d4d519', joining, { network, port: 3 })
+    await using d = await NodeProcess.start('d', RELEASE, joining, { network, port: 3 })
     await using refused = await NodeProcess.start('refused', 'today', joining, { network, port: AFFECTED })
     const all = [a, b, c, d, refused]
     const agreement = async () => {

@@ -1,10 +1,12 @@
 // Goal: two members that cannot reach each other keep talking through a third one, report the link, and return to it
 // when it heals. Method: four nodes in network namespaces, whose bridge drops the traffic of one pair. One
 // candidate for a relay is a release without relaying.
+
 import { expect, it } from 'vitest'
 import { type Fault, links, onLinks } from '../../../kit/namespaces/faults.ts'
 import { memberPort, Network } from '../../../kit/namespaces/network.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { RELEASE } from '../../../kit/releases.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 
@@ -14,14 +16,14 @@ type Case = [name: string, options: ProcessOptions, faults: readonly Fault[], ve
 
 it.concurrent.for<Case>([
   ['everything', { encryptionKeys: ['07'.repeat(16)], label: 'blue' }, onLinks(both, 100), 'today'],
-  ['traffic', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), '09d4d519'],
+  ['traffic', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), RELEASE],
 ])('a pair whose link drops %s is relayed and reported until it heals', async ([name, options, faults, versionOfB]) => {
   await using network = await Network.make(`relay-${name}`, 4)
   const joining = { ...options, join: [`${network.host(3)}:${memberPort}`] }
   await using d = await NodeProcess.start('d', 'today', options, { network, port: 3 })
   await using a = await NodeProcess.start('a', 'today', joining, { network, port: 0 })
   await using b = await NodeProcess.start('b', versionOfB, joining, { network, port: 1 })
-  await using c = await NodeProcess.start('c', '09d4d519', joining, { network, port: 2 })
+  await using c = await NodeProcess.start('c', RELEASE, joining, { network, port: 2 })
   const all = [a, b, c, d]
   for (const node of all)
     await waitFor(`${node.name} knows all`, async () => (await node.states()).length === all.length)

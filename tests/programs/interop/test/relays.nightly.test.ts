@@ -1,6 +1,8 @@
 // Goal: current members share a store with members of the release, and relay each other's changes.
+
 import { expect, it, onTestFinished } from 'vitest'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
+import { RELEASE } from '../../../kit/releases.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 
@@ -8,7 +10,7 @@ const CHANGES = 20
 /** A periodic push/pull could overtake gossip, and the changes that it delivers are not counted. */
 const tuning = { pushPull: { intervalMs: 3_600_000 } }
 
-it.each<readonly Version[]>([['09d4d519', 'today', '09d4d519', 'today', '09d4d519']])(
+it.each<readonly Version[]>([[RELEASE, 'today', RELEASE, 'today', RELEASE]])(
   'every member gets every change in a cluster of %s, %s, %s and more',
   async (...versions) => {
     const nodes: NodeProcess[] = []

@@ -1,7 +1,6 @@
-// Goal: Go members and nodes of the releases and of today form one cluster. Nodes after 607bccd keep connections
-// open, and traffic to the others is unchanged. Method: processes of each kind, over memberlist's and dskit's
-// transports, write, send messages, rotate keys and replace each other. No Go member may log a warning, and no member
-// may be suspected.
+// Goal: Go members and nodes of the release and of today form one cluster. Method: processes of each kind, over
+// memberlist's and dskit's transports, write, send messages, rotate keys and replace each other. No Go member may log a
+// warning, and no member may be suspected.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +10,7 @@ import { freePort } from '../../../../scripts/free-port.mjs'
 import { runs } from '../../../../vitest.runs.ts'
 import { type DskitFlags, DskitPeer } from '../../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASES } from '../../../kit/releases.ts'
+import { RELEASE } from '../../../kit/releases.ts'
 import { authorities, member } from '../src/certificates.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import type { Version } from '../src/nodes/build.ts'
@@ -33,16 +32,15 @@ const MANY = runs(3000)
  */
 const repair = { timeoutMs: 4 * 30_000 }
 
-type Ours = readonly [oldest: NodeProcess, today: NodeProcess, today: NodeProcess, ...recent: NodeProcess[]]
+type Ours = readonly [released: NodeProcess, today: NodeProcess, today: NodeProcess]
 
-/** Starts a 607bccd node, two current ones and the `recent` ones, joined to a Go member. Use with `await using`. */
-async function nodes(seed: string, options: ProcessOptions, ...recent: readonly Version[]) {
+/** Starts a released node and two current ones, joined to a Go member. Use with `await using`. */
+async function nodes(seed: string, options: ProcessOptions) {
   const joining = { ...options, join: [seed], requireJoin: true }
   const all: Ours = await Promise.all([
-    NodeProcess.start('old-1', '607bccd', joining),
+    NodeProcess.start('old-1', RELEASE, joining),
     NodeProcess.start('new-1', 'today', joining),
     NodeProcess.start('new-2', 'today', joining),
-    ...recent.map((version, at) => NodeProcess.start(`recent-${at + 1}`, version, joining)),
   ])
   return { all, [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((node) => node.kill()))) }
 }
@@ -66,41 +64,36 @@ const doubts = (ours: readonly NodeProcess[]): string[] =>
   )
 
 /** Checks that a burst of changes from a current node reaches the other hearsay nodes. */
-async function manyChanges([old, first, second, ...recent]: Ours): Promise<void> {
+async function manyChanges([old, first, second]: Ours): Promise<void> {
   await first.write('many', 'by', 'new-1', MANY)
-  for (const node of [second, old, ...recent])
+  for (const node of [second, old])
     await waitFor(`${node.name} has all`, async () => (await node.written('many', 'by', 'new-1')) === MANY)
 }
 
-/**
- * Checks that byte messages reach every hearsay node, and that structured data and requests reach all but the oldest.
- */
-async function messages([old, first, second, ...recent]: Ours, go: string): Promise<void> {
-  for (const to of [old, second, ...recent]) {
+/** Checks that bytes, structured data and requests reach every hearsay node, and that only bytes are sent to Go. */
+async function messages([old, first, second]: Ours, go: string): Promise<void> {
+  for (const to of [old, second]) {
     await first.send(to.name, Buffer.from('bytes'))
     await waitFor(`${to.name} has the bytes`, () => to.messages().includes('bytes'))
   }
   await old.send('new-1', Buffer.from('bytes'))
   await waitFor('new-1 has the bytes', () => first.messages().includes('bytes'))
   expect(await first.request('new-2', 'text')).toBe('text')
-  for (const node of recent)
-    expect([await first.request(node.name, 'text'), await node.request('new-1', 'text')]).toEqual(['text', 'text'])
+  expect([await first.request('old-1', 'text'), await old.request('new-1', 'text')]).toEqual(['text', 'text'])
   await first.sendData('new-2', 'text')
-  for (const name of ['old-1', go]) {
-    await expect(first.request(name, 'text')).rejects.toThrow('NOT_SUPPORTED')
-    await expect(first.sendData(name, 'text')).rejects.toThrow('NOT_SUPPORTED')
-  }
+  await expect(first.request(go, 'text')).rejects.toThrow('NOT_SUPPORTED')
+  await expect(first.sendData(go, 'text')).rejects.toThrow('NOT_SUPPORTED')
 }
 
-describe('a cluster of Go members, released nodes and two current nodes', () => {
+describe('a cluster of Go members, a released node and two current nodes', () => {
   it("works over memberlist's transport with a label, during a key rotation", async () => {
     const theirs = { label: 'prod', secretKeys: [oldKey] }
     await using go1 = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using go2 = await MemberlistPeer.start({ name: 'go-2', ...theirs })
     await go2.join(go1.address)
-    await using ours = await nodes(go1.address, { label: 'prod', encryptionKeys: [hex(oldKey)] }, '09d4d519')
-    const [old, first, second, ...recent] = ours.all
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', ...recent.map(({ name }) => name))
+    await using ours = await nodes(go1.address, { label: 'prod', encryptionKeys: [hex(oldKey)] })
+    const [old, first, second] = ours.all
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1')
     await manyChanges(ours.all)
     await messages(ours.all, 'go-2')
 
@@ -117,7 +110,7 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
       ['remove', oldKey],
     ] as const) {
       const before = traffic.rounds
-      for (const each of [go1, first, go2, old, second, ...recent]) {
+      for (const each of [go1, first, go2, old, second]) {
         await each.keyring(change, key)
         await sleep(100)
       }
@@ -145,9 +138,8 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
     await using go2 = await DskitPeer.start('go-2', flags)
     await go2.join(go1.address)
     const options = { profile: 'mimir', label: 'prod', tls: certificate.tls, allowForeignCodecs: true } as const
-    // No fifth node: each packet costs a TLS handshake, and on a busy machine nodes miss probes while they all join.
-    await using ours = await nodes(go1.address, options, '09d4d519')
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1')
+    await using ours = await nodes(go1.address, options)
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1')
     await go1.takePart('ring', 'go-1', { zone: '', port: 9001, tokens: 64 })
     await go2.takePart('ring', 'go-2', { zone: '', port: 9002, tokens: 64 })
     await Promise.all(ours.all.map((node) => node.takePart('ring', node.name, 64)))
@@ -156,9 +148,9 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
         .map(([id, { state, tokens }]) => `${id} ${state} ${tokens}`)
         .sort()
         .join('\n')
-    await waitFor('all have one ring of six', async () => {
+    await waitFor('all have one ring of five', async () => {
       const [one, ...others] = await Promise.all([go1, go2, ...ours.all].map(ringOf))
-      return one!.split('ACTIVE').length === 7 && others.every((other) => other === one)
+      return one!.split('ACTIVE').length === 6 && others.every((other) => other === one)
     })
     await messages(ours.all, 'go-2')
     for (const go of [go1, go2]) expect(go.complaints()).toEqual([])
@@ -181,9 +173,9 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
       return peer
     }
     const node = (version: Version) => () => NodeProcess.start('same', version, { ...options, bindPort, join: seeds })
-    for (const [round, start] of [go, node('today'), go, node('607bccd'), node('today'), node('607bccd')].entries()) {
+    for (const [round, start] of [go, node('today'), go, node(RELEASE), node('today'), node(RELEASE)].entries()) {
       await using same = await start()
-      const isToday = same instanceof NodeProcess && same.version === 'today'
+      const isHearsay = same instanceof NodeProcess
       await allAlive([first, second], 'new-1', 'new-2', 'same')
       for (const each of [first, second]) {
         const answered = (): Promise<boolean> =>
@@ -195,9 +187,13 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
             },
           )
         // A member caches for ten seconds that a peer does not support requests.
-        await waitFor(`requests are ${isToday ? 'answered' : 'refused'}`, async () => (await answered()) === isToday, {
-          timeoutMs: 4000,
-        })
+        await waitFor(
+          `requests are ${isHearsay ? 'answered' : 'refused'}`,
+          async () => (await answered()) === isHearsay,
+          {
+            timeoutMs: 4000,
+          },
+        )
         const key = `${each.name}-${round}-`
         await each.write(key, 'by', each.name, 50)
         await waitFor(`it has what ${each.name} wrote`, async () =>
@@ -211,7 +207,7 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
   })
 })
 
-it.each(RELEASES)(
+it.each([RELEASE])(
   'three nodes of %s with data directories and a ring are upgraded one after the other, and back, without a loss',
   async (release) => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'))

@@ -8,7 +8,7 @@ import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
 import type { GoPeer } from '../../../kit/go/go-peer.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
-import { RELEASED_COMMITS } from '../../../kit/releases.ts'
+import { COMMITS, RELEASE } from '../../../kit/releases.ts'
 import { buildProgram, type Program } from '../src/busy/build.ts'
 import { BusyNode } from '../src/busy/busy-node.ts'
 import { authorities, type MemberFiles, member } from '../src/certificates.ts'
@@ -141,7 +141,7 @@ describe.concurrent('a slow member among dskit members', () => {
     })
 })
 
-describe.concurrent.each([['of 09d4d519', RELEASED_COMMITS['09d4d519']]])('a member %s', (_, commit) => {
+describe.concurrent.each([['of the release', COMMITS[RELEASE]]])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)
     await using processes = new Processes()

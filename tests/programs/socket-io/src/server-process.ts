@@ -4,12 +4,11 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { temporaryFolder } from '../../../kit/processes/programs.ts'
-import { checkoutRoot, packagesAt, RELEASED_COMMITS, type Release } from '../../../kit/releases.ts'
+import { COMMITS, checkoutRoot, packagesAt, type Release } from '../../../kit/releases.ts'
 import type { Settings } from './backends.ts'
 import type { Commands } from './program.ts'
 
-/** 46ded5b is the first release with an adapter. */
-export type Version = 'today' | Exclude<Release, '607bccd'>
+export type Version = 'today' | Release
 
 const programs = new Map<Version, Promise<string>>()
 
@@ -18,7 +17,7 @@ async function bundle(version: Version): Promise<string> {
   await build({
     entryPoints: [join(import.meta.dirname, 'program.ts')],
     outfile,
-    plugins: version === 'today' ? [] : [resolveOursIn(packagesAt(RELEASED_COMMITS[version]))],
+    plugins: version === 'today' ? [] : [resolveOursIn(packagesAt(COMMITS[version]))],
     // The third-party dependencies of the released packages.
     nodePaths: ['kv', 'socket.io-adapter'].map((name) => join(checkoutRoot(), 'packages', name, 'node_modules')),
     bundle: true,

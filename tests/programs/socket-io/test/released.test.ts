@@ -1,9 +1,11 @@
 // Goal: a rolling upgrade from a released adapter works. Method: one released server and two current ones, tested in
 // both directions.
+
 import { expect, it } from 'vitest'
+import { RELEASE } from '../../../kit/releases.ts'
 import { flush, withHearsay } from '../src/deployment.ts'
 
-it.each(['09d4d519'] as const)('every operation works between the adapter of %s and the current one', (release) =>
+it.each([RELEASE])('every operation works between the adapter of %s and the current one', (release) =>
   withHearsay(async (deployment) => {
     const servers = [await deployment.process(), await deployment.process({}, release), await deployment.process()]
     for (const server of servers) await expect.poll(() => server.call('serverCount')).toBe(3)
@@ -41,7 +43,7 @@ it.each(['09d4d519'] as const)('every operation works between the adapter of %s 
   }),
 )
 
-it.each(['09d4d519'] as const)('recovers a client that missed an event of the adapter of %s', (release) =>
+it.each([RELEASE])('recovers a client that missed an event of the adapter of %s', (release) =>
   withHearsay(async (deployment) => {
     const current = await deployment.process({ connectionStateRecovery: {} })
     const released = await deployment.process({ connectionStateRecovery: {} }, release)

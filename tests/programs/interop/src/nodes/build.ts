@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { intoPlace, packagesAt, RELEASED_COMMITS, type Release } from '../../../../kit/releases.ts'
+import { COMMITS, intoPlace, packagesAt, type Release } from '../../../../kit/releases.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '../../..')
@@ -27,7 +27,7 @@ async function bundle(version: Version): Promise<string> {
     stdin: {
       contents: source,
       loader: 'ts',
-      resolveDir: version === 'today' ? interop : packagesAt(RELEASED_COMMITS[version]),
+      resolveDir: version === 'today' ? interop : packagesAt(COMMITS[version]),
     },
     // A node's only third-party dependencies are those of the kv package.
     nodePaths: [join(root, 'packages', 'kv', 'node_modules')],

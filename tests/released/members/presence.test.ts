@@ -2,13 +2,13 @@
 // network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased } from '../kit/releases.ts'
+import { createNode, type HearsayNode, memoryNetwork } from '../../../apps/node/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()
 
-it.each(['09d4d519'] as const)(
+it.each([RELEASE])(
   "a member of %s and a current member list each other's entries until a member leaves",
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')

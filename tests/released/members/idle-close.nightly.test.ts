@@ -1,11 +1,11 @@
 // Goal: a call that crosses the close of an idle connection is delivered once, also to and from released members.
 // Method: whole nodes with default options on virtual time. Each close triggers one call of a sweep.
 import { expect, it } from 'vitest'
-import type { HearsayNode } from '../../apps/node/src/index.ts'
-import type { Transport, TransportStream } from '../../packages/transport/src/index.ts'
-import { RELEASES } from '../kit/releases.ts'
-import { upTo } from '../kit/simulation/cluster.ts'
-import { MixedCluster, type Version } from './mixed-cluster.ts'
+import type { HearsayNode } from '../../../apps/node/src/index.ts'
+import type { Transport, TransportStream } from '../../../packages/transport/src/index.ts'
+import { RELEASE } from '../../kit/releases.ts'
+import { upTo } from '../../kit/simulation/cluster.ts'
+import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
 /** docs/reference/protocol.md, "Closing": a node keeps this many connections, and closes later ones after a minute. */
 const KEPT_CONNECTIONS = 64
@@ -47,7 +47,7 @@ it.each<{ other: Version; latencyMs: number }>([
   { other: 'today', latencyMs: 0.5 },
   { other: 'today', latencyMs: 300 },
   // The first release that runs on virtual time, and the latest.
-  { other: RELEASES.at(-1)!, latencyMs: 5 },
+  { other: RELEASE, latencyMs: 5 },
 ])('calls that cross an idle close arrive once: today and $other, $latencyMs ms', async ({ other, latencyMs }) => {
   let delayMs = 0.5
   const cluster = new MixedCluster(1, () => delayMs)

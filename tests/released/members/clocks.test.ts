@@ -1,13 +1,13 @@
 // Goal: released members take part in comparing clocks, or are unaffected. Method: their real code, on an in-memory
 // network.
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
-import { nodeSystem } from '../../packages/membership/src/index.ts'
-import { importReleased, RELEASES } from '../kit/releases.ts'
+import { createNode, type HearsayNode, memoryNetwork, register } from '../../../apps/node/src/index.ts'
+import { nodeSystem } from '../../../packages/membership/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 
-it.each([RELEASES.at(-1)!])(
+it.each([RELEASE])(
   'a member of %s receives no frame that it cannot read, and is not reported for clock skew',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -32,9 +32,7 @@ it.each([RELEASES.at(-1)!])(
     await expect.poll(() => old.kv.get('flag', register)?.value, patience).toBe(true)
     const expected = [{ code: 'HEARSAY_CLOCK_SKEW', member: 'c' }]
     await expect.poll(() => noticed, patience).toMatchObject(expected)
-    // The first release has no connections.
-    const { messaging } = old.metrics() as Partial<ReturnType<HearsayNode['metrics']>>
-    expect([...(messaging?.drops ?? [])]).toEqual([])
+    expect([...old.metrics().messaging.drops]).toEqual([])
   },
   120_000,
 )

@@ -2,14 +2,14 @@
 // those of a release. Method: the releases' real code, connected in memory. Gossip is not delivered, and the time is
 // too short for anti-entropy.
 import { describe, expect, it } from 'vitest'
-import * as today from '../../packages/kv/src/index.ts'
-import { PeerNetwork } from '../../packages/kv/test/peer-network.ts'
-import { importReleased, RELEASES } from '../kit/releases.ts'
+import * as today from '../../../packages/kv/src/index.ts'
+import { PeerNetwork } from '../../../packages/kv/test/peer-network.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 /** More members than one member has peers. */
 const MEMBERS = 40
 
-describe.each(RELEASES)('a change beside stores of %s', (release) => {
+describe.each([RELEASE])('a change beside stores of %s', (release) => {
   it.each([
     ['half', (index: number) => index < MEMBERS / 2],
     ['every other one', (index: number) => index % 2 === 0],

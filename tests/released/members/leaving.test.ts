@@ -1,12 +1,12 @@
 // Goal: released members understand a leaving one. Method: their real code, on a network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
-import { importReleased } from '../kit/releases.ts'
+import { createNode, memoryNetwork, register } from '../../../apps/node/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 
 const patience = { timeout: 60_000 }
 
-it.each([['09d4d519', 'UNKNOWN_MEMBER']] as const)(
+it.each([[RELEASE, 'UNKNOWN_MEMBER']] as const)(
   'a leaving member refuses the requests of %s with the code that its ring retries',
   async (release, refusal) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -32,8 +32,8 @@ it.each([['09d4d519', 'UNKNOWN_MEMBER']] as const)(
 )
 
 it.each([
-  ['09d4d519', true],
-  ['09d4d519', false],
+  [RELEASE, true],
+  [RELEASE, false],
 ] as const)(
   'a member that leaves its store to %s warns unless that has the value type (%s)',
   async (release, hasType) => {

@@ -1,7 +1,7 @@
 /** Runs one program through one fault, and compares the rows with a ledger of the acknowledged calls. */
-import * as today from '../../../packages/sharding/src/index.ts'
-import { importReleased } from '../../kit/releases.ts'
-import { MixedCluster, type Version } from '../mixed-cluster.ts'
+import * as today from '../../../../packages/sharding/src/index.ts'
+import { importReleased } from '../../../kit/releases.ts'
+import { MixedCluster, type Version } from '../../mixed-cluster.ts'
 import { Database } from './database.ts'
 import { FAULTS, type FaultName } from './faults.ts'
 import { PROGRAMS, type ProgramName } from './programs.ts'

@@ -2,11 +2,11 @@
 // a network in memory.
 
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork, type RingOptions } from '../../apps/node/src/index.ts'
-import { importReleased } from '../kit/releases.ts'
-import { MixedCluster, type Version } from './mixed-cluster.ts'
+import { createNode, memoryNetwork, type RingOptions } from '../../../apps/node/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
+import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
-it.each(['09d4d519'] as const)(
+it.each([RELEASE])(
   'a member of %s sends and handles the requests of a ring',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -56,8 +56,8 @@ const TOKENS = Array.from({ length: 40 }, (_, at) => at * 100_000_000)
 
 it.each([
   ['today', 'today'],
-  ['today', '09d4d519'],
-  ['09d4d519', 'today'],
+  ['today', RELEASE],
+  [RELEASE, 'today'],
 ] as const)('a caller of %s that excludes a zone is served by the other zone of %s', async (caller, receiver) => {
   const { cluster, workers, ring } = await zonedCluster(caller, receiver, { excludedZones: ['a'] })
   // The large requests are chunked.
@@ -69,8 +69,8 @@ it.each([
 })
 
 describe.each([
-  ['today', '09d4d519'],
-  ['09d4d519', 'today'],
+  ['today', RELEASE],
+  [RELEASE, 'today'],
 ] as const)('a stale caller of %s and a receiver of %s', (caller, receiver) => {
   it.each([{}, { heartbeatTimeoutMs: 20_000, excludedZones: ['c'] }])('check ownership with %j', async (options) => {
     const { cluster, workers, ring } = await zonedCluster(caller, receiver, options)

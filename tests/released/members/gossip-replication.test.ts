@@ -1,10 +1,10 @@
 // Goal: members with `replication: 'gossip'` share a store with every release. Method: the releases' real code, on a
 // network in memory. Push/pull is off, so that it cannot hide a lost change.
 import { expect, it, onTestFinished } from 'vitest'
-import * as today from '../../apps/node/src/index.ts'
-import { importReleased, RELEASES } from '../kit/releases.ts'
+import * as today from '../../../apps/node/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 
-it.each([RELEASES.at(-1)!])('changes spread both ways between gossip members and members of %s', async (release) => {
+it.each([RELEASE])('changes spread both ways between gossip members and members of %s', async (release) => {
   const released = await importReleased<typeof today>(release, 'node')
   const network = today.memoryNetwork()
   const members: { node: today.HearsayNode; register: typeof today.register }[] = []

@@ -2,12 +2,13 @@
 // network in memory.
 
 import { expect, it } from 'vitest'
-import type { HearsayNode } from '../../apps/node/src/index.ts'
-import { MixedCluster } from './mixed-cluster.ts'
+import type { HearsayNode } from '../../../apps/node/src/index.ts'
+import { RELEASE } from '../../kit/releases.ts'
+import { MixedCluster } from '../mixed-cluster.ts'
 
 it.each([
-  ['today', '09d4d519'],
-  ['09d4d519', 'today'],
+  ['today', RELEASE],
+  [RELEASE, 'today'],
 ] as const)('the handover of a leaving sender of %s is passed on by a witness of %s', async (ofSender, ofWitness) => {
   const cluster = new MixedCluster()
   const witness = await cluster.start('witness', ofWitness)
@@ -23,7 +24,7 @@ it.each([
   expect(gaps).toEqual(['sender'])
 })
 
-it.each(['09d4d519'] as const)(
+it.each([RELEASE])(
   'announce() waits for the presence entries of a member of %s, and not for one that has none',
   async (release) => {
     const cluster = new MixedCluster()
@@ -38,7 +39,7 @@ it.each(['09d4d519'] as const)(
   200_000,
 )
 
-it.each(['09d4d519'] as const)(
+it.each([RELEASE])(
   'a member that restarts at a new address publishes at once to subscribers of %s',
   async (release) => {
     const cluster = new MixedCluster()
@@ -58,8 +59,8 @@ it.each(['09d4d519'] as const)(
 )
 
 it.each([
-  ['09d4d519', 'today'],
-  ['today', '09d4d519'],
+  [RELEASE, 'today'],
+  ['today', RELEASE],
 ] as const)('a rolling deploy from %s to %s under traffic causes no gap', async (from, to) => {
   const cluster = new MixedCluster()
   const running: HearsayNode[] = []

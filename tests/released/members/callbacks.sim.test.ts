@@ -1,7 +1,9 @@
 // Goal: a hand-written `load` and `save` lose and double no more calls than with the release. Method:
 // their real code on virtual time, and a ledger of the acknowledged calls.
+
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../vitest.runs.ts'
+import { nightlyOnly } from '../../../vitest.runs.ts'
+import { RELEASE } from '../../kit/releases.ts'
 import { FAULTS, type FaultName, HOST_FAULTS } from './callbacks/faults.ts'
 import { PROGRAMS, type ProgramName } from './callbacks/programs.ts'
 import { OCCASIONS, type Occasion, trial } from './callbacks/trial.ts'
@@ -38,13 +40,10 @@ it.each<Case>([
   const { lost, doubled, acknowledged, warnings } = await trial('today', ...given)
   if (program !== 'a durable result of 0 rows') expect(acknowledged).toBeGreaterThan(0)
   if (program !== 'no transaction') expect(warnings.join()).not.toContain('one transaction')
-  // No release can do better.
   if (lost + doubled === 0) return
-  for (const release of ['09d4d519'] as const) {
-    const released = await trial(release, ...given)
-    expect(lost, `lost, against ${release}`).toBeLessThanOrEqual(released.lost)
-    expect(doubled, `doubled, against ${release}`).toBeLessThanOrEqual(released.doubled)
-  }
+  const released = await trial(RELEASE, ...given)
+  expect(lost, 'lost').toBeLessThanOrEqual(released.lost)
+  expect(doubled, 'doubled').toBeLessThanOrEqual(released.doubled)
 })
 
 it.each([

@@ -1,14 +1,14 @@
-// Goal: the tokens files and the rings that each release saved serve today's restarts, and a rollback.
-// Method: the releases' real nodes write them.
+// Goal: the tokens files and the rings that each earlier commit saved serve today's restarts, and a rollback.
+// Method: their real nodes write them.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import * as today from '../../apps/node/src/index.ts'
-import { nightlyOnly } from '../../vitest.runs.ts'
-import { DATA_WRITERS, importReleased } from '../kit/releases.ts'
-import { Simulation } from '../kit/simulation/simulation.ts'
-import type { Version } from './mixed-cluster.ts'
+import * as today from '../../../apps/node/src/index.ts'
+import { nightlyOnly } from '../../../vitest.runs.ts'
+import { DATA_WRITERS, importReleased, RELEASE } from '../../kit/releases.ts'
+import { Simulation } from '../../kit/simulation/simulation.ts'
+import type { Version } from '../mixed-cluster.ts'
 
 const KEY = 'workers'
 const addressOf = (host: number): string => `10.0.0.${host + 1}:7946`
@@ -48,7 +48,7 @@ it.each(DATA_WRITERS)('a new host name gets the tokens from the files of %s', as
   expect(await run(today, 'new', { hasHostId: true })).toEqual(before)
 })
 
-// The first two releases cannot run on virtual time.
+// The first two commits cannot run on virtual time.
 describe.each([...nightlyOnly(...DATA_WRITERS.slice(2, -1)), DATA_WRITERS.at(-1)!])(
   'after an upgrade from %s',
   (release) => {
@@ -67,7 +67,7 @@ describe.each([...nightlyOnly(...DATA_WRITERS.slice(2, -1)), DATA_WRITERS.at(-1)
         const old = await hosts.start(release, 1, 'old', options)
         const before = tokensById(seed.ring)
         await old[end]()
-        for (const version of ['today', release, 'today'] as const) {
+        for (const version of ['today', RELEASE, 'today'] as const) {
           const { leave } = await hosts.start(version, 1, 'new', options)
           await hosts.wait(20_000)
           expect(tokensById(seed.ring)).toEqual({ seed: before.seed, new: before.old })

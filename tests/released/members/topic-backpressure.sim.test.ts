@@ -1,13 +1,15 @@
 // Goal: a slow topic listener loses nothing in a cluster with members of a release. Method: their real code, on virtual
 // time.
+
 import { expect, it } from 'vitest'
-import type { HearsayNode } from '../../apps/node/src/index.ts'
-import { MixedCluster } from './mixed-cluster.ts'
+import type { HearsayNode } from '../../../apps/node/src/index.ts'
+import { RELEASE } from '../../kit/releases.ts'
+import { MixedCluster } from '../mixed-cluster.ts'
 
 async function mixedCluster() {
   const cluster = new MixedCluster()
   const current = await cluster.start('current', 'today')
-  const old = await cluster.start('old', '09d4d519')
+  const old = await cluster.start('old', RELEASE)
   await cluster.wait(5000)
   const sleep = (ms: number) => new Promise<void>((resolve) => cluster.world.schedule(ms, resolve))
   return { cluster, current, old, sleep }

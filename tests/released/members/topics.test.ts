@@ -2,10 +2,10 @@
 // network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased } from '../kit/releases.ts'
+import { createNode, memoryNetwork } from '../../../apps/node/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 
-it.each(['09d4d519'] as const)(
+it.each([RELEASE])(
   "a member of %s and a current member receive each other's publications in order",
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')

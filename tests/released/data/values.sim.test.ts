@@ -1,12 +1,13 @@
-// Goal: stores of the released commits and of today agree on counters, sets and maps. Method: each release's own store,
-// built from git history.
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import * as today from '../../packages/kv/src/index.ts'
-import { nightlyOnly } from '../../vitest.runs.ts'
-import { DATA_WRITERS, importReleased } from '../kit/releases.ts'
-import { MixedCluster } from './mixed-cluster.ts'
+// Goal: the counters, sets and maps that each earlier commit has stored open whole, and stores of the release and of
+// today agree on them. Method: each commit's own store, built from git history.
+import { describe, expect, it, onTestFinished } from 'vitest'
+import * as today from '../../../packages/kv/src/index.ts'
+import { DATA_WRITERS, importReleased, RELEASE } from '../../kit/releases.ts'
+import { MixedCluster } from '../mixed-cluster.ts'
 
 type Kv = typeof today
+
+const released = await importReleased<Kv>(RELEASE, 'kv')
 
 /** A store with the value types of its own version. */
 class Member {
@@ -44,13 +45,42 @@ async function exchange(...members: readonly Member[]): Promise<void> {
     }
 }
 
-describe.each(DATA_WRITERS)('with a store of %s', (release) => {
-  const isEarly = release === '607bccd' || release === '46ded5b'
-  let released: Kv
-  beforeAll(async () => {
-    released = await importReleased(release, 'kv')
+describe.each(DATA_WRITERS)('a snapshot of %s', (writer) => {
+  // These commits accept a number as a name, and tell set elements apart by the order of their properties.
+  const isEarly = writer === '607bccd' || writer === '46ded5b'
+  const start = async () => [new Member(await importReleased(writer, 'kv')), new Member(today)] as const
+
+  it('restores a counter that was cleared, and that counts on', async () => {
+    const [old, member] = await start()
+    for (const edit of [(c) => c.add(5), (c) => c.clear(), (c) => c.add(7), (c) => c.add(-3)] as Parameters<
+      Member['count']
+    >[0][])
+      await old.count(edit)
+    member.store.restore(old.store.snapshot())
+    expect(member.value).toBe(4)
+    await member.count((c) => c.add(1))
+    expect(member.value).toBe(5)
   })
 
+  it('restores a set element that was added in two property orders as one, which a delete removes', async () => {
+    const [old, member] = await start()
+    await old.editSet((set) => set.add({ c: 3, b: 2, a: 1 }).add({ b: 2, a: 1, c: 3 }).add('kept').add('removed'))
+    await old.editSet((set) => set.delete('removed'))
+    member.store.restore(old.store.snapshot())
+    expect([old.set.size, member.set.size, member.set.has({ a: 1, b: 2, c: 3 })]).toEqual([isEarly ? 3 : 2, 2, true])
+    await member.editSet((set) => set.delete({ a: 1, c: 3, b: 2 }))
+    expect([...member.set]).toEqual(['kept'])
+  })
+
+  it('restores a map with a numeric entry name', async () => {
+    const [old, member] = await start()
+    await old.store.update('map', old.kv.lastWriterMap, (map) => map.set('a', 1).set((isEarly ? 42 : '42') as never, 2))
+    member.store.restore(old.store.snapshot())
+    expect(Object.fromEntries(member.store.get('map', today.lastWriterMap) ?? [])).toEqual({ a: 1, 42: 2 })
+  })
+})
+
+describe('beside a store of the release', () => {
   it.each(['today', 'released'])('an add on a member of %s survives a concurrent clear everywhere', async (version) => {
     const [old, clearer] = [new Member(released), new Member(today)]
     const adder = new Member(version === 'today' ? today : released)
@@ -78,15 +108,14 @@ describe.each(DATA_WRITERS)('with a store of %s', (release) => {
     await old.count((c) => c.clear())
     await adder.count((c) => c.add(100))
     await exchange(old, adder)
-    // The clear of the first two releases also removes adds that it has not seen.
-    expect([old.value, adder.value]).toEqual(isEarly ? [0, 0] : [100, 100])
+    expect([old.value, adder.value]).toEqual([100, 100])
   })
 
   it('a set element stored in two property orders is one element in the current store, whose delete removes both', async () => {
     const [old, member] = [new Member(released), new Member(today)]
     await old.editSet((set) => set.add({ c: 3, b: 2, a: 1 }).add({ b: 2, a: 1, c: 3 }))
     await exchange(old, member)
-    expect([old.set.size, member.set.size, member.set.has({ a: 1, b: 2, c: 3 })]).toEqual([isEarly ? 2 : 1, 1, true])
+    expect([old.set.size, member.set.size, member.set.has({ a: 1, b: 2, c: 3 })]).toEqual([1, 1, true])
     await member.editSet((set) => set.delete({ a: 1, c: 3, b: 2 }))
     await exchange(old, member)
     expect([old.set.size, member.set.size]).toEqual([0, 0])
@@ -100,18 +129,9 @@ describe.each(DATA_WRITERS)('with a store of %s', (release) => {
     await exchange(old, member)
     expect([old.set.size, member.set.size]).toEqual([0, 0])
   })
-
-  it('a released snapshot of a map with a numeric entry name restores completely', async () => {
-    const [old, member] = [new Member(released), new Member(today)]
-    await old.store.update('map', released.lastWriterMap, (map) =>
-      map.set('a', 1).set((isEarly ? 42 : '42') as never, 2),
-    )
-    member.store.restore(old.store.snapshot())
-    expect(Object.fromEntries(member.store.get('map', today.lastWriterMap) ?? [])).toEqual({ a: 1, 42: 2 })
-  })
 })
 
-it.each(['ac46a89', ...nightlyOnly('9c2d927', '8a3fc914', '459834f2'), 'c45f64cc'] as const)(
+it.each([RELEASE])(
   'a counter keeps its total after a member of %s has relayed increments that a compaction preserved',
   async (release) => {
     const { counter } = today

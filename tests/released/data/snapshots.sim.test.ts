@@ -2,19 +2,19 @@
 // Each test first finds its feature in the file, by the format that docs/reference/protocol.md specifies.
 import { crc32 } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import * as today from '../../apps/node/src/index.ts'
-import { KvStore } from '../../packages/kv/src/index.ts'
-import { growOnlySet } from '../../packages/kv/test/grow-only-set.ts'
-import { Memberlist, mimir } from '../../packages/membership/src/index.ts'
-import { MemoryDisk } from '../../packages/persistence/test/memory-disk.ts'
-import { Ring, ringDesc } from '../../packages/ring/src/index.ts'
-import { nightlyOnly } from '../../vitest.runs.ts'
-import { importReleased } from '../kit/releases.ts'
-import { warningLogger } from '../kit/simulation/loggers.ts'
-import { MixedCluster } from './mixed-cluster.ts'
+import * as today from '../../../apps/node/src/index.ts'
+import { KvStore } from '../../../packages/kv/src/index.ts'
+import { growOnlySet } from '../../../packages/kv/test/grow-only-set.ts'
+import { Memberlist, mimir } from '../../../packages/membership/src/index.ts'
+import { MemoryDisk } from '../../../packages/persistence/test/memory-disk.ts'
+import { Ring, ringDesc } from '../../../packages/ring/src/index.ts'
+import { nightlyOnly } from '../../../vitest.runs.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
+import { warningLogger } from '../../kit/simulation/loggers.ts'
+import { MixedCluster } from '../mixed-cluster.ts'
 
 const WRITERS = await Promise.all(
-  ([...nightlyOnly('9c2d927', '8a3fc914', '459834f2', 'c45f64cc'), '09d4d519'] as const).map(
+  ([...nightlyOnly('9c2d927', '8a3fc914', '459834f2', 'c45f64cc'), RELEASE] as const).map(
     async (release) => [release, await importReleased<typeof today>(release, 'node')] as const,
   ),
 )

@@ -1,15 +1,15 @@
 // Goal: an upgrade from a release, and a rollback to it, move sharded state without losing, repeating or reordering a
 // call. Method: its real code on virtual time. Nothing is saved, so the state survives only if it is handed over.
 import { expect, it } from 'vitest'
-import * as today from '../../packages/sharding/src/index.ts'
-import { importReleased } from '../kit/releases.ts'
-import { MixedCluster, type Version } from './mixed-cluster.ts'
+import * as today from '../../../packages/sharding/src/index.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
+import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
 const KEYS = Array.from({ length: 12 }, (_, at) => `room-${at}`)
 
 it.each([
-  ['today', '09d4d519'],
-  ['09d4d519', 'today'],
+  ['today', RELEASE],
+  [RELEASE, 'today'],
 ] as const)('a host of %s hands its state to one of %s while both versions call it', async (from, to) => {
   const cluster = new MixedCluster()
   const loads: string[] = []
@@ -66,43 +66,40 @@ it.each([
   expect(byCaller).toEqual(byCaller.map((list) => list.toSorted((a, b) => a - b)))
 })
 
-it.each(['09d4d519'] as const)(
-  'unsaved changes from a host of %s survive a failure of their first save',
-  async (release) => {
-    const cluster = new MixedCluster()
-    let row = { stock: 100, views: 7 }
-    let hasFailed = false
-    const start = async (name: string, version: Version) => {
-      const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
-      const node = await cluster.start(name, version)
-      const starting = shardedState(node, 'items', {
-        system: cluster.world.system(name),
-        logger: { warn: () => {} },
-        load: () => ({ ...row }),
-        save: (_, item): void => {
-          if (!hasFailed) {
-            hasFailed = true
-            cluster.world.schedule(5, () => void second.items.for('x').view())
-            throw new Error('the table is locked')
-          }
-          row = { ...item }
-        },
-        methods: { sell: (item) => --item.stock, view: (item) => ++item.views },
-      })
-      return { node, items: await cluster.finish(starting) }
-    }
-    const first = await start('first', release)
-    await cluster.finish(first.items.for('x').sell())
-    const second = await start('second', 'today')
-    await cluster.finish(first.node.leave())
-    await cluster.wait(10_000)
-    expect(row).toEqual({ stock: 99, views: 8 })
-  },
-)
+it.each([RELEASE])('unsaved changes from a host of %s survive a failure of their first save', async (release) => {
+  const cluster = new MixedCluster()
+  let row = { stock: 100, views: 7 }
+  let hasFailed = false
+  const start = async (name: string, version: Version) => {
+    const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
+    const node = await cluster.start(name, version)
+    const starting = shardedState(node, 'items', {
+      system: cluster.world.system(name),
+      logger: { warn: () => {} },
+      load: () => ({ ...row }),
+      save: (_, item): void => {
+        if (!hasFailed) {
+          hasFailed = true
+          cluster.world.schedule(5, () => void second.items.for('x').view())
+          throw new Error('the table is locked')
+        }
+        row = { ...item }
+      },
+      methods: { sell: (item) => --item.stock, view: (item) => ++item.views },
+    })
+    return { node, items: await cluster.finish(starting) }
+  }
+  const first = await start('first', release)
+  await cluster.finish(first.items.for('x').sell())
+  const second = await start('second', 'today')
+  await cluster.finish(first.node.leave())
+  await cluster.wait(10_000)
+  expect(row).toEqual({ stock: 99, views: 8 })
+})
 
 const SAVES = ['unconditional', 'conditional', 'durable']
 
-it.each((['09d4d519'] as const).flatMap((release) => SAVES.map((kind) => [release, kind] as const)))(
+it.each([RELEASE].flatMap((release) => SAVES.map((kind) => [release, kind] as const)))(
   'a deploy from %s and back loses no call with a save that is %s',
   async (release, kind) => {
     const cluster = new MixedCluster()

@@ -1,16 +1,18 @@
-// Goal: a `dataDir` survives an upgrade from each release and a rollback to it. Method: their real nodes, on one real
-// directory.
+// Goal: a `dataDir` of each earlier commit opens whole, and a current one survives a rollback to the release. Method:
+// their real nodes, on one real directory.
 
 import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it, onTestFinished } from 'vitest'
-import * as today from '../../apps/node/src/index.ts'
-import { KvStore, register } from '../../packages/kv/src/index.ts'
-import { DataDir } from '../../packages/persistence/src/index.ts'
-import { DATA_WRITERS, importReleased } from '../kit/releases.ts'
+import { expect, it, onTestFinished } from 'vitest'
+import * as today from '../../../apps/node/src/index.ts'
+import { KvStore, register } from '../../../packages/kv/src/index.ts'
+import { DataDir } from '../../../packages/persistence/src/index.ts'
+import { DATA_WRITERS, importReleased, RELEASE } from '../../kit/releases.ts'
 
 type Version = Pick<typeof today, 'createNode' | 'register'>
+
+const released = await importReleased<Version>(RELEASE, 'node')
 
 async function directory(): Promise<string> {
   const path = await mkdtemp(join(tmpdir(), 'hearsay-'))
@@ -63,32 +65,28 @@ async function largeStore() {
   return { stopped, crashed }
 }
 
-describe.each(DATA_WRITERS)('a dataDir of %s', (release) => {
-  it('opens without data loss after an upgrade, a rollback and another upgrade', async () => {
-    const released = await importReleased<Version>(release, 'node')
+it.each(DATA_WRITERS)(
+  'a dataDir of %s opens whole after an upgrade, a rollback to the release and another upgrade',
+  async (writer) => {
     const dataDir = await directory()
-    await run(released, dataDir, 'old')
+    await run(await importReleased<Version>(writer, 'node'), dataDir, 'old')
     // Without a log in the snapshot, the record comes from the tombstone.
     expect(await run(today, dataDir, 'upgraded')).toEqual({ values: ['old'], records: 1 })
     expect(await readdir(dataDir)).toContainEqual(expect.stringMatching(/^deletions-/))
     expect((await run(released, dataDir, 'rolled-back')).values).toEqual(['old', 'upgraded'])
     expect(await run(today, dataDir, 'again')).toEqual({ values: ['old', 'upgraded', 'rolled-back'], records: 3 })
-  })
+  },
+)
 
-  it.each(['stopped', 'crashed'] as const)(
-    'has all values of a large store that has %s, after a rollback',
-    async (end) => {
-      const path = (await largeStore())[end]
-      const released = await importReleased<Version>(release, 'node')
-      expect((await run(released, path, 'rolled-back')).values.sort()).toEqual(['changed', 'early', 'late'])
-      expect((await run(today, path, 'again')).values.sort()).toEqual(['changed', 'early', 'late', 'rolled-back'])
-    },
-  )
+it.each(['stopped', 'crashed'] as const)('a large store that has %s has all values after a rollback', async (end) => {
+  const path = (await largeStore())[end]
+  expect((await run(released, path, 'rolled-back')).values.sort()).toEqual(['changed', 'early', 'late'])
+  expect((await run(today, path, 'again')).values.sort()).toEqual(['changed', 'early', 'late', 'rolled-back'])
 })
 
 it.each([
-  ['kv', '09d4d519'],
-  ['persistence', '09d4d519'],
+  ['kv', RELEASE],
+  ['persistence', RELEASE],
 ] as const)('saves the deletion log in its own files when only %s is of %s', async (name, release) => {
   const packages = { DataDir, KvStore, register, ...(await importReleased<object>(release, name)) }
   const path = await directory()
@@ -103,13 +101,10 @@ it.each([
 })
 
 it.each([
-  ['today', '09d4d519'],
-  ['09d4d519', 'today'],
+  ['today', 'released'],
+  ['released', 'today'],
 ] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
-  const versions = {
-    today,
-    '09d4d519': await importReleased<Version>('09d4d519', 'node'),
-  }
+  const versions = { today, released }
   const dataDir = await directory()
   const start = async (version: keyof typeof versions) => {
     const purging = { obsoleteEntriesTimeoutMs: 10, leftIngestersTimeoutMs: 10 }

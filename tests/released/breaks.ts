@@ -1,0 +1,22 @@
+/**
+ * The intended breaks since the release. Each has a changeset that begins with the upgrade step. A sample or an example
+ * of the released manual that fails without an edit listed here is a compatibility bug.
+ */
+
+/** The upgrade step, applied to one file of the release. */
+export interface Edit {
+  readonly file: string
+  /** Must occur in the file. Every occurrence is replaced. */
+  readonly before: string
+  readonly after: string
+}
+
+export interface Break {
+  /** The name of the file in `.changeset`, without `.md`. */
+  readonly changeset: string
+  /** What a sample prints when it fails for lack of the edits. Omitted if no sample is affected. */
+  readonly error?: RegExp
+  readonly edits?: readonly Edit[]
+}
+
+export const BREAKS: readonly Break[] = [{ changeset: 'incompatible-members' }]

@@ -1,0 +1,29 @@
+// Goal: the intended breaks and the changesets that begin with an upgrade step are the same. Method: the changesets
+// that are pending, and those that were added since the release and are in a changelog by now.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { COMMITS, checkoutRoot, git, RELEASE } from '../../kit/releases.ts'
+import { BREAKS } from '../breaks.ts'
+
+const folder = join(checkoutRoot(), '.changeset')
+
+function changesets(): Map<string, string> {
+  const range = `${COMMITS[RELEASE]}..HEAD`
+  // The commit that writes the changelogs deletes the changesets.
+  const versioning = String(git('log', '--format=%H', range, '--', 'apps/node/CHANGELOG.md')).match(/\w+/g) ?? []
+  const applied = versioning.flatMap((commit) =>
+    (String(git('ls-tree', '--name-only', `${commit}~:.changeset`)).match(/.+/g) ?? []).map(
+      (file) => [file, String(git('show', `${commit}~:.changeset/${file}`))] as const,
+    ),
+  )
+  const pending = readdirSync(folder).map((file) => [file, readFileSync(join(folder, file), 'utf8')] as const)
+  return new Map([...applied, ...pending])
+}
+
+it('each intended break has a changeset that begins with the upgrade step, and no other changeset has one', () => {
+  const breaking = [...changesets()].filter(([file, text]) => file !== 'README.md' && text.includes('**Upgrade:**'))
+  expect(breaking.map(([file]) => file).sort()).toEqual(BREAKS.map(({ changeset }) => `${changeset}.md`).sort())
+  for (const [file, text] of breaking)
+    expect(text, file).toMatch(/^---\n(['"]@hearsay\/[\w.-]+['"]: (minor|major)\n)+---\n\n\*\*Upgrade:\*\* \S/)
+})
