@@ -111,13 +111,12 @@ const folders = {
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws)\.ts$/.test(file)
 
-/** Files that touch the process: sockets, the driver with Node's clock, the system.ts of a package, the listener of
- * node:http, and the requests to Kubernetes, whose client offers no watch without an import. */
+/** Files that touch the process: sockets, the system.ts of a package, the listener of node:http, and the requests to
+ * Kubernetes, whose client offers no watch without an import. */
 const touchesProcess = (file) =>
   file === 'packages/admin/src/node.ts' ||
   file === 'packages/admin/src/http-server.ts' ||
   file === 'packages/lease/src/stores/kubernetes-api.ts' ||
-  file === 'packages/runtime/src/driver.ts' ||
   /\/system\.ts$/.test(file) ||
   /^packages\/transport\/src\/node\//.test(file) ||
   file.startsWith('apps/demo/')

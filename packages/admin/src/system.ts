@@ -1,5 +1,5 @@
 /** The clock and timers that the handler uses, behind an interface that tests can replace. */
-import { detached } from '@hearsay/runtime/internal'
+import { nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock and timers that the handler uses. */
 export interface AdminSystem {
@@ -11,10 +11,14 @@ export interface AdminSystem {
 
 /** The host's own clock and timers. */
 export const hostSystem: AdminSystem = {
-  wallNowMs: () => Date.now(),
+  wallNowMs: nodeClock.wallNow,
   every(periodMs, tick) {
-    const timer = detached(() => setInterval(tick, periodMs))
-    timer.unref()
-    return () => clearInterval(timer)
+    const repeat = (): void => {
+      // Set first, so that `tick` can stop the repetition.
+      disarm = nodeClock.arm(periodMs, repeat, false)
+      tick()
+    }
+    let disarm = nodeClock.arm(periodMs, repeat, false)
+    return () => disarm()
   },
 }

@@ -1,5 +1,5 @@
 /** Logs in, and logs in again when etcd no longer accepts the token. */
-import { backoff, droppable, pause, unlessAborted, withTimeout } from '@hearsay/runtime/internal'
+import { backoff, droppable, nodeClock, pause, unlessAborted, withTimeout } from '@hearsay/runtime/internal'
 import { EtcdError } from './errors.ts'
 import { sendWithFailover, unavailable } from './failover.ts'
 import { hasCode, isFailure } from './failures.ts'
@@ -7,7 +7,6 @@ import type { MemberSelector } from './member-selector.ts'
 import type { Credentials } from './options.ts'
 import { loginRequest } from './requests.ts'
 import { loginResponse } from './responses.ts'
-import { clock } from './system.ts'
 
 /**
  * Time limit of a login. It is independent of the calls that wait for it, because hashing the password may take longer
@@ -43,7 +42,7 @@ export class Authenticator {
    * request.
    */
   async withToken<Result>(deadline: AbortSignal, send: (token: string) => Promise<Result>): Promise<Result> {
-    const nextPauseMs = backoff(...RELOGIN_MS, clock.random)
+    const nextPauseMs = backoff(...RELOGIN_MS, nodeClock.random)
     let rejection: string | undefined
     while (!deadline.aborted) {
       this.#login ??= droppable(this.#logIn())
@@ -66,7 +65,7 @@ export class Authenticator {
             `etcd requires authentication (${error.message}). Pass \`username\` and \`password\`, or a client certificate.`,
           )
         if (this.#login === login) this.discardToken()
-        if (rejection) await pause(clock, nextPauseMs(), deadline, false)
+        if (rejection) await pause(nodeClock, nextPauseMs(), deadline, false)
         rejection = error.message
       }
     }
@@ -77,7 +76,10 @@ export class Authenticator {
     if (!this.#credentials) return ''
     const call = { request: loginRequest(this.#credentials), decoder: loginResponse, isRepeatable: true }
     // Only the calls that wait for the login keep the process alive.
-    const background = { now: clock.now, arm: (delayMs: number, run: () => void) => clock.arm(delayMs, run, false) }
+    const background = {
+      now: nodeClock.now,
+      arm: (delayMs: number, run: () => void) => nodeClock.arm(delayMs, run, false),
+    }
     try {
       return await withTimeout(background, LOGIN_MS, this.#closing, (deadline) =>
         sendWithFailover(this.#members, call, '', deadline),

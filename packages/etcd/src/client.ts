@@ -6,6 +6,7 @@ import {
   cancellable,
   checkedLater,
   flag,
+  nodeClock,
   whenAborted,
   withTimeout,
 } from '@hearsay/runtime/internal'
@@ -32,7 +33,6 @@ import {
   revisionResponse,
   txnResponse,
 } from './responses.ts'
-import { clock } from './system.ts'
 import type {
   Bytes,
   CallOptions,
@@ -190,7 +190,7 @@ export class EtcdClient {
     const call = { request, decoder, isRepeatable: options.repeatable ?? false }
     const { signal, end } = this.#scope(options.signal)
     try {
-      return await withTimeout(clock, options.timeoutMs ?? this.#timeoutMs, signal, (deadline) =>
+      return await withTimeout(nodeClock, options.timeoutMs ?? this.#timeoutMs, signal, (deadline) =>
         this.#authenticator.withToken(deadline, (token) => sendWithFailover(this.#members, call, token, deadline)),
       )
     } catch (error) {

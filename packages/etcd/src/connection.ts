@@ -2,13 +2,13 @@
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2'
 import type { Socket } from 'node:net'
 import { unescape as decodePercents } from 'node:querystring'
-import { intermediateCaProblem, whenAborted } from '@hearsay/runtime/internal'
+import { intermediateCaProblem, nodeClock, whenAborted } from '@hearsay/runtime/internal'
 import { EtcdError } from './errors.ts'
 import { AttemptFailure, failureOf } from './failures.ts'
 import { frame, messagesOf } from './framing.ts'
 import type { Request } from './requests.ts'
 import { type Decoder, decode } from './responses.ts'
-import { clock, type Endpoint, openSession, outsideHttp2Callbacks } from './system.ts'
+import { type Endpoint, openSession, outsideHttp2Callbacks } from './system.ts'
 
 /** A connection without calls is closed after this time, so that a client that is no longer used needs no `close()`. */
 const IDLE_MS = 60_000
@@ -91,14 +91,14 @@ export class Connection {
 
   /** Sends a request that has exactly one response. */
   async call<Result>(request: Request, decoder: Decoder<Result>, token: string, signal: AbortSignal): Promise<Result> {
-    const sentAt = clock.now()
+    const sentAt = nodeClock.now()
     let response: Uint8Array | undefined
     for await (const message of this.stream(request, token, signal, 'half-close')) {
       if (response) throw new AttemptFailure('indeterminate', 'more than one response to a request')
       response = message
     }
     if (!response) throw new AttemptFailure('indeterminate', 'the call ended without a response')
-    this.#latencyMs = (this.#latencyMs + Math.min(clock.now() - sentAt, MAX_RESPONSE_TIMEOUT_MS)) / 2
+    this.#latencyMs = (this.#latencyMs + Math.min(nodeClock.now() - sentAt, MAX_RESPONSE_TIMEOUT_MS)) / 2
     return decode(response, decoder)
   }
 
@@ -170,7 +170,7 @@ export class Connection {
     stream.once('close', () => {
       if (--this.#openStreams > 0) return
       if (this.retired.aborted) this.retire()
-      else this.#cancelIdleTimer = clock.arm(IDLE_MS, () => this.retire(), false)
+      else this.#cancelIdleTimer = nodeClock.arm(IDLE_MS, () => this.retire(), false)
     })
     return stream
   }

@@ -1,12 +1,11 @@
 /** Sends one request until it has a result, moving to another member when that is needed and safe. */
-import { backoff, pause, unlessAborted } from '@hearsay/runtime/internal'
+import { backoff, nodeClock, pause, unlessAborted } from '@hearsay/runtime/internal'
 import type { Connection } from './connection.ts'
 import { EtcdError } from './errors.ts'
 import { isFailure } from './failures.ts'
 import type { MemberSelector } from './member-selector.ts'
 import type { Request } from './requests.ts'
 import type { Decoder } from './responses.ts'
-import { clock } from './system.ts'
 
 /**
  * Initial delay before an idempotent request is resent to a healthy member, which may have forwarded it to a dead
@@ -61,23 +60,23 @@ export async function sendWithFailover<Result>(
     }
 
     const sendUntilDone = async (): Promise<void> => {
-      const nextPauseMs = backoff(...RETRY_MS, clock.random)
+      const nextPauseMs = backoff(...RETRY_MS, nodeClock.random)
       let last: { connection: Connection; sentAt: number } | undefined
       let resendAfterMs = RESEND_AFTER_MS
       while (!done.signal.aborted) {
         const connection = await members.connection(done.signal)
         if (done.signal.aborted) return
-        const isOverdue = last !== undefined && clock.now() - last.sentAt >= resendAfterMs
+        const isOverdue = last !== undefined && nodeClock.now() - last.sentAt >= resendAfterMs
         const hasFailed = attemptFailed.signal.aborted
         attemptFailed = new AbortController()
         if (!last || hasFailed || (isRepeatable && (isOverdue || connection !== last.connection))) {
           if (isOverdue) resendAfterMs *= 2
-          last = { connection, sentAt: clock.now() }
+          last = { connection, sentAt: nodeClock.now() }
           send(connection)
         }
-        await pause(clock, connection.responseTimeoutMs, attemptFailed.signal, false)
+        await pause(nodeClock, connection.responseTimeoutMs, attemptFailed.signal, false)
         if (done.signal.aborted) return
-        if (attemptFailed.signal.aborted) await pause(clock, nextPauseMs(), done.signal, false)
+        if (attemptFailed.signal.aborted) await pause(nodeClock, nextPauseMs(), done.signal, false)
         else members.suspect()
       }
     }

@@ -1,11 +1,11 @@
 /** Selects the etcd member that the client connects to, and fails over when it stops responding. */
-import { backoff, droppable, messageOf, pause, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
+import { backoff, droppable, messageOf, nodeClock, pause, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
 import { Connection, MIN_RESPONSE_TIMEOUT_MS } from './connection.ts'
 import { EtcdError } from './errors.ts'
 import { hasCode, isFailure } from './failures.ts'
 import { healthRequest } from './requests.ts'
 import { revisionResponse } from './responses.ts'
-import { clock, type Endpoint } from './system.ts'
+import type { Endpoint } from './system.ts'
 
 /**
  * Delay after the first health check times out before a failover reconnects to the same member, in case only the
@@ -79,10 +79,10 @@ export class MemberSelector {
   /** Sends heartbeats and keeps the process alive, until the returned function is called. */
   monitor(): () => void {
     const beat = (): void => {
-      this.#cancelHeartbeat = clock.arm(HEARTBEAT_MS, beat)
+      this.#cancelHeartbeat = nodeClock.arm(HEARTBEAT_MS, beat)
       if (this.#usable?.heartbeat() === false) this.suspect()
     }
-    if (this.#watchCount++ === 0) this.#cancelHeartbeat = clock.arm(HEARTBEAT_MS, beat)
+    if (this.#watchCount++ === 0) this.#cancelHeartbeat = nodeClock.arm(HEARTBEAT_MS, beat)
     return () => {
       if (--this.#watchCount === 0) this.#cancelHeartbeat()
     }
@@ -94,7 +94,7 @@ export class MemberSelector {
     const headStartMs = former?.responseTimeoutMs ?? MIN_RESPONSE_TIMEOUT_MS
     const done = new AbortController()
     const stopListening = whenAborted(this.#closing, () => done.abort())
-    const cancelTimer = clock.arm(SEARCH_MS, () => done.abort(), false)
+    const cancelTimer = nodeClock.arm(SEARCH_MS, () => done.abort(), false)
     const failedTls = new Set<Endpoint>()
     let winner: Connection | undefined
 
@@ -103,7 +103,7 @@ export class MemberSelector {
       existing: Connection | undefined,
       onFailure: () => void,
     ): Promise<void> => {
-      const nextPauseMs = backoff(...RECHECK_MS, clock.random)
+      const nextPauseMs = backoff(...RECHECK_MS, nodeClock.random)
       let connection = existing
       while (!done.signal.aborted) {
         try {
@@ -117,7 +117,7 @@ export class MemberSelector {
           if (isFailure(error, 'tls')) failedTls.add(endpoint)
           if (failedTls.size === this.#endpoints.length) done.abort()
           onFailure()
-          await pause(clock, nextPauseMs(), done.signal, false)
+          await pause(nodeClock, nextPauseMs(), done.signal, false)
         }
       }
       if (connection !== winner) connection?.retire()
@@ -125,13 +125,13 @@ export class MemberSelector {
 
     const others = this.#endpoints.filter((endpoint) => endpoint !== former?.endpoint)
     if (former)
-      void pause(clock, headStartMs + RECONNECT_AFTER_MS, done.signal, false).then(() =>
+      void pause(nodeClock, headStartMs + RECONNECT_AFTER_MS, done.signal, false).then(() =>
         check(former.endpoint, undefined, () => {}),
       )
     for (const endpoint of former ? [former.endpoint, ...others] : others) {
       const failed = new AbortController()
       void check(endpoint, endpoint === former?.endpoint ? former : undefined, () => failed.abort())
-      await pause(clock, headStartMs, AbortSignal.any([done.signal, failed.signal]), false)
+      await pause(nodeClock, headStartMs, AbortSignal.any([done.signal, failed.signal]), false)
     }
     await unlessAborted(undefined, done.signal).catch(() => {})
     cancelTimer()

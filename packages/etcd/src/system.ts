@@ -1,10 +1,8 @@
-/** The clock, the random numbers and the sockets of this package. */
+/** The sockets of this package. */
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, createSecureContext, type SecureContext } from 'node:tls'
-import { type Clock, nodeClock, trustOptions, untraced } from '@hearsay/runtime/internal'
-
-export const clock: Clock = { ...nodeClock, random: () => Math.random() }
+import { nodeClock, trustOptions, untraced } from '@hearsay/runtime/internal'
 
 /**
  * Defers the reset of a stream or the end of a session. Promise continuations can run while `node:http2` is parsing

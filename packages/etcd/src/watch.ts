@@ -1,12 +1,11 @@
 /** Follows keys across failovers, restarts and compactions, without losing or repeating a change. */
-import { backoff, pause, unlessAborted, whenAborted, withTimeout } from '@hearsay/runtime/internal'
+import { backoff, nodeClock, pause, unlessAborted, whenAborted, withTimeout } from '@hearsay/runtime/internal'
 import type { Authenticator } from './authenticator.ts'
 import { unavailable } from './failover.ts'
 import { AttemptFailure, failureOf, hasCode } from './failures.ts'
 import type { MemberSelector } from './member-selector.ts'
 import { watchRequest } from './requests.ts'
 import { decode, type WatchResponse, watchResponse } from './responses.ts'
-import { clock } from './system.ts'
 import type { Keys, RangeResult, WatchUpdate } from './types.ts'
 
 /** Backoff range before a watch is resumed. */
@@ -45,9 +44,9 @@ export async function* watchKeys(
   let revision: number | undefined
   let isReportedUnavailable = false
   let hasRetriedDenial = false
-  let nextPauseMs = backoff(...RESUME_MS, clock.random)
+  let nextPauseMs = backoff(...RESUME_MS, nodeClock.random)
   while (!signal.aborted) {
-    const startedAt = clock.now()
+    const startedAt = nodeClock.now()
     let stream: WatchStream | undefined
     try {
       const isResuming = revision !== undefined
@@ -96,8 +95,8 @@ export async function* watchKeys(
     } finally {
       stream?.close()
     }
-    if (stream && clock.now() - startedAt >= STABLE_MS) nextPauseMs = backoff(...RESUME_MS, clock.random)
-    await pause(clock, nextPauseMs(), signal)
+    if (stream && nodeClock.now() - startedAt >= STABLE_MS) nextPauseMs = backoff(...RESUME_MS, nodeClock.random)
+    await pause(nodeClock, nextPauseMs(), signal)
   }
 }
 
@@ -109,7 +108,7 @@ function openStream(
   signal: AbortSignal,
 ): Promise<WatchStream> {
   const { members, authenticator, timeoutMs } = context
-  const nextPauseMs = backoff(...RESUME_MS, clock.random)
+  const nextPauseMs = backoff(...RESUME_MS, nodeClock.random)
   let lastFailure = 'no response'
 
   const attempt = async (token: string, deadline: AbortSignal): Promise<WatchStream> => {
@@ -131,7 +130,7 @@ function openStream(
     }
   }
 
-  return withTimeout(clock, timeoutMs, signal, async (deadline) => {
+  return withTimeout(nodeClock, timeoutMs, signal, async (deadline) => {
     while (!deadline.aborted) {
       try {
         return await authenticator.withToken(deadline, (token) => attempt(token, deadline))
@@ -139,7 +138,7 @@ function openStream(
         if (error instanceof AttemptFailure) lastFailure = error.message
         else if (!deadline.aborted) throw error
         if (!signal.aborted) members.suspect()
-        await pause(clock, nextPauseMs(), deadline)
+        await pause(nodeClock, nextPauseMs(), deadline)
       }
     }
     throw unavailable(members.problem ?? lastFailure)

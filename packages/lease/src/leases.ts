@@ -16,6 +16,7 @@ import {
   loggerWith,
   must,
   mustWithoutValue,
+  nodeClock,
   OptionProblems,
   pause,
   required,
@@ -33,7 +34,7 @@ import { HolderWatch, type LeaseHolder } from './holder-watch.ts'
 import { Leadership } from './leadership.ts'
 import type { LeaseStore } from './lease-store.ts'
 import { enclosingHolders, runAsHolder } from './nesting.ts'
-import { type LeaseSystem, nodeSystem, processName, uniqueText, wallNowOf } from './system.ts'
+import { type LeaseSystem, processName, uniqueText, wallNowOf } from './system.ts'
 import { type RunOnceOptions, type RunOnceResult, runOnceChecks, type TickLease } from './ticks/options.ts'
 import { tickOf } from './ticks/schedule.ts'
 import { TickRun } from './ticks/tick-run.ts'
@@ -138,7 +139,7 @@ export class Leases implements AsyncDisposable {
   constructor(options: LeasesOptions) {
     assertOptions(options, checks, invalidOptions('leases'))
     this.#options = options
-    this.#system = options.system ?? nodeSystem
+    this.#system = options.system ?? nodeClock
     this.#durationMs = options.durationMs ?? DEFAULT_DURATION_MS
     this.#logger = loggerOf(options.logger)
     this.#warnings = new ThrottledLogger(this.#system, this.#logger)

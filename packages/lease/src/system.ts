@@ -1,18 +1,15 @@
 /** The clock, the timers and the random numbers of this package. */
+
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
-import type { DriverSystem } from '@hearsay/runtime'
+import type { System } from '@hearsay/runtime'
 import { nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock, timers and random source that leases use. Tests can replace them. */
-export interface LeaseSystem extends DriverSystem {
-  /** Returns a uniformly distributed number in [0, 1). */
-  random(): number
+export interface LeaseSystem extends Pick<System, 'now' | 'arm' | 'random'> {
   /** Milliseconds since 1970, from which `runOnce` derives its ticks. Default: the clock of the process. */
   wallNow?(): number
 }
-
-export const nodeSystem: LeaseSystem = { ...nodeClock, random: () => Math.random() }
 
 export const wallNowOf = (system: LeaseSystem): number => system.wallNow?.() ?? nodeClock.wallNow()
 

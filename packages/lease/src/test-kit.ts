@@ -1,7 +1,8 @@
 /** Conformance tests for lease stores, usable with any test runner. */
 import assert from 'node:assert/strict'
+import { nodeClock } from '@hearsay/runtime/internal'
 import { type AcquireRequest, type LeaseState, type LeaseStore, MAX_RECORD_BYTES } from './lease-store.ts'
-import { nodeSystem, sleep, uniqueText } from './system.ts'
+import { sleep, uniqueText } from './system.ts'
 
 /** One conformance test, to be registered as `it(name, run)`. */
 export interface LeaseStoreTest {
@@ -30,11 +31,11 @@ const ATTEMPTS = 10
  */
 async function inTime<T>(leaseMs: number, attempt: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
-    const startedAt = nodeSystem.now()
+    const startedAt = nodeClock.now()
     try {
       return await attempt()
     } catch (error) {
-      if (tries === ATTEMPTS || nodeSystem.now() - startedAt < leaseMs) throw error
+      if (tries === ATTEMPTS || nodeClock.now() - startedAt < leaseMs) throw error
     }
   }
 }

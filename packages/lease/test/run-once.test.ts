@@ -2,11 +2,11 @@
 // tests/programs/databases.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { nodeClock } from '@hearsay/runtime/internal'
 import { build } from 'esbuild'
 import { expect, it, vi } from 'vitest'
 import { createLeases, type LeaseStore, memoryLeases, type TickLease } from '../src/index.ts'
 import { MAX_RECORD_BYTES } from '../src/lease-store.ts'
-import { nodeSystem } from '../src/system.ts'
 
 const tick = new Date('2030-01-01T00:00:00Z')
 const { signal } = new AbortController()
@@ -98,7 +98,7 @@ it('runOnce keeps the job record within its size limit', async () => {
 it('runOnce follows a changed schedule immediately, and does not repeat a tick that both schedules share', async () => {
   const store = memoryLeases()
   const call = async (time: string, cron: string) => {
-    const system = { ...nodeSystem, wallNow: () => Date.parse(`2030-01-01T${time}Z`) }
+    const system = { ...nodeClock, wallNow: () => Date.parse(`2030-01-01T${time}Z`) }
     return (await replica(store, { system }).runOnce('job', () => {}, { cron, timeZone: 'UTC' })).reason ?? 'ran'
   }
   expect([

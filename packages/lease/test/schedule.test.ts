@@ -1,11 +1,12 @@
 // Every call that a scheduler makes for one scheduled time maps to the same tick, despite early or late timers and time
 // zone changes.
+
+import { nodeClock } from '@hearsay/runtime/internal'
 import { describe, expect, it } from 'vitest'
 import { createLeases, memoryLeases, type RunOnceOptions } from '../src/index.ts'
-import { nodeSystem } from '../src/system.ts'
 
 async function tickAt(now: string, options: RunOnceOptions): Promise<string> {
-  const system = { ...nodeSystem, wallNow: () => Date.parse(now) }
+  const system = { ...nodeClock, wallNow: () => Date.parse(now) }
   await using leases = createLeases({ store: memoryLeases(), system })
   const { tick } = await leases.runOnce('job', () => {}, options)
   return tick.toISOString().replace(':00.000Z', 'Z').replace('.000Z', 'Z')

@@ -37,7 +37,7 @@ describe('DeadlineHeap', () => {
         for (const { kind, at, which } of operations) {
           const entry = model[which % Math.max(1, model.length)]
           if (kind === 'add') {
-            const ticket: Ticket = { at, item: order, order: 0, position: -1 }
+            const ticket: Ticket = { at, item: order, heapNode: undefined }
             heap.add(ticket)
             model.push({ at, order, ticket })
             order++
@@ -61,7 +61,7 @@ describe('DeadlineHeap', () => {
             gone.push(entry.ticket)
           }
           model.sort((a, b) => (a.at === b.at ? a.order - b.order : a.at - b.at))
-          expect(new Set(model.map(({ ticket }) => ticket.position))).toEqual(new Set(model.keys()))
+          expect(new Set(model.map(({ ticket }) => ticket.heapNode?.position))).toEqual(new Set(model.keys()))
           expect(heap.nextAt).toBe(model[0]?.at ?? Number.POSITIVE_INFINITY)
           expect(deadlines.next?.at ?? Number.POSITIVE_INFINITY).toBe(heap.nextAt)
           expect(heap.first?.item).toBe(model[0]?.order)

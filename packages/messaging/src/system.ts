@@ -1,21 +1,14 @@
 /** The clocks, timers and random numbers of this package. */
+
 import { randomFillSync } from 'node:crypto'
-import type { DriverSystem } from '@hearsay/runtime'
+import type { System } from '@hearsay/runtime'
 import { nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock and timers that messaging depends on. A simulation provides its own. */
-export interface MessagingSystem extends DriverSystem {
-  /** Schedules a callback to run after pending I/O. */
-  afterIo(run: () => void): void
-}
+export type MessagingSystem = Pick<System, 'now' | 'arm' | 'afterIo'>
 
-/** The system of a node, which also compares its wall clock with those of its peers. */
-export interface SystemWithWallClock extends MessagingSystem {
-  /** Unix time in milliseconds. */
-  wallNow(): number
-}
-
-export const nodeSystem: SystemWithWallClock = {
+/** Node's clocks and timers. No timer keeps the process alive, whatever its `hold`: the member's sockets do that. */
+export const nodeSystem: System = {
   ...nodeClock,
   arm: (delayMs, run) => nodeClock.arm(delayMs, run, false),
 }

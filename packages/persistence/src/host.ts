@@ -1,5 +1,5 @@
 /** The host interfaces that this package depends on. A simulation can substitute its own. */
-import type { Clock } from '@hearsay/runtime/internal'
+import type { System } from '@hearsay/runtime'
 
 /**
  * The subset of `node:fs/promises` that this package uses. Errors must carry the same codes, such as `ENOENT` and
@@ -51,7 +51,7 @@ export interface Processes {
 }
 
 /** Clock, disk and processes. */
-export interface PersistenceSystem extends Clock {
+export interface PersistenceSystem extends Omit<System, 'afterIo'> {
   readonly disk: Disk
   readonly processes: Processes
 }

@@ -2,7 +2,9 @@
  * Adapts a disk to Windows, where a file cannot be replaced while any program has it open. Virus scanners, indexers and
  * backups open new files for a moment, and may also deny reading or removing them.
  */
-import { pause, type Timers } from '@hearsay/runtime/internal'
+
+import type { Timers } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
 import type { Disk } from './host.ts'
 
 /** The total must stay below the time that a closing member waits for its incarnation to be saved. */

@@ -1,11 +1,10 @@
 /** Applies an edit to a stored ring without overwriting a concurrent write. */
 import type { ValueType } from '@hearsay/kv/contract'
-import { backoff, pause } from '@hearsay/runtime/internal'
+import { backoff, nodeClock, pause } from '@hearsay/runtime/internal'
 import { type Backend, stateIn } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import { withHiddenEntries } from './hidden-entries.ts'
 import type { Replica, ReplicaEntry } from './replica.ts'
-import { clock } from './system.ts'
 import { emptyValue, type RingValue, stateAs } from './values.ts'
 
 /** Maximum number of attempts per update. dskit makes ten. */
@@ -25,7 +24,7 @@ export interface Edit<State> {
 /** Applies an edit with compare-and-swap, retrying on conflicts. Resolves with whether a new value was written. */
 export async function compareAndSwap<State>(backend: Backend, replica: Replica, edit: Edit<State>): Promise<boolean> {
   const { key, signal } = edit
-  const nextPauseMs = backoff(...CONFLICT_PAUSE_MS, clock.random)
+  const nextPauseMs = backoff(...CONFLICT_PAUSE_MS, nodeClock.random)
   const known = (): ReplicaEntry | undefined => replica.entries.get(key)
   const read = async (): Promise<ReplicaEntry> => {
     const before = known()
@@ -47,7 +46,7 @@ export async function compareAndSwap<State>(backend: Backend, replica: Replica, 
     if (isWritten) return true
     planned = undefined
     if (attempt === 1) continue
-    await pause(clock, nextPauseMs(), signal)
+    await pause(nodeClock, nextPauseMs(), signal)
     competing = undefined
   }
   throw new RingStoreError(

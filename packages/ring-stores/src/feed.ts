@@ -1,8 +1,7 @@
-import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
+import { backoff, messageOf, nodeClock, pause } from '@hearsay/runtime/internal'
 import type { Backend, Scope, WatchListener } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import type { Replica } from './replica.ts'
-import { clock } from './system.ts'
 
 /** Backoff range before a failed watch restarts. */
 const RESTART_MS = [100, 5000] as const
@@ -37,7 +36,7 @@ export class Feed {
     onFailure: (error: RingStoreError) => void,
     onStarted: () => void,
   ): Promise<void> {
-    let nextPauseMs = backoff(...RESTART_MS, clock.random)
+    let nextPauseMs = backoff(...RESTART_MS, nodeClock.random)
     const listener: WatchListener = {
       onSnapshot: (snapshot, isRewound) => {
         // Revisions cannot be compared across an outage: the store may have been restored or replaced.
@@ -60,7 +59,7 @@ export class Feed {
       },
     }
     while (!signal.aborted) {
-      const startedAt = clock.now()
+      const startedAt = nodeClock.now()
       try {
         await backend.watch(this.scope, listener, signal)
       } catch (cause) {
@@ -69,8 +68,8 @@ export class Feed {
           cause instanceof RingStoreError ? cause : new RingStoreError('REJECTED', messageOf(cause), { cause }),
         )
       }
-      if (clock.now() - startedAt > RESTART_MS[1]) nextPauseMs = backoff(...RESTART_MS, clock.random)
-      await pause(clock, nextPauseMs(), signal)
+      if (nodeClock.now() - startedAt > RESTART_MS[1]) nextPauseMs = backoff(...RESTART_MS, nodeClock.random)
+      await pause(nodeClock, nextPauseMs(), signal)
     }
   }
 }

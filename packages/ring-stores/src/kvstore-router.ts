@@ -1,11 +1,10 @@
 /** Sends each ring to the store of its `kvstore` block. Mimir and Loki have one block for each ring. */
 import { type JoinOptions, type Ring, RingError, type RingLogger, type RingStore } from '@hearsay/ring'
-import { loggerOf, messageOf, pause } from '@hearsay/runtime/internal'
+import { loggerOf, messageOf, nodeClock, pause } from '@hearsay/runtime/internal'
 import type { KvstoreSettings } from './kvstore-settings.ts'
 import type { MultiSwitch } from './multi.ts'
 import { type OpenedRingStore, openRingStore } from './open.ts'
 import { ringKeysOf } from './ring-keys.ts'
-import { clock } from './system.ts'
 
 /** Pause between attempts to join a ring whose store fails. */
 const JOIN_RETRY_MS = 1000
@@ -120,7 +119,7 @@ export function routeKvstores(
       const store = openedFor(ring.key)
       if (!store) return ring.join(joinOptions)
       const { signal } = shutdown
-      for (; !signal.aborted; await pause(clock, JOIN_RETRY_MS, signal)) {
+      for (; !signal.aborted; await pause(nodeClock, JOIN_RETRY_MS, signal)) {
         // Join only after the ring has loaded, so that a shutdown need not wait for a store that is down. The store
         // logs load errors.
         const isLoaded = await store.load(ring.key).then(

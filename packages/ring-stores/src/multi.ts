@@ -12,6 +12,7 @@ import {
   loggerWith,
   messageOf,
   mustWithoutValue,
+  nodeClock,
   nonEmptyString,
   number,
   required,
@@ -21,7 +22,6 @@ import {
 import { invalidOptions, RingStoreError } from './errors.ts'
 import type { RemoteRingStore } from './remote-store.ts'
 import { ringKeysOf } from './ring-keys.ts'
-import { clock } from './system.ts'
 
 /** Options of {@link multiRingStore}. */
 export interface MultiRingStoreOptions {
@@ -86,7 +86,7 @@ export class MultiRingStore implements RingStore {
     this.#primary = this.#checkedName(options.primary)
     this.#isMirroring = options.mirror ?? false
     this.#mirrorTimeoutMs = options.mirrorTimeoutMs === 0 ? Number.POSITIVE_INFINITY : (options.mirrorTimeoutMs ?? 2000)
-    this.#logger = new ThrottledLogger(clock, loggerOf<'warn'>(options.logger))
+    this.#logger = new ThrottledLogger(nodeClock, loggerOf<'warn'>(options.logger))
   }
 
   /**
@@ -133,7 +133,7 @@ export class MultiRingStore implements RingStore {
       // their primary.
       const copy = (current: State): State =>
         changed || type.names(current).length === 0
-          ? type.dropTombstones(type.replace(current, value, clock.wallNow() as UnixMs).state, undefined).state
+          ? type.dropTombstones(type.replace(current, value, nodeClock.wallNow() as UnixMs).state, undefined).state
           : current
       await Promise.all(
         targets.map(([name, store]: [string, { update: CancellableUpdate }]) =>
@@ -205,7 +205,7 @@ export class MultiRingStore implements RingStore {
 
   async #mirror(store: string, key: string, write: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     this.#mirrorWrites++
-    await withTimeout(clock, this.#mirrorTimeoutMs, new AbortController().signal, async (signal) => {
+    await withTimeout(nodeClock, this.#mirrorTimeoutMs, new AbortController().signal, async (signal) => {
       try {
         await unlessAborted(write(signal), signal)
       } catch (cause) {

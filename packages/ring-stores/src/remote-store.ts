@@ -17,6 +17,7 @@ import {
   loggerOf,
   loggerWith,
   must,
+  nodeClock,
   unlessAborted,
   withTimeout,
 } from '@hearsay/runtime/internal'
@@ -26,7 +27,6 @@ import { compareAndSwap } from './compare-and-swap.ts'
 import { RingStoreError } from './errors.ts'
 import { Feed } from './feed.ts'
 import { MAX_FOLLOWED_KEYS, Replica } from './replica.ts'
-import { clock } from './system.ts'
 import { decodeValue, holdsInstances, isRingType, stateAs } from './values.ts'
 
 /** Options common to the etcd and Consul stores. */
@@ -77,7 +77,7 @@ export class RemoteRingStore implements RingStore {
   constructor(backend: Backend, { watchPrefix, logger }: RemoteStoreOptions) {
     this.#backend = backend
     this.#watchPrefix = watchPrefix
-    this.#logger = new ThrottledLogger(clock, loggerOf<'warn'>(logger))
+    this.#logger = new ThrottledLogger(nodeClock, loggerOf<'warn'>(logger))
   }
 
   /**
@@ -133,7 +133,7 @@ export class RemoteRingStore implements RingStore {
         return compareAndSwap(this.#backend, this.#replica, edit)
       }
       // `withTimeout` gives the update its own signal, which leaves no listener on the long-lived one.
-      const update = withTimeout(clock, Number.POSITIVE_INFINITY, options.signal ?? closing, run)
+      const update = withTimeout(nodeClock, Number.POSITIVE_INFINITY, options.signal ?? closing, run)
       const turn = Promise.allSettled([previous, update]).then(() => {
         if (this.#lastUpdates.get(key) === turn) this.#lastUpdates.delete(key)
       })

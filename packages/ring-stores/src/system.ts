@@ -1,11 +1,9 @@
-/** The clock, the random numbers and the HTTP connections of this package. */
+/** The HTTP connections of this package. */
 import { Agent, type IncomingHttpHeaders, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { createSecureContext } from 'node:tls'
 import type { EtcdTlsOptions } from '@hearsay/etcd'
-import { type Clock, nodeClock, trustOptions, untraced } from '@hearsay/runtime/internal'
-
-export const clock: Clock = { ...nodeClock, random: () => Math.random() }
+import { trustOptions, untraced } from '@hearsay/runtime/internal'
 
 export interface HttpRequest {
   readonly method: 'GET' | 'PUT'

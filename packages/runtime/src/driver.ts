@@ -2,7 +2,7 @@
  * The event loop of a state machine that performs no I/O. The driver passes one input at a time to the machine,
  * performs the resulting effects in order before the next input, and sets a timer for the machine's next deadline.
  */
-import { detached } from './async-context.ts'
+import type { Timers } from './system.ts'
 
 /**
  * The input for an expired deadline. The machine fires one due timer, and the driver then reads the next deadline.
@@ -26,40 +26,6 @@ export interface EffectHandler<Effect> {
   afterEffects?(): void
 }
 
-/** The clock and the timers of a driver. */
-export interface DriverSystem {
-  /** Monotonic time in fractional milliseconds. */
-  now(): number
-  /** Calls `callback` once after about `delayMs`. Returns a function that cancels the timer. */
-  arm(delayMs: number, callback: () => void): () => void
-}
-
-/** Maximum timer delay in Node.js, which fires a timer with a longer delay immediately. */
-const LONGEST_DELAY_MS = 2 ** 31 - 1
-
-const startTimer = (run: () => void, delayMs: number): NodeJS.Timeout => setTimeout(run, delayMs)
-const startImmediate = (run: () => void): NodeJS.Immediate => setImmediate(run)
-
-/**
- * The clocks and timers of Node.js. A timer with a very long delay may fire early; the driver then sets another one.
- * Timers run in an empty `AsyncLocalStorage` context.
- */
-export const nodeClock = {
-  /** Monotonic time in fractional milliseconds. */
-  now: (): number => performance.now(),
-  /** Unix time in milliseconds. */
-  wallNow: (): number => Date.now(),
-  /** Sets a timer. If `hold` is false, the timer does not keep the process alive. */
-  arm(delayMs: number, run: () => void, hold = true): () => void {
-    // Round up, since Node.js keeps a separate timer list for each distinct delay.
-    const timer = detached(startTimer, run, Math.min(LONGEST_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
-    if (!hold) timer.unref()
-    return () => clearTimeout(timer)
-  },
-  /** Calls `run` after pending I/O events have been processed. */
-  afterIo: (run: () => void): void => void detached(startImmediate, run),
-}
-
 const NEVER = Number.POSITIVE_INFINITY
 
 const deadline: DeadlineInput = { kind: 'deadline' }
@@ -69,7 +35,7 @@ export class Driver<Input, Effect> {
   // The fields used for every input are declared first, so that they span few cache lines.
   protected readonly machine: StateMachine<Input, Effect>
   protected readonly handler: EffectHandler<Effect>
-  protected readonly system: DriverSystem
+  protected readonly system: Timers
   #isRunning = false
   protected isStopped = false
   /** Whether expired deadlines are being submitted, during which no timer is set. */
@@ -84,7 +50,7 @@ export class Driver<Input, Effect> {
   /** The callback shared by all timers, which avoids allocating a closure after nearly every input. */
   readonly #onTimer = (): void => this.wake()
 
-  constructor(machine: StateMachine<Input, Effect>, handler: EffectHandler<Effect>, system: DriverSystem) {
+  constructor(machine: StateMachine<Input, Effect>, handler: EffectHandler<Effect>, system: Timers) {
     this.machine = machine
     this.handler = handler
     this.system = system

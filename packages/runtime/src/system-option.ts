@@ -4,7 +4,7 @@
  * A `System` whose wall clock returns a plain number instead of a branded one, like the system of the membership
  * package.
  */
-type PlainClock<System> = Omit<System, 'wallNow'> & { wallNow(): number }
+type PlainClock<Branded> = Omit<Branded, 'wallNow'> & { wallNow(): number }
 
 /** `Options` whose `system` may have a plain wall clock. */
 export type WithPlainClock<Options extends { readonly system?: object | undefined }> = Omit<Options, 'system'> & {

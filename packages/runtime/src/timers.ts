@@ -1,24 +1,7 @@
 /** Delays, timeouts and backoff on an injected clock. */
+
 import { whenAborted } from './cancellation.ts'
-
-/** The monotonic clock and the timers of a process, real or simulated. */
-export interface Timers {
-  /** Returns monotonic time in fractional milliseconds. */
-  now(): number
-  /**
-   * Calls back once and returns a function that cancels the timer. With `hold` false, the timer does not keep the
-   * process alive.
-   */
-  arm(delayMs: number, run: () => void, hold?: boolean): () => void
-}
-
-/** {@link Timers} with the wall clock and a source of random numbers. */
-export interface Clock extends Timers {
-  /** Returns Unix time in milliseconds. */
-  wallNow(): number
-  /** Returns a uniform random number in [0, 1). */
-  random(): number
-}
+import { LONGEST_DELAY_MS, type System, type Timers } from './system.ts'
 
 /** Resolves after `delayMs` or when `signal` aborts. With `hold` false, the timer does not keep the process alive. */
 export function pause(timers: Timers, delayMs: number, signal?: AbortSignal, hold = true): Promise<void> {
@@ -58,11 +41,8 @@ export async function withTimeout<T>(
   }
 }
 
-/** Maximum timer delay in Node.js, about 24.8 days. Also used in place of `Infinity`. */
-const MAX_DELAY_MS = 2 ** 31 - 1
-
 const armFinite = (timers: Timers, delayMs: number, run: () => void, hold: boolean): (() => void) =>
-  timers.arm(Math.min(delayMs, MAX_DELAY_MS), run, hold)
+  timers.arm(Math.min(delayMs, LONGEST_DELAY_MS), run, hold)
 
 /**
  * Returns a generator of jittered exponential backoff delays. Each delay is uniform in a range that starts as `minMs`
@@ -134,7 +114,7 @@ const MIN_CLOCK_JUMP_MS = 2000
  * Calls back soon after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a
  * function that stops watching. Does not keep the process alive.
  */
-export function watchClockJumps(clock: Omit<Clock, 'random'>, onJump: () => void): () => void {
+export function watchClockJumps(clock: Pick<System, 'now' | 'wallNow' | 'arm'>, onJump: () => void): () => void {
   let offsetMs = clock.wallNow() - clock.now()
   const check = (): void => {
     const formerMs = offsetMs

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterAll, describe, expect, it } from 'vitest'
 import { detached } from '../src/async-context.ts'
-import { nodeClock } from '../src/driver.ts'
+import { nodeClock } from '../src/system.ts'
 
 const tenant = new AsyncLocalStorage<string>()
 const current = (): string | undefined => tenant.getStore()

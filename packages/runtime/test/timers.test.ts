@@ -1,6 +1,6 @@
 // Tests that pauses end when their signal aborts, and that many pauses on one signal cause no listener leak warning.
 import { expect, it } from 'vitest'
-import { nodeClock } from '../src/driver.ts'
+import { nodeClock } from '../src/system.ts'
 import { pause } from '../src/timers.ts'
 
 it('many pauses on one signal all resolve when it aborts, without a listener leak warning', async () => {

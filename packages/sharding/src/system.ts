@@ -1,16 +1,7 @@
-import type { Timers } from '@hearsay/runtime/internal'
-import { nodeClock } from '@hearsay/runtime/internal'
+import type { System } from '@hearsay/runtime'
 
-export interface System extends Timers {
-  /** Returns a uniformly distributed number in [0, 1). */
-  random(): number
+/** The clocks, timers and random numbers that sharded state uses. A simulator can substitute its own. */
+export interface ShardingSystem extends Pick<System, 'now' | 'arm' | 'random'> {
   /** Returns Unix time in milliseconds, which reveals that the machine was suspended. Default: `now`. */
   wallNow?(): number
-}
-
-export const nodeSystem: System = {
-  now: nodeClock.now,
-  arm: nodeClock.arm,
-  random: Math.random,
-  wallNow: () => Date.now(),
 }

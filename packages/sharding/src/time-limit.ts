@@ -1,7 +1,7 @@
 /** Applies `methodTimeoutMs` to the application's callbacks, and limits the time that they take in one turn. */
-import { isThenable, pause } from '@hearsay/runtime/internal'
+import { isThenable, TurnBudget } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
-import type { System } from './system.ts'
+import type { ShardingSystem } from './system.ts'
 
 export class TimeoutError extends Error {
   /** Resolves if the timed-out callback eventually settles. */
@@ -42,15 +42,11 @@ export function inTime<T>(value: T | PromiseLike<T>, { system, methodTimeoutMs }
 const SLICE_MS = 5
 
 /** Returns a function to await in loops over many keys, whose callbacks may never yield to the event loop. */
-export function timeSlices(system: System): () => Promise<void> | undefined {
-  let slice: { readonly endsAtMs: number; readonly next: Promise<void> } | undefined
-  const end = (): void => {
-    slice = undefined
-  }
-  return () => {
-    slice ??= { endsAtMs: system.now() + SLICE_MS, next: pause(system, 0).then(end) }
-    return system.now() < slice.endsAtMs ? undefined : slice.next
-  }
+export function timeSlices(system: ShardingSystem): () => Promise<void> | undefined {
+  // Sharding's system has no `afterIo`. A timer also lets the event loop poll for I/O.
+  const afterIo = (run: () => void): void => void system.arm(0, run, true)
+  const budget = new TurnBudget({ now: () => system.now(), afterIo }, { maxMs: SLICE_MS })
+  return () => budget.step()
 }
 
 const ignore = (): void => {}

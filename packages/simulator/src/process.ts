@@ -139,7 +139,7 @@ export class Life implements DrivenMachine, MembershipHost, NodeProcess, Initiat
     return this.machine.nextDeadline()
   }
 
-  // Implementation of the driver's `System`.
+  // The driver's clock and timers.
 
   now(): number {
     return this.#clock.now

@@ -1,5 +1,7 @@
 /** Clocks, timers and time types. */
-import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, unlessAborted } from '@hearsay/runtime/internal'
+
+import type { Disarm, System } from '@hearsay/runtime'
+import { backgroundClock, MAX_CLOCK_DIFFERENCE_MS, unlessAborted } from '@hearsay/runtime/internal'
 
 /**
  * Wall-clock time in milliseconds since the Unix epoch. The type is branded to prevent mixing it with monotonic time.
@@ -18,19 +20,10 @@ export const MAX_CLOCK_SKEW_MS = MAX_CLOCK_DIFFERENCE_MS
 /** Whether a time is at most {@link MAX_CLOCK_SKEW_MS} ahead. */
 export const isPlausible = (timestampMs: number, wallNow: UnixMs): boolean => timestampMs <= wallNow + MAX_CLOCK_SKEW_MS
 
-/** Cancels a timer. Does nothing if the timer has already fired. */
-export type Disarm = () => void
-
 /** The clocks and timers that a store uses. A simulator can substitute its own. */
-export interface KvSystem {
-  /** Monotonic milliseconds, with fractions. */
-  now(): number
+export interface KvSystem extends Pick<System, 'now' | 'arm' | 'afterIo'> {
   /** Wall-clock milliseconds. */
   wallNow(): UnixMs
-  /** Calls `run` after `delayMs`, possibly slightly early. With `hold`, the timer keeps the process alive. */
-  arm(delayMs: number, run: () => void, hold?: boolean): Disarm
-  /** Calls `run` after pending I/O has been handled. */
-  afterIo(run: () => void): void
   /** Returns a random number in [0, 1). Default: `Math.random`. */
   random?(): number
   /**
@@ -45,12 +38,8 @@ export interface KvSystem {
   isClockOutvoted?(): boolean
 }
 
-/** Node's clocks and timers. */
-export const nodeSystem: KvSystem = {
-  ...nodeClock,
-  wallNow: () => asUnixMs(Date.now()),
-  arm: (delayMs, run, hold = false) => nodeClock.arm(delayMs, run, hold),
-}
+/** Node's clocks and timers. A store keeps the process alive only while a caller waits for it. */
+export const nodeSystem: KvSystem = { ...backgroundClock, wallNow: () => asUnixMs(backgroundClock.wallNow()) }
 
 /** Resolves after `delayMs`, or rejects with the reason of the first signal that aborts. */
 export function sleep(system: KvSystem, delayMs: number, signals: readonly AbortSignal[]): Promise<void> {

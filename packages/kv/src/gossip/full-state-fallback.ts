@@ -3,7 +3,8 @@
  * which is too slow for thousands, so the store exchanges its full state with a few members, one at a time.
  */
 
-import type { Disarm, KvSystem } from '../contract/system.ts'
+import type { Disarm } from '@hearsay/runtime'
+import type { KvSystem } from '../contract/system.ts'
 import { type SentChanges, stateReceivers } from './queue.ts'
 
 /** How long changes stay in the backlog before full states are exchanged. */

@@ -2,9 +2,11 @@
  * Tracks the changes that the store has queued for gossip, and falls back to full-state exchanges when gossip is too
  * slow.
  */
+
+import type { Disarm } from '@hearsay/runtime'
 import { whenAborted } from '@hearsay/runtime/internal'
 import type { KvBroadcast, KvBroadcastEnd, KvHost, QueuedBroadcast } from '../contract/delegate.ts'
-import { type Disarm, type KvSystem, randomBelow } from '../contract/system.ts'
+import { type KvSystem, randomBelow } from '../contract/system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { Backlog } from './backlog.ts'
 

@@ -1,73 +1,35 @@
-/** A heap node. It stores its own position, so that sifting needs no lookups by key. */
-interface Item {
-  readonly key: string
-  at: number
-  position: number
-}
+import { Heap, type HeapNode } from '@hearsay/runtime/internal'
 
-/**
- * A priority queue of keys by time: an indexed binary min-heap, in which a key is added, moved or removed in O(log n).
- */
+/** A priority queue of keys by time, in which a key is added, moved or removed in O(log n). */
 export class DueKeys {
-  readonly #heap: Item[] = []
-  readonly #byKey = new Map<string, Item>()
+  readonly #heap = new Heap<string>()
+  readonly #byKey = new Map<string, HeapNode<string>>()
 
   get size(): number {
-    return this.#heap.length
+    return this.#heap.size
   }
 
   /** The key with the earliest time. */
   get first(): string | undefined {
-    return this.#heap[0]?.key
+    return this.#heap.first
   }
 
   /** The earliest time; `Infinity` without keys. */
   get firstAt(): number {
-    return this.#heap[0]?.at ?? Number.POSITIVE_INFINITY
+    return this.#heap.firstAt
   }
 
   /** Adds a key, or updates its time. */
   set(key: string, at: number): void {
-    let item = this.#byKey.get(key)
-    if (item === undefined) {
-      item = { key, at, position: this.#heap.length }
-      this.#byKey.set(key, item)
-    }
-    item.at = at
-    this.#sift(item, item.position)
+    const node = this.#byKey.get(key)
+    if (node === undefined) this.#byKey.set(key, this.#heap.add(key, at))
+    else this.#heap.move(node, at)
   }
 
   delete(key: string): void {
-    const item = this.#byKey.get(key)
-    if (item === undefined) return
+    const node = this.#byKey.get(key)
+    if (node === undefined) return
     this.#byKey.delete(key)
-    const last = this.#heap.at(-1)!
-    // Unlike pop() in optimized code, this makes V8 release the spare capacity of the array.
-    this.#heap.length--
-    if (last !== item) this.#sift(last, item.position)
-  }
-
-  /** Sifts an item up or down from a vacant position until the heap is ordered. */
-  #sift(item: Item, from: number): void {
-    const heap = this.#heap
-    let position = from
-    while (position > 0) {
-      const parent = (position - 1) >> 1
-      if (heap[parent]!.at <= item.at) break
-      this.#put(heap[parent]!, position)
-      position = parent
-    }
-    for (let child = 2 * position + 1; child < heap.length; child = 2 * position + 1) {
-      if (child + 1 < heap.length && heap[child + 1]!.at < heap[child]!.at) child++
-      if (heap[child]!.at >= item.at) break
-      this.#put(heap[child]!, position)
-      position = child
-    }
-    this.#put(item, position)
-  }
-
-  #put(item: Item, position: number): void {
-    this.#heap[position] = item
-    item.position = position
+    this.#heap.remove(node)
   }
 }

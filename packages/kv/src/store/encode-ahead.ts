@@ -2,7 +2,9 @@
  * Encodes changed values in the background, in slices of a few milliseconds. Otherwise a push/pull would encode
  * everything that has changed since the last one in a single turn, and the member would not answer probes meanwhile.
  */
-import type { Disarm, KvSystem } from '../contract/system.ts'
+
+import type { Disarm } from '@hearsay/runtime'
+import type { KvSystem } from '../contract/system.ts'
 
 /** Delay between a change and its background encoding, so that a burst of changes is encoded once. */
 export const ENCODE_AFTER_MS = 1000

@@ -1,5 +1,5 @@
 /** Times the writes of a store, and makes long runs of them yield to the event loop. */
-import { cancellable } from '@hearsay/runtime/internal'
+import { cancellable, TurnBudget } from '@hearsay/runtime/internal'
 import type { KvSystem } from '../contract/system.ts'
 import type { KvRequest, RequestTimes } from '../telemetry/metrics.ts'
 import type { Awaitable } from './edits.ts'
@@ -7,20 +7,15 @@ import type { Awaitable } from './edits.ts'
 /** Maximum time that consecutive writes may run before they yield to pending I/O. */
 export const WRITE_TURN_MS = 10
 
-/**
- * Writes resolve as microtasks, so without yielding, a loop of `await update()` would keep the process from answering
- * probes, and the other members would suspect it.
- */
 export class WriteTurns {
-  readonly #system: Pick<KvSystem, 'now' | 'afterIo'>
+  readonly #system: Pick<KvSystem, 'now'>
   readonly #requests: RequestTimes
-  /** Resolves when the current event loop turn ends. `undefined` if nothing has been written in this turn. */
-  #end: Promise<void> | undefined
-  #endsAt = 0
+  readonly #budget: TurnBudget
 
   constructor(system: Pick<KvSystem, 'now' | 'afterIo'>, requests: RequestTimes) {
     this.#system = system
     this.#requests = requests
+    this.#budget = new TurnBudget(system, { maxMs: WRITE_TURN_MS })
   }
 
   /**
@@ -29,7 +24,7 @@ export class WriteTurns {
    */
   write<Result>(operation: KvRequest, work: () => Awaitable<Result>, signal?: AbortSignal): Promise<Result> {
     const startedAt = this.#system.now()
-    const end = this.#end ?? this.#begin(startedAt)
+    const end = this.#budget.begin(startedAt)
     let result: Awaitable<Result>
     try {
       result = work()
@@ -60,18 +55,6 @@ export class WriteTurns {
   #finished(operation: KvRequest, statusCode: 200 | 500, startedAt: number): boolean {
     const now = this.#system.now()
     this.#requests.observe(operation, statusCode, now - startedAt)
-    return now >= this.#endsAt
-  }
-
-  #begin(now: number): Promise<void> {
-    this.#endsAt = now + WRITE_TURN_MS
-    const end = new Promise<void>((resolve) => {
-      this.#system.afterIo(() => {
-        this.#end = undefined
-        resolve()
-      })
-    })
-    this.#end = end
-    return end
+    return this.#budget.isOutOfTime(now)
   }
 }

@@ -2,15 +2,9 @@
  * Drives the membership state machine. In addition to the shared driver loop, it limits the packets handled per event
  * loop turn, and drains pending input before the machine suspects a member or declares it dead.
  */
-import { Driver, type DriverSystem } from '@hearsay/runtime'
+import { Driver, type System } from '@hearsay/runtime'
 import type { Effect, Input } from '../contract/inputs-effects.ts'
 import { type Deadline, isVerdict } from '../table/deadlines.ts'
-
-/** The clock, timers and event loop access that the driver needs. */
-export interface System extends DriverSystem {
-  /** Calls `callback` after the event loop has polled for I/O once more. */
-  afterIo(callback: () => void): void
-}
 
 /** The part of the state machine that the driver uses. */
 export interface DrivenMachine {
@@ -82,7 +76,7 @@ interface Drain {
 export class MembershipDriver extends Driver<Input, Effect> {
   declare protected readonly machine: DrivenMachine
   declare protected readonly handler: MembershipHost
-  declare protected readonly system: System
+  declare protected readonly system: Pick<System, 'now' | 'arm' | 'afterIo'>
   #packetsLeft = PACKETS_PER_TURN
   #waitingPackets = 0
   #isYielding = false
@@ -97,7 +91,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
   constructor(
     machine: DrivenMachine,
     host: MembershipHost,
-    system: System,
+    system: Pick<System, 'now' | 'arm' | 'afterIo'>,
     probeTimeoutMs: number,
     watcher: DriverWatcher = unwatched,
     { drainsBeforeVerdicts = true, waitingPackets = WAITING_PACKETS_LIMIT }: DriverOptions = {},

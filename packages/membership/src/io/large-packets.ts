@@ -2,9 +2,10 @@
  * Rate-limits packets that decompress to many bytes or messages. A 30 kB datagram can expand to 39 MB, and a 1.5 kB one
  * to 16,000 messages. A few of them would keep a member from answering probes.
  */
+
+import type { System } from '@hearsay/runtime'
 import type { Address } from '@hearsay/transport'
 import { type Drop, type DropReason, decodePacket, type PacketMessage } from '@hearsay/wire'
-import type { System } from './driver.ts'
 import type { ReadingTurns } from './reading-turns.ts'
 
 /**
@@ -38,7 +39,7 @@ const SHARE = 0.5
 
 /** Decodes large packets one at a time, within a per-second budget of decompressed bytes. */
 export class LargePackets {
-  readonly #system: System
+  readonly #system: Pick<System, 'now' | 'afterIo'>
   readonly #turns: ReadingTurns
   readonly #maxDecompressedBytes: number
   readonly #onRead: (from: Address, packet: ReadPacket) => void
@@ -49,7 +50,7 @@ export class LargePackets {
   #waitingBytes = 0
 
   constructor(
-    system: System,
+    system: Pick<System, 'now' | 'afterIo'>,
     turns: ReadingTurns,
     maxDecompressedBytes: number,
     onRead: (from: Address, packet: ReadPacket) => void,

@@ -1,8 +1,8 @@
 /** Requests the delegates' approval of a join. */
 
+import type { System } from '@hearsay/runtime'
 import type { Member } from '../contract/members.ts'
 import type { Delegates } from './delegates.ts'
-import type { System } from './driver.ts'
 import type { Counters } from './metrics.ts'
 
 /** Options of {@link MergeDecisions}. */

@@ -1,8 +1,8 @@
 /** The queue of notifications for the application's listeners and hooks. */
 
+import type { System } from '@hearsay/runtime'
 import { Fifo } from '@hearsay/runtime/internal'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from '../contract/tuning.ts'
-import type { System } from './driver.ts'
 
 /** Notifications delivered before yielding to the event loop. */
 const NOTIFICATIONS_PER_TURN = 1024

@@ -1,5 +1,5 @@
 /** Yields to the event loop between large messages, since decoding one can take 100 ms. */
-import type { System } from './driver.ts'
+import type { System } from '@hearsay/runtime'
 
 /** Time spent decoding large messages before yielding to the event loop. The last message may overrun it. */
 export const READING_TURN_MS = 10
@@ -16,12 +16,12 @@ export interface Arrival {
  * decoded first.
  */
 export class ReadingTurns {
-  readonly #system: System
+  readonly #system: Pick<System, 'now' | 'afterIo'>
   readonly #waiting = new Set<Arrival>()
   #spentMs = 0
   #isYielding = false
 
-  constructor(system: System) {
+  constructor(system: Pick<System, 'now' | 'afterIo'>) {
     this.#system = system
   }
 

@@ -2,16 +2,12 @@
 
 import { randomFillSync } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
+import type { System } from '@hearsay/runtime'
 import { listInterfaces, nodeClock } from '@hearsay/runtime/internal'
-import type { System } from './driver.ts'
 import { nameResolver, type Resolver } from './names/system.ts'
 
 /** The process facilities that a member depends on. Simulations supply their own implementation. */
 export interface NodeSystem extends System {
-  /** Unix time in milliseconds. Used for the initial incarnation and the probe order. */
-  wallNow(): number
-  /** Returns a uniformly distributed number in [0, 1). */
-  random(): number
   readonly resolver: Resolver
   /**
    * IP addresses of this host, so that a member listening on all interfaces does not join itself. Default: only

@@ -144,7 +144,7 @@ export class Commands {
     if (this.#pings.size >= MAX_PENDING_PINGS) return this.#settle(request, { type: 'ping', result: 'no-answer' })
     const seqNo = this.#context.nextSeqNo()
     const at = now + tuning.probe.timeoutMs
-    const ping: PendingPing = { at, order: 0, position: -1, request, type: 'ping', seqNo, sentAtMs: now }
+    const ping: PendingPing = { at, heapNode: undefined, request, type: 'ping', seqNo, sentAtMs: now }
     this.#pings.set(seqNo, ping)
     this.#deadlines.add(ping)
     out.sendWithBroadcasts(address, this.#context.ping(node, seqNo))
@@ -199,7 +199,7 @@ export class Commands {
   }
 
   #await(request: Omit<Announcement, keyof Timed>, at: number): void {
-    const announcement: Announcement = { ...request, at, order: 0, position: -1 }
+    const announcement: Announcement = { ...request, at, heapNode: undefined }
     this.#announcements.set(request.request, announcement)
     this.#deadlines.add(announcement)
   }

@@ -4,8 +4,8 @@
  * are idempotent, so silences and notifications need not be decoded.
  */
 import { createHash } from 'node:crypto'
+import type { System } from '@hearsay/runtime'
 import type { Delegate, DelegateHost } from '../io/delegates.ts'
-import type { System } from '../io/driver.ts'
 import type { Memberlist } from './memberlist.ts'
 
 /** Maximum size of a forwarded Alertmanager message. Its sender delivers a larger one to every member on a stream. */

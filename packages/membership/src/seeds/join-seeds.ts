@@ -1,6 +1,7 @@
 /** Joins the addresses of seeds, and reports the result for each. */
 
-import { pause, type Timers, unlessAborted } from '@hearsay/runtime/internal'
+import type { Timers } from '@hearsay/runtime'
+import { pause, unlessAborted } from '@hearsay/runtime/internal'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'
 import { aborted, MemberlistError } from '../errors.ts'

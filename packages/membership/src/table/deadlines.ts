@@ -1,4 +1,5 @@
 /** The state machine's deadlines: the next expiry of each kind, and heaps for kinds with many entries. */
+import { Heap, type HeapNode } from '@hearsay/runtime/internal'
 
 /** The kinds of deadlines. Deadlines that expire at the same time fire in this order. */
 export const deadlineOrder = {
@@ -84,15 +85,13 @@ export class Deadlines {
 export interface Timed {
   /** Expiry time in monotonic milliseconds. */
   at: number
-  /** Insertion order, which breaks ties. Set when the entry is added to a heap. */
-  order: number
-  /** Index of the entry in the heap, or -1 if it is not in one. */
-  position: number
+  /** The entry's place in a heap, or `undefined` if it is not in one. */
+  heapNode: HeapNode<Timed> | undefined
 }
 
-/** An indexed binary min-heap. Entries with equal times are removed in insertion order. */
+/** The entries of one kind of deadline, by time. Entries with equal times are removed in insertion order. */
 export class DeadlineHeap<Entry extends Timed> {
-  readonly #entries: Entry[] = []
+  readonly #heap = new Heap<Timed>()
   readonly #deadlines: Deadlines | undefined
   readonly #kind: DeadlineKind
   #nextOrder = 0
@@ -104,98 +103,53 @@ export class DeadlineHeap<Entry extends Timed> {
   }
 
   get size(): number {
-    return this.#entries.length
+    return this.#heap.size
   }
 
   /** When the first entry is due; {@link NEVER} when there is none. */
   get nextAt(): number {
-    return this.#entries.length === 0 ? NEVER : this.#entries[0]!.at
+    return this.#heap.firstAt
   }
 
   get first(): Entry | undefined {
-    return this.#entries[0]
+    return this.#heap.first as Entry | undefined
   }
 
   /** Adds an entry, which must not be in any heap. */
   add(entry: Entry): void {
-    entry.order = this.#nextOrder++
-    entry.position = this.#entries.length
-    this.#entries.push(entry)
-    this.#up(entry)
+    entry.heapNode = this.#heap.add(entry, entry.at, this.#nextOrder++)
     this.#changed()
   }
 
   /** Changes an entry's time. Does nothing if the entry is not in a heap. */
   move(entry: Entry, at: number): void {
-    if (entry.position < 0 || entry.at === at) return
+    if (entry.heapNode === undefined || entry.at === at) return
     entry.at = at
-    this.#up(entry)
-    this.#down(entry)
+    this.#heap.move(entry.heapNode, at)
     this.#changed()
   }
 
   /** Removes an entry. Does nothing if the entry is not in a heap. */
   remove(entry: Entry): void {
-    if (entry.position < 0) return
-    const last = this.#entries.pop()!
-    if (last !== entry) {
-      this.#put(last, entry.position)
-      this.#up(last)
-      this.#down(last)
-    }
-    entry.position = -1
+    if (entry.heapNode === undefined) return
+    this.#heap.remove(entry.heapNode)
+    entry.heapNode = undefined
     this.#changed()
   }
 
   /** Removes and returns the first entry. */
   shift(): Entry | undefined {
-    const entry = this.#entries[0]
+    const entry = this.first
     if (entry) this.remove(entry)
     return entry
   }
 
   clear(): void {
-    for (const entry of this.#entries) entry.position = -1
-    this.#entries.length = 0
+    for (const entry of this.#heap.clear()) entry.heapNode = undefined
     this.#changed()
   }
 
   #changed(): void {
     this.#deadlines?.set(this.#kind, this.nextAt)
   }
-
-  #up(entry: Entry): void {
-    const entries = this.#entries
-    let { position } = entry
-    while (position > 0) {
-      const parent = entries[(position - 1) >>> 1]!
-      if (!isBefore(entry, parent)) break
-      const parentAt = parent.position
-      this.#put(parent, position)
-      position = parentAt
-    }
-    if (position !== entry.position) this.#put(entry, position)
-  }
-
-  #down(entry: Entry): void {
-    const entries = this.#entries
-    let { position } = entry
-    for (;;) {
-      let childAt = 2 * position + 1
-      if (childAt >= entries.length) break
-      if (childAt + 1 < entries.length && isBefore(entries[childAt + 1]!, entries[childAt]!)) childAt++
-      const child = entries[childAt]!
-      if (!isBefore(child, entry)) break
-      this.#put(child, position)
-      position = childAt
-    }
-    if (position !== entry.position) this.#put(entry, position)
-  }
-
-  #put(entry: Entry, position: number): void {
-    this.#entries[position] = entry
-    entry.position = position
-  }
 }
-
-const isBefore = (a: Timed, b: Timed): boolean => a.at < b.at || (a.at === b.at && a.order < b.order)

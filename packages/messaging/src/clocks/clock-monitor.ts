@@ -2,13 +2,13 @@
  * Measures the clock offsets of peers with request-response exchanges, as NTP does, and reports skew. An estimate is
  * kept after its idle connection closes, until the member dies or leaves.
  */
+
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
-import type { ProblemLogger } from '@hearsay/runtime'
+import type { ProblemLogger, System } from '@hearsay/runtime'
 import { MAX_CLOCK_DIFFERENCE_MS, pause, watchClockJumps } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { ClocksPort } from '../calls/options.ts'
 import { isLiveMember } from '../live-members.ts'
-import type { SystemWithWallClock } from '../system.ts'
 import type { ClockFrame } from '../wire/frames.ts'
 import { agree, PeerClocks } from './peer-clocks.ts'
 import { findSkews, type Skew, skewProblem } from './skew.ts'
@@ -35,13 +35,13 @@ const POLL_MS = 50
 interface ClockMonitorOptions {
   readonly memberlist: Memberlist
   readonly messaging: Messaging
-  readonly system: SystemWithWallClock
+  readonly system: Omit<System, 'random'>
   readonly logger: ProblemLogger | undefined
 }
 
 export class ClockMonitor implements ClocksPort {
   readonly #options: ClockMonitorOptions
-  readonly #system: SystemWithWallClock
+  readonly #system: Omit<System, 'random'>
   readonly #clocks = new PeerClocks()
   #skews = new Map<string, Skew>()
   /**

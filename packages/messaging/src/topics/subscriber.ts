@@ -8,6 +8,7 @@ import {
   isThenable,
   messageOf,
   type StandardSchema,
+  type TurnBudget,
   type Validation,
   validate,
 } from '@hearsay/runtime/internal'
@@ -26,7 +27,6 @@ import {
 } from './pause-limits.ts'
 import type { BorrowedMessage, Decodable, KeptMessage } from './received-message.ts'
 import type { StallWatch, Watched } from './stall-watch.ts'
-import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
 /**
@@ -74,7 +74,7 @@ export interface SubscriberHost {
   readonly counters: Counters
   readonly reports: TopicReports
   readonly contexts: ListenerContexts
-  readonly slice: TimeSlice
+  readonly budget: TurnBudget
   readonly stalls: StallWatch
   readonly pauses: PauseWatch
   readonly publishers: LocalPublishers
@@ -145,7 +145,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
 
   receive(message: BorrowedMessage): void {
     if (this.#isEnded) return
-    if (this.#backlog === undefined && !this.#host.slice.isOver()) {
+    if (this.#backlog === undefined && this.#host.budget.step() === undefined) {
       const running = this.#deliver(message)
       if (running) this.#drainAfterCall(running)
       return
@@ -340,7 +340,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
 
   #drainInNextSlice(): void {
     this.#becomeBusy().runningSinceMs = undefined
-    void this.#host.slice.next().then(() => this.#drain())
+    void this.#host.budget.whenRenewed().then(() => this.#drain())
   }
 
   #drainAfterCall(running: Promise<unknown>): void {
@@ -396,7 +396,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
 
   #drain(): void {
     for (let backlog = this.#backlog; backlog && backlog.entries.length > 0; backlog = this.#backlog) {
-      if (this.#host.slice.isOver()) return this.#drainInNextSlice()
+      if (this.#host.budget.step() !== undefined) return this.#drainInNextSlice()
       const entry = this.#dequeue(backlog)
       if ('gapOf' in entry) {
         this.#callOnGap(entry.gapOf)

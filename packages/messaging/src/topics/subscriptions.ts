@@ -1,5 +1,11 @@
 /** The subscriptions of the local member by topic, and the dispatch of received messages to them. */
-import type { Largest, StandardSchema, TopicActivity } from '@hearsay/runtime/internal'
+import {
+  type Largest,
+  type StandardSchema,
+  type TopicActivity,
+  TurnBudget,
+  type TurnLimits,
+} from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import { largest } from '../telemetry/largest.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
@@ -10,8 +16,10 @@ import { type LocalPublishers, PauseWatch } from './pause-limits.ts'
 import { BorrowedMessage } from './received-message.ts'
 import { StallWatch } from './stall-watch.ts'
 import { type Publishers, Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
-import { TimeSlice } from './time-slice.ts'
 import { Interest, TopicReader } from './wire.ts'
+
+/** How long listeners run in one event loop turn. Reading the clock costs about as much as a small message. */
+const listenerLimits: TurnLimits = { maxMs: 50, stepsPerClockRead: 8 }
 
 /** Subscriptions of one member, over all topics. Further calls of `subscribe` fail with TOO_MANY_SUBSCRIPTIONS. */
 export const MAX_SUBSCRIPTIONS = 500_000
@@ -59,7 +67,7 @@ export class Subscriptions {
       name: host.name,
       runningCalls: 0,
       contexts: this.contexts,
-      slice: new TimeSlice(system),
+      budget: new TurnBudget(system, listenerLimits),
       stalls: new StallWatch(system, busy),
       pauses: new PauseWatch(system),
       publishers,

@@ -1,8 +1,8 @@
 /** The key-value endpoints of Consul's HTTP API. */
-import { intermediateCaProblem, messageOf, withTimeout } from '@hearsay/runtime/internal'
+import { intermediateCaProblem, messageOf, nodeClock, withTimeout } from '@hearsay/runtime/internal'
 import { covers, type KeyState, type Scope, type Snapshot } from '../backend.ts'
 import { RingStoreError } from '../errors.ts'
-import { clock, type HttpClient, type HttpResponse } from '../system.ts'
+import type { HttpClient, HttpResponse } from '../system.ts'
 
 /** Maximum size of a response from Consul. By default, Consul limits a value to 512 KiB. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
@@ -96,7 +96,7 @@ export class ConsulApi {
       maxResponseBytes: MAX_RESPONSE_BYTES,
     } as const
     const limitMs = this.#timeoutMs + waitMs
-    const response = await withTimeout(clock, limitMs, signal, (deadline) =>
+    const response = await withTimeout(nodeClock, limitMs, signal, (deadline) =>
       this.#http.send({ ...call, signal: deadline }).catch((error: NodeJS.ErrnoException) => {
         const reason = deadline.aborted ? `no response within ${limitMs} ms` : messageOf(error).trim() || error.code
         throw /CERT|TLS|SSL|EPROTO|SIGNATURE/.test(error.code ?? '')

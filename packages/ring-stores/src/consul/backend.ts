@@ -1,7 +1,6 @@
 /** Rings in Consul: compare-and-swap by `ModifyIndex`, and blocking queries as a watch. */
-import { pause } from '@hearsay/runtime/internal'
+import { nodeClock, pause } from '@hearsay/runtime/internal'
 import type { Backend, Scope, Snapshot } from '../backend.ts'
-import { clock } from '../system.ts'
 import type { ConsulApi, ReadOptions } from './api.ts'
 
 interface WatchSettings {
@@ -37,7 +36,7 @@ export function consulBackend(api: ConsulApi, settings: WatchSettings): Backend 
         const delayMs = nextDelayMs()
         if (delayMs > 0) {
           listener.onLive(false)
-          await pause(clock, delayMs, signal)
+          await pause(nodeClock, delayMs, signal)
         }
         listener.onLive(index > 0)
         const snapshot = await read(scope, { consistency, index }, signal)
@@ -58,7 +57,7 @@ function rateLimiter(perSecond: number, burstSize: number): () => number {
   const intervalMs = perSecond > 0 ? 1000 / perSecond : 0
   let fullAt = Number.NEGATIVE_INFINITY
   return () => {
-    const now = clock.now()
+    const now = nodeClock.now()
     fullAt = Math.max(fullAt, now) + intervalMs
     return fullAt - now - burstSize * intervalMs
   }

@@ -4,9 +4,10 @@
  * to reach every member.
  */
 
+import type { Disarm } from '@hearsay/runtime'
 import { markIn } from '../instances/marks.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import type { Disarm, RingSystem } from '../system.ts'
+import type { RingSystem } from '../system.ts'
 import type { DeadMembers, MemberEvent } from './dead-members.ts'
 
 /**

@@ -3,12 +3,14 @@
  * (mark) as alive, so this process rewrites those entries that it does not run. No other member can detect that they
  * are stale.
  */
+
+import type { Disarm } from '@hearsay/runtime'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ENDED_MARK, type MemberMarks, markIn, withMark } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import type { RingStore } from '../options/ring-options.ts'
-import type { Disarm, RingSystem } from '../system.ts'
+import type { RingSystem } from '../system.ts'
 
 /**
  * Delay between a ring change and the check for stale entries. A process that restarts and rejoins within it never

@@ -1,8 +1,8 @@
 /** Detects from ring contents that a cluster of Go members has merged with another cluster. */
+import type { Disarm, Timers } from '@hearsay/runtime'
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
-import type { Disarm, RingSystem } from '../system.ts'
 import type { MemberEvent } from './dead-members.ts'
 
 /** Time after its registration by which an instance is assumed to be known to every member of its own cluster. */
@@ -32,7 +32,7 @@ const MAX_NAMED = 5
 export interface RingMergesOptions {
   /** The name of the local member. */
   readonly name: string
-  readonly system: Pick<RingSystem, 'now' | 'arm'>
+  readonly system: Timers
   /** Logs that two clusters have merged. `instances` lists some instances of the other cluster. */
   readonly warnOfMerge: (message: string, fields: { readonly instances: string }) => void
 }

@@ -3,8 +3,8 @@
  * members' beacons on arrival. Accuracy is limited by the clock skew between members.
  */
 import type { HistogramCounts, KvStore, UnixMs } from '@hearsay/kv'
-import type { Given, ProblemLogger } from '@hearsay/runtime'
-import { type Checks, type Clock, hexDigits, number, pause, stringOf } from '@hearsay/runtime/internal'
+import type { Given, ProblemLogger, System } from '@hearsay/runtime'
+import { type Checks, hexDigits, number, pause, stringOf } from '@hearsay/runtime/internal'
 import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../instances/other-dskit-values.ts'
 
 /** The local member, which publishes and measures beacons. */
@@ -42,7 +42,7 @@ export class DelayTracker {
   readonly #node: TrackerHost
   readonly #logger: ProblemLogger | undefined
   readonly #options: Required<Given<DelayTrackerOptions>>
-  readonly #clock: Clock
+  readonly #clock: Omit<System, 'afterIo'>
   readonly #closing = new AbortController()
   /** Ids of beacons to skip: those published locally and those already measured. */
   readonly #seen = new Set<string>()
@@ -56,7 +56,7 @@ export class DelayTracker {
     node: TrackerHost,
     { beaconIntervalMs = 60_000, beaconLifetimeMs = 600_000, logLongerThanMs = 0 }: DelayTrackerOptions,
     logger: ProblemLogger | undefined,
-    clock: Clock,
+    clock: Omit<System, 'afterIo'>,
   ) {
     this.#node = node
     this.#options = { beaconIntervalMs, beaconLifetimeMs, logLongerThanMs }

@@ -1,6 +1,6 @@
 /** Keeps one client for each address of a ring. */
 
-import type { ProblemLogger } from '@hearsay/runtime'
+import type { ProblemLogger, Timers } from '@hearsay/runtime'
 import {
   assertOptions,
   type Check,
@@ -64,7 +64,7 @@ interface Member<Client> {
  */
 export class ClientPool<Client> {
   readonly #options: ClientPoolOptions<Client>
-  readonly #system: Pick<RingSystem, 'now' | 'arm'>
+  readonly #system: Timers
   readonly #logger: Pick<ProblemLogger, 'warn'>
   readonly #members = new Map<string, Member<Client>>()
   #disarm: (() => void) | undefined

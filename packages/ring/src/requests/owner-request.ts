@@ -1,10 +1,10 @@
 /** Sends a request to a key's owner, and retries it if the key has moved. */
 
+import type { Timers } from '@hearsay/runtime'
 import { assertOptions, type Checks, checkedLater, codeOf, droppableIf, must, pause } from '@hearsay/runtime/internal'
 import { emptyRing, invalidOptions } from '../errors.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import type { RequestTime } from '../options/ask-instance.ts'
-import type { RingSystem } from '../system.ts'
 
 export interface OwnerRequestOptions extends RequestTime {
   /**
@@ -47,7 +47,7 @@ export function requestFromOwner(
   owner: () => InstanceView | undefined,
   ask: Ask,
   options: OwnerRequestOptions,
-  system: Pick<RingSystem, 'now' | 'arm'>,
+  system: Timers,
   ringKey?: string,
 ): Promise<unknown> {
   return droppableIf(
@@ -60,7 +60,7 @@ async function requestWithRetries(
   owner: () => InstanceView | undefined,
   ask: Ask,
   options: OwnerRequestOptions,
-  system: Pick<RingSystem, 'now' | 'arm'>,
+  system: Timers,
   ringKey: string | undefined,
 ): Promise<unknown> {
   assertOptions(options, checks, invalidOptions())

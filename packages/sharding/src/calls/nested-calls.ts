@@ -5,7 +5,7 @@
 import { asyncStack, droppable } from '@hearsay/runtime/internal'
 import type { ShardingError } from '../errors.ts'
 import type { Reports } from '../reports.ts'
-import type { System } from '../system.ts'
+import type { ShardingSystem } from '../system.ts'
 import { AWAITING_FUNCTION } from '../time-limit.ts'
 import type { Frame } from './call-chain.ts'
 
@@ -21,7 +21,7 @@ interface NestedCall {
 
 export function followNested(
   { frame, promise, isToSelf, probe }: NestedCall,
-  system: System,
+  system: ShardingSystem,
   reports: Reports,
 ): Promise<unknown> {
   const untrack = frame.source.trackCall(isToSelf)

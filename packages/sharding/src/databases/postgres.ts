@@ -6,12 +6,12 @@ import {
   codeOf,
   hasMethods,
   must,
+  nodeClock,
   OptionProblems,
   pause,
   required,
 } from '@hearsay/runtime/internal'
 import { ShardingError } from '../errors.ts'
-import { nodeSystem } from '../system.ts'
 import {
   assertValidOptions,
   isStorableText,
@@ -129,8 +129,8 @@ function retrying(query: Query): Query {
       } catch (error) {
         if (attempt === MAX_ATTEMPTS || !ROLLED_BACK.has(codeOf(error))) throw error
       }
-      nextDelayMs ??= backoff(MIN_BACKOFF_MS, MAX_BACKOFF_MS, nodeSystem.random)
-      await pause(nodeSystem, nextDelayMs())
+      nextDelayMs ??= backoff(MIN_BACKOFF_MS, MAX_BACKOFF_MS, nodeClock.random)
+      await pause(nodeClock, nextDelayMs())
     }
   }
 }

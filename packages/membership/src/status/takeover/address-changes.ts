@@ -59,7 +59,7 @@ export class AddressChanges {
     const seqNo = this.#context.nextSeqNo()
     const evidence = table.evidence(peer)
     const at = now + tuning.probe.timeoutMs
-    const change: AddressChange = { at, order: 0, position: -1, message: copy, endpoint, source, seqNo, evidence }
+    const change: AddressChange = { at, heapNode: undefined, message: copy, endpoint, source, seqNo, evidence }
     this.#deadlines.add(change)
     this.#byName.set(message.node, change)
     out.send(table.endpoint(peer), livenessCheck(this.#context, message.node, evidence, seqNo), 'probe')
