@@ -9,6 +9,9 @@ catalogs:
     '@bufbuild/protobuf':
       specifier: 2.13.0
       version: 2.13.0
+    '@exodus/bytes':
+      specifier: 1.16.0
+      version: 1.16.0
     '@fastify/websocket':
       specifier: 11.3.8
       version: 11.3.8
@@ -93,6 +96,9 @@ catalogs:
     express-rate-limit:
       specifier: 8.7.6
       version: 8.7.6
+    fastest-levenshtein:
+      specifier: 1.0.16
+      version: 1.0.16
     fastify:
       specifier: 5.12.10
       version: 5.12.10
@@ -210,6 +216,9 @@ importers:
       commander:
         specifier: 14.0.3
         version: 14.0.3
+      eventsource-parser:
+        specifier: 3.0.6
+        version: 3.0.6
       hono:
         specifier: 4.13.19
         version: 4.13.19
@@ -229,6 +238,9 @@ importers:
       '@changesets/cli':
         specifier: 2.31.1
         version: 2.31.1(@types/node@20.19.43)
+      '@exodus/bytes':
+        specifier: 1.16.0
+        version: 1.16.0(@noble/hashes@1.8.0)
       '@types/node':
         specifier: 20.19.43
         version: 20.19.43
@@ -244,6 +256,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      fastest-levenshtein:
+        specifier: 1.0.16
+        version: 1.0.16
       hosted-git-info:
         specifier: 8.1.0
         version: 8.1.0
@@ -630,12 +645,18 @@ importers:
       '@hearsay/ring-stores':
         specifier: workspace:*
         version: link:../ring-stores
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
       '@hearsay/wire':
         specifier: workspace:*
         version: link:../wire
       commander:
         specifier: 'catalog:'
         version: 14.0.3
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 3.0.6
 
   packages/config:
     dependencies:
@@ -827,7 +848,14 @@ importers:
         specifier: workspace:*
         version: link:../runtime
 
-  packages/runtime: {}
+  packages/runtime:
+    devDependencies:
+      '@exodus/bytes':
+        specifier: 'catalog:'
+        version: 1.16.0(@noble/hashes@1.8.0)
+      fastest-levenshtein:
+        specifier: 'catalog:'
+        version: 1.0.16
 
   packages/serf:
     dependencies:
@@ -1696,6 +1724,15 @@ packages:
     engines: {node: '>=18'}
     cpu: [x64]
     os: [win32]
+
+  '@exodus/bytes@1.16.0':
+    resolution: {integrity: sha512-IcpW84uEn3N7ETtNZMlxKhfl6Pec8rUNGOTBtWbK1FKhJxIFAptZyVrvVRVBimAJxJCgc3PxepxkdWWG4DVzfA==}
+    engines: {node: ^20.19.0 || ^22.12.0 || >=24.0.0}
+    peerDependencies:
+      '@noble/hashes': ^1.8.0 || ^2.0.0
+    peerDependenciesMeta:
+      '@noble/hashes':
+        optional: true
 
   '@fastify/ajv-compiler@4.0.9':
     resolution: {integrity: sha512-r7l+tGli5qCwRda9RUxpm97PweKFAQQtSNjqSPaArN6Jhz0iEm1K1Gd+e07WeccEqZtR3UpYS3sQ4kA4U0UBrQ==}
@@ -3392,6 +3429,10 @@ packages:
 
   fast-uri@4.2.4:
     resolution: {integrity: sha512-ARrctoImibWG27hlPe0Gc93d6HwZBYipqd9QhnXyYzS101vKmqx2J/1R8kzhnnYTph0umtJqu9rqIuYtVDaAOg==}
+
+  fastest-levenshtein@1.0.16:
+    resolution: {integrity: sha512-eRnCtTTtGZFpQCwhJiUOuxPQWRXVKYDn0b2PeHfXL6/Zi53SLAzAHfVhVWK2AryC/WH05kGfxhFIPvTF0SXQzg==}
+    engines: {node: '>= 4.9.1'}
 
   fastest-validator@1.19.1:
     resolution: {integrity: sha512-eXiPCYOsuS5OWI+OVH9whu4LDGqO4cE7jUnZyQ8jV3rXfmC0OghQACOtYjTDxsVnblzvXIHGuizjFg0csiLE6g==}
@@ -5443,6 +5484,10 @@ snapshots:
   '@esbuild/win32-x64@0.27.7':
     optional: true
 
+  '@exodus/bytes@1.16.0(@noble/hashes@1.8.0)':
+    optionalDependencies:
+      '@noble/hashes': 1.8.0
+
   '@fastify/ajv-compiler@4.0.9':
     dependencies:
       ajv: 8.20.0
@@ -7019,6 +7064,8 @@ snapshots:
   fast-uri@3.1.9: {}
 
   fast-uri@4.2.4: {}
+
+  fastest-levenshtein@1.0.16: {}
 
   fastest-validator@1.19.1: {}
 

@@ -8,6 +8,7 @@ catalog:
   "@bufbuild/protobuf": 2.13.0
   "@bufbuild/protoc-gen-es": 2.13.0
   "@changesets/cli": 2.31.1
+  "@exodus/bytes": 1.16.0
   "@fastify/websocket": 11.3.8
   "@hono/node-server": 2.1.8
   # The next major version needs Node.js 22.19.
@@ -43,6 +44,7 @@ catalog:
   express: 5.3.0
   express-rate-limit: 8.7.6
   fast-check: 4.10.2
+  fastest-levenshtein: 1.0.16
   fastify: 5.12.10
   github-slugger: 2.0.0
   hono: 4.13.19

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import type { Options } from 'tsup'
 import { writeDeclarations } from './tsup.declarations.ts'
 
@@ -21,6 +22,12 @@ export const library = (entry: string[] = ['src/index.ts']): Options => ({
   plugins: [{ name: 'class-names', renderChunk: (code) => ({ code: restoreClassNames(code) }) }],
   onSuccess: async () => writeDeclarations(entry),
 })
+
+/** Options that bundle dependencies into a library. `licenses` maps each name to its license file. */
+export function bundling(licenses: Readonly<Record<string, URL>>): Options {
+  const notices = Object.entries(licenses).map(([name, file]) => `/*! With ${name}:\n\n${readFileSync(file, 'utf8')}*/`)
+  return { noExternal: Object.keys(licenses), banner: { js: notices.join('\n') } }
+}
 
 /** Defines `require`, with which bundled CommonJS code loads Node.js modules from inside an ES module. */
 export const REQUIRE_BANNER =

@@ -1,4 +1,11 @@
 import { defineConfig } from 'tsup'
-import { library } from '../../tsup.shared.ts'
+import { bundling, library } from '../../tsup.shared.ts'
 
-export default defineConfig(library(['src/index.ts', 'src/internal.ts']))
+// Every package depends on this one. The few functions that it needs are bundled, so users install and load no more.
+export default defineConfig({
+  ...library(['src/index.ts', 'src/internal.ts']),
+  ...bundling({
+    '@exodus/bytes': new URL('LICENSE', import.meta.resolve('@exodus/bytes/encoding-browser.js')),
+    'fastest-levenshtein': new URL('LICENSE.md', import.meta.resolve('fastest-levenshtein')),
+  }),
+})
