@@ -1,4 +1,5 @@
 /** The client of a daemon's HTTP API. */
+import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 
@@ -97,19 +98,28 @@ export class Client {
     lastId?: string,
   ): AsyncGenerator<{ readonly event: string; readonly data: string }> {
     const decoder = new TextDecoder()
-    let pending = ''
+    // The parser buffers an unfinished event without a limit.
+    let pendingBytes = 0
+    const parsed: EventSourceMessage[] = []
+    const parser = createParser({
+      onEvent: (message) => {
+        parsed.push(message)
+        pendingBytes = 0
+      },
+      // Keep-alive comments must not add up to the limit on a quiet stream.
+      onComment: () => {
+        pendingBytes = 0
+      },
+    })
     try {
       const response = await this.#openStream(path, signal, lastId)
       for await (const chunk of response.body ?? []) {
-        pending += decoder.decode(chunk as Uint8Array, { stream: true })
-        const blocks = pending.split('\n\n')
-        pending = blocks.pop() ?? ''
-        if (pending.length > MAX_EVENT_BYTES)
+        const bytes = chunk as Uint8Array
+        pendingBytes += bytes.length
+        parser.feed(decoder.decode(bytes, { stream: true }))
+        if (pendingBytes > MAX_EVENT_BYTES)
           throw new CommandError(`${this.#base} sent an event that is larger than ${MAX_EVENT_BYTES} bytes`)
-        for (const block of blocks) {
-          const event = parseEvent(block)
-          if (event) yield event
-        }
+        for (const { event = 'message', data } of parsed.splice(0)) yield { event, data }
       }
     } catch (error) {
       if (error instanceof CommandError && !signal.aborted) throw error
@@ -190,15 +200,4 @@ const remedies: ReadonlyMap<string, string> = new Map([
 function exitCodeOf(status: number, kind: string): number {
   if (status === 404) return exitCodes.notFound
   return (status === 412 || status === 409) && kind !== 'lookup-failed' ? exitCodes.conflict : exitCodes.failed
-}
-
-function parseEvent(block: string): { event: string; data: string } | undefined {
-  let event = 'message'
-  const data: string[] = []
-  for (const line of block.split('\n')) {
-    const [, field, value = ''] = /^([^:]*)(?:: ?(.*))?$/.exec(line) ?? []
-    if (field === 'event') event = value
-    else if (field === 'data') data.push(value)
-  }
-  return data.length > 0 ? { event, data: data.join('\n') } : undefined
 }
