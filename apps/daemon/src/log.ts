@@ -1,4 +1,5 @@
 /** The daemon's logger. It writes one event per line, as logfmt, JSON or human-readable text. */
+import { styleText } from 'node:util'
 import type { Logger } from '@hearsay/node'
 import { timestamp } from './process.ts'
 
@@ -53,17 +54,16 @@ const formats: Readonly<Record<LogFormat, (event: Event, colour: boolean) => str
     const rest = pairs(Object.entries(fields))
     const time = ts.slice(11, 23)
     const text = quoteControls(message)
-    if (!colour) return `${time} ${name} ${text}${rest ? `  ${rest}` : ''}`
-    return `\x1b[2m${time}\x1b[0m ${colours[level]}${name}\x1b[0m ${text}${rest ? `  \x1b[2m${rest}\x1b[0m` : ''}`
+    // The caller decides on colours, because `styleText` would check stdout, and the log goes to stderr.
+    const paint = (style: Style, part: string): string =>
+      colour ? styleText(style, part, { validateStream: false }) : part
+    return `${paint('dim', time)} ${paint(styles[level], name)} ${text}${rest ? `  ${paint('dim', rest)}` : ''}`
   },
 }
 
-const colours: Readonly<Record<LogLevel, string>> = {
-  debug: '\x1b[2m',
-  info: '\x1b[36m',
-  warn: '\x1b[33m',
-  error: '\x1b[31m',
-}
+type Style = Parameters<typeof styleText>[0]
+
+const styles: Readonly<Record<LogLevel, Style>> = { debug: 'dim', info: 'cyan', warn: 'yellow', error: 'red' }
 
 const pairs = (entries: readonly (readonly [string, unknown])[]): string =>
   entries

@@ -117,8 +117,8 @@ describe('colours', () => {
   it('are used on terminals only, and do not change the alignment', async () => {
     const plain = await coloured(false)
     const painted = await coloured(true)
-    expect(painted).toContain('\u001b[32malive\u001b[0m')
-    expect(painted).toContain('\u001b[33msuspect\u001b[0m')
+    expect(painted).toContain('\u001b[32malive\u001b[39m')
+    expect(painted).toContain('\u001b[33msuspect\u001b[39m')
     // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what colours are made of
     expect(painted.replace(/\u001b\[\d+m/g, '')).toBe(plain)
   })

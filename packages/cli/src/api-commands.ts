@@ -105,8 +105,8 @@ const eventColours: Readonly<Record<string, Colour>> = {
   suspect: 'yellow',
   conflict: 'yellow',
   fail: 'red',
-  leave: 'grey',
-  reap: 'grey',
+  leave: 'gray',
+  reap: 'gray',
 }
 
 function writeEvent(event: TimelineJson, { member: wanted, view, write }: EventQuery): void {

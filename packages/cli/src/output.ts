@@ -1,6 +1,7 @@
 /** Output of commands: tables and JSON. */
+import { styleText } from 'node:util'
 
-export type Colour = 'red' | 'green' | 'yellow' | 'grey'
+export type Colour = 'red' | 'green' | 'yellow' | 'gray'
 
 /** A table column. If `right` is set, its cells are right-aligned. */
 export interface Column<Row> {
@@ -12,8 +13,6 @@ export interface Column<Row> {
 
 /** Maximum width of a table column. A wider cell affects only its own row. */
 const MAX_WIDTH = 80
-
-const codes: Readonly<Record<Colour, number>> = { red: 31, green: 32, yellow: 33, grey: 90 }
 
 /** Formats rows as a table with headings. Control characters in cells are escaped. */
 export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], colour = false): string {
@@ -38,13 +37,13 @@ export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<
 }
 
 export const painted = (text: string, colour: Colour | undefined): string =>
-  colour === undefined ? text : `\x1b[${codes[colour]}m${text}\x1b[0m`
+  colour === undefined ? text : styleText(colour, text, { validateStream: false })
 
 /** The colour of a member's or an instance's state. */
 export function colourOfState(state: string): Colour | undefined {
   if (/^(alive|active)$/i.test(state)) return 'green'
   if (/^dead$/i.test(state)) return 'red'
-  return /^left$/i.test(state) ? 'grey' : 'yellow'
+  return /^left$/i.test(state) ? 'gray' : 'yellow'
 }
 
 /** Escapes control characters and line breaks, so that text from the network is safe to print in a terminal. */

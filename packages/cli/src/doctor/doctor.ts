@@ -90,7 +90,7 @@ const reportJson = ({ views, silences, rings }: Survey, reported: readonly Repor
   notes: reported.filter((each) => !isFault(each)),
 })
 
-const colours: Readonly<Record<Finding['severity'], Colour>> = { error: 'red', warning: 'yellow', note: 'grey' }
+const colours: Readonly<Record<Finding['severity'], Colour>> = { error: 'red', warning: 'yellow', note: 'gray' }
 
 function reportText({ views, rings }: Survey, reported: readonly Reported[], colour: boolean): string {
   const blocks = reported.map(({ severity, code, summary, details, consequences = [], remedy, commands }) =>

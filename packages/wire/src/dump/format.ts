@@ -1,5 +1,6 @@
 /** Formats dumps for a terminal, and diffs two packets for test failure messages. */
 
+import { styleText } from 'node:util'
 import { equalBytes } from '@hearsay/encoding/internal'
 import type { Dump, DumpEntry, DumpProblem } from './entries.ts'
 import { dumpPacket, type PacketDumpOptions } from './packet.ts'
@@ -17,7 +18,7 @@ const ROW_WIDTH = 3 * BYTES_PER_ROW - 1
 /** Maximum number of rows shown for one dump entry. Further bytes are only counted. */
 const MAX_ROWS = 4
 
-const styles = { offset: '2', name: '1', layer: '36', problem: '31' } as const
+const styles = { offset: 'dim', name: 'bold', layer: 'cyan', problem: 'red' } as const
 
 /**
  * Formats a dump as lines such as `0000  f4 04 70 72 6f 64        label "prod"`, indented by depth, with a heading for
@@ -64,7 +65,7 @@ type Painter = (style: keyof typeof styles, text: string) => string
 const painter =
   (colour: boolean): Painter =>
   (style, text) =>
-    colour ? `\u001b[${styles[style]}m${text}\u001b[0m` : text
+    colour ? styleText(styles[style], text, { validateStream: false }) : text
 
 const titled = ({ name, value }: DumpEntry, paint: Painter = painter(false)): string =>
   value === '' ? paint('name', name) : `${paint('name', name)} ${value}`
