@@ -117,6 +117,7 @@ const touchesProcess = (file) =>
   file === 'packages/admin/src/node.ts' ||
   file === 'packages/admin/src/http-server.ts' ||
   file === 'packages/lease/src/stores/kubernetes-api.ts' ||
+  file === 'packages/runtime/src/files.ts' ||
   /\/system\.ts$/.test(file) ||
   /^packages\/transport\/src\/node\//.test(file) ||
   file.startsWith('apps/demo/')

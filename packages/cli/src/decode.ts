@@ -1,5 +1,6 @@
 /** `hearsay decode`: prints a packet or a stream as an annotated dump. */
-import { decodeKey, keyProblems, mergeKeys, readAtMost, readKeyFile } from '@hearsay/config/internal'
+import { decodeKey, keyProblems, mergeKeys, readKeyFile } from '@hearsay/config/internal'
+import { decodeText, readAtMost } from '@hearsay/runtime/internal'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
 import { MAX_LABEL_BYTES } from '@hearsay/wire/internal'
 import { exitCodes } from './errors.ts'
@@ -141,8 +142,12 @@ function readInput(source: string | 0): Input {
  * Parses printable input as hex and treats anything else as raw bytes. No packet or stream begins with printable text.
  */
 function detectHex(bytes: Uint8Array): Input {
-  const isText = bytes.every((byte) => (byte >= 0x20 && byte < 0x7f) || byte === 0x09 || byte === 0x0a || byte === 0x0d)
-  return isText ? parseHex(new TextDecoder().decode(bytes)) : { ok: true, bytes }
+  try {
+    const text = decodeText(bytes)
+    return /[^\t\n\x20-\x7e\xa0]/.test(text) ? { ok: true, bytes } : parseHex(text)
+  } catch {
+    return { ok: true, bytes }
+  }
 }
 
 /** Reads pairs of hex digits, with white space, colons, commas or `0x` between them. */

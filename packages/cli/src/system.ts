@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import { readAtMost } from '@hearsay/config/internal'
 import { asUnixMs, type UnixMs } from '@hearsay/kv'
+import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal'
 import { CommandError, exitCodes } from './errors.ts'
 
 export const wallNow = (): UnixMs => asUnixMs(Date.now())
@@ -19,12 +19,10 @@ const MAX_STDIN_BYTES = 64 * 1024 * 1024
  */
 export function readStdin(): string {
   try {
-    const bytes = readAtMost(0, MAX_STDIN_BYTES)
-    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8', { fatal: true }).decode(bytes)
+    return decodeText(readAtMost(0, MAX_STDIN_BYTES), { fatal: true })
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    let problem = cause instanceof RangeError ? message : `cannot be read (${code})`
-    if (cause instanceof TypeError) problem = 'is not UTF-8 text; save the file as UTF-8'
+    const problem = cause instanceof RangeError || cause instanceof NotTextError ? message : `cannot be read (${code})`
     throw new CommandError(`standard input ${problem}`, exitCodes.usage, { cause })
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import type { WarningCode } from '@hearsay/runtime'
-import { codeOf, decodeTextFile, nearest } from '@hearsay/runtime/internal'
+import { codeOf, decodeText, nearest, readAtMost } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import {
   type Assignment,
@@ -29,7 +29,7 @@ import {
   variableSyntaxOf,
 } from './mimir.ts'
 import { advertisesListener, isServerOnly } from './setting-scopes.ts'
-import { readAtMost, whyUnreadable } from './system.ts'
+import { whyUnreadable } from './system.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 import { indentContinuations } from './yaml-continuations.ts'
@@ -166,12 +166,9 @@ export function readConfigFile(
 const withoutPageHeading = (text: string): string => text.replace(/^G(?=ET \/status\/config\n)/, '#')
 
 function readText(file: string): { readonly text: string } | { readonly problem: string } {
-  let bytes: Uint8Array | undefined
   try {
-    bytes = readAtMost(file, MAX_CONFIG_FILE_BYTES)
-    return { text: decodeTextFile(bytes, { fatal: true }) }
+    return { text: decodeText(readAtMost(file, MAX_CONFIG_FILE_BYTES), { fatal: true }) }
   } catch (error) {
-    if (bytes) return { problem: `${file} is not UTF-8` }
     if (codeOf(error) === 'EISDIR') return { problem: `${file} is a directory; specify a file` }
     return { problem: whyUnreadable(error, file) }
   }

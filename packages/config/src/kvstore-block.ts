@@ -3,9 +3,9 @@
  * secret.
  */
 import type { KvstoreSettings, Secret, StoreName } from '@hearsay/ring-stores'
+import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal'
 import type { Environment } from './flags/flag.ts'
 import { bool, duration, integer, type Kind, list, text } from './flags/kinds.ts'
-import { readAtMost } from './system.ts'
 
 /** Maximum size of a certificate or key file for etcd, or of a token file for Consul. */
 const MAX_PEM_FILE_BYTES = 4 * 1024 * 1024
@@ -150,11 +150,10 @@ export function readBlock(
   const readFile = (setting: BlockSetting): string | undefined => contentOf(read(setting, text), texts[setting]?.place)
   const contentOf = (file: string | undefined, place: string | undefined): string | undefined => {
     try {
-      return file && readAtMost(file, MAX_PEM_FILE_BYTES).toString()
+      return file && decodeText(readAtMost(file, MAX_PEM_FILE_BYTES))
     } catch (error) {
-      problems.push(
-        `${place} names a file that cannot be read (${(error as NodeJS.ErrnoException).code ?? 'too large'})`,
-      )
+      const unreadable = `cannot be read (${(error as NodeJS.ErrnoException).code ?? 'too large'})`
+      problems.push(`${place} names a file that ${error instanceof NotTextError ? error.message : unreadable}`)
       return undefined
     }
   }

@@ -4,9 +4,9 @@
  */
 import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
-import { decodeTextFile, messageOf, nearest, nodeClock, readFailure } from '@hearsay/runtime/internal'
+import { decodeText, messageOf, nearest, nodeClock, pollFile, readAtMost, readFailure } from '@hearsay/runtime/internal'
 import { isUrl, NOT_YAML, readYaml } from './config-file.ts'
-import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
+import { gunzipAtMost } from './system.ts'
 import type { Value } from './yaml-value.ts'
 
 /** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
@@ -136,10 +136,9 @@ function readText(file: string): string {
   }
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new Error(`${file}: is compressed, so its name must end with .gz`)
   try {
-    // Go's decoder also treats a lone CR as a line ending.
-    return decodeTextFile(bytes, { fatal: true }).replace(/\r\n?/g, '\n')
-  } catch {
-    throw new Error(`${file}: is not UTF-8`)
+    return decodeText(bytes, { fatal: true })
+  } catch (error) {
+    throw new Error(`${file}: ${messageOf(error)}`)
   }
 }
 

@@ -5,9 +5,9 @@
 
 import type { HearsayNode, Keyring, Logger } from '@hearsay/node'
 import { KEY_LENGTHS_BYTES, keyFingerprint, MAX_KEYS } from '@hearsay/node/internal'
-import { codeOf, nodeClock } from '@hearsay/runtime/internal'
+import { codeOf, decodeText, nodeClock, pollFile, readAtMost } from '@hearsay/runtime/internal'
 import type { FlagProblem } from './flags/flag.ts'
-import { isRegularFile, pollFile, readAtMost, whyUnreadable } from './system.ts'
+import { isRegularFile, whyUnreadable } from './system.ts'
 
 /** Maximum size of a key file. A larger file is most likely the wrong one. */
 export const MAX_KEY_FILE_BYTES = 64 * 1024
@@ -75,8 +75,8 @@ export function readKeyFile(file: string): KeyFileReading {
   try {
     // Opening a pipe would block until another process writes to it.
     if (!isRegularFile(file)) return { keys, problems: [`${file} is not a regular file`] }
-    for (const [index, line] of readAtMost(file, MAX_KEY_FILE_BYTES).toString('utf8').split('\n').entries()) {
-      const text = line.replace(/#.*/, '').trim()
+    for (const [index, line] of decodeText(readAtMost(file, MAX_KEY_FILE_BYTES)).split('\n').entries()) {
+      const text = line.replace(/#.*/s, '').trim()
       const problem = text === '' ? undefined : keyProblem(text)
       if (problem !== undefined) problems.push(`${file} line ${index + 1} ${problem}`)
       else if (text !== '') keys.push(decodeKey(text))
@@ -230,7 +230,7 @@ export function readToken(file: string): {
   const wrong = (message: string) => ({ value: undefined, problems: [{ flag: '-server.api-token-file', message }] })
   if (file === '') return { value: undefined, problems: [] }
   try {
-    const value = readAtMost(file, MAX_KEY_FILE_BYTES).toString('utf8').trim()
+    const value = decodeText(readAtMost(file, MAX_KEY_FILE_BYTES)).trim()
     if (value === '') return wrong(`${file} is empty; it must hold the token`)
     if (value.length > MAX_TOKEN_BYTES || /[^\x21-\x7e]/.test(value))
       return wrong(`${file} must hold one token of at most ${MAX_TOKEN_BYTES} visible ASCII characters`)

@@ -1,8 +1,8 @@
 /** A seed provider that reads a file. */
 import { resolve } from 'node:path'
-import { decodeTextFile } from '@hearsay/runtime/internal'
+import { decodeText, messageOf, pollFile, whenAborted } from '@hearsay/runtime/internal'
 import type { SeedProvider } from './seed-list.ts'
-import { pollFile, readStart } from './system.ts'
+import { readStart } from './system.ts'
 
 /** Maximum size of a seed file. A larger file is most likely the wrong one. */
 export const MAX_SEED_FILE_BYTES = 4 * 1024 * 1024
@@ -16,19 +16,20 @@ export function fileProvider(path: string, pollMs = 2000): SeedProvider {
   return {
     name: `file ${path}`,
     seeds: async ({ signal }) => seedsIn(await readStart(file, MAX_SEED_FILE_BYTES + 1, signal)),
-    watch: (changed, { signal }) => pollFile(file, pollMs, changed, signal),
+    watch: (changed, { signal }) => {
+      if (!signal.aborted) whenAborted(signal, pollFile(file, pollMs, changed))
+    },
   }
 }
 
 /** Matches comments (from `#` or `//` to the end of the line) and Markdown code fences pasted with the list. */
-const COMMENTS = /(?:#|(?<!\S)\/\/|```)[^\r\n\u0085\u2028\u2029]*/g
+const COMMENTS = /(?:#|(?<!\S)\/\/|```)[^\n\u0085\u2028\u2029]*/g
 
 /** Parses a seed file. Throws if the content is not a seed list, so that the last valid list stays in use. */
 function seedsIn(bytes: Uint8Array): string[] {
   if (bytes.length > MAX_SEED_FILE_BYTES)
     throw new RangeError(`the file is larger than ${MAX_SEED_FILE_BYTES} bytes; check its path`)
-  const text = decodeTextFile(bytes, { fatal: false }).replace(COMMENTS, '')
-  if (text.includes('\0')) throw new TypeError('the file is not UTF-8 or UTF-16 text; save it as UTF-8')
+  const text = textOf(bytes).replace(COMMENTS, '')
   if (/^[\s[]*\{/.test(text))
     throw new TypeError(
       'the file contains JSON objects; use a list of strings, such as ["10.0.0.5:7946"], or one seed per line',
@@ -38,6 +39,14 @@ function seedsIn(bytes: Uint8Array): string[] {
     .split(/[\s,;\u0085]+/)
     .map(withoutListBrackets)
     .filter((word) => /[\p{L}\p{N}]/u.test(word))
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes)
+  } catch (cause) {
+    throw new TypeError(`the file ${messageOf(cause)}`, { cause })
+  }
 }
 
 /** Strips list brackets, but keeps those of an IPv6 address, which enclose at least two colons. */

@@ -1,32 +1,20 @@
 /** File and socket I/O for this package. */
 import { createSocket } from 'node:dgram'
-import { createReadStream, unwatchFile, watchFile } from 'node:fs'
+import { createReadStream } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { isAccessDenied, readFailure, unlessAborted, whenAborted } from '@hearsay/runtime/internal'
+import { isAccessDenied, readFailure, unlessAborted } from '@hearsay/runtime/internal'
 
-/** Reads the first `maxBytes` of a file. */
+/**
+ * Reads the first `maxBytes` of a file. The read is asynchronous, because it repeats in a running member, where a pipe
+ * or a stalled network mount must not delay the answer to a probe.
+ */
 export async function readStart(file: string, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {
   try {
     return await buffer(createReadStream(file, { end: maxBytes - 1, signal }))
   } catch (cause) {
     throw isAccessDenied(cause) ? new Error(readFailure(cause, file), { cause }) : cause
   }
-}
-
-/**
- * Calls back when a file changes, until `signal` aborts. Polling works on every file system and through symbolic links.
- */
-export function pollFile(file: string, intervalMs: number, changed: () => void, signal: AbortSignal): void {
-  if (signal.aborted) return
-  const listener = (): void => changed()
-  try {
-    watchFile(file, { interval: intervalMs, persistent: false }, listener)
-  } catch (error) {
-    // The caller reports the permission error when it reads the file.
-    if (!isAccessDenied(error)) throw error
-  }
-  whenAborted(signal, () => unwatchFile(file, listener))
 }
 
 /**

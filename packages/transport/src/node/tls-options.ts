@@ -1,16 +1,18 @@
 /** TLS options, named after dskit's `tls-*` flags. This module validates them and loads certificates and keys. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import type { SecureContext, SecureContextOptions } from 'node:tls'
 import {
   type Checks,
   checkedLater,
   checkOptions,
+  decodeText,
   each,
   flag,
   mustWithoutValue,
   OptionProblems,
   oneOf,
+  readAtMost,
   readFailure,
   trustOptions,
 } from '@hearsay/runtime/internal'
@@ -185,23 +187,31 @@ function readPart(options: TlsOptions, part: Part): string | undefined {
   if (isGiven(given) && isGiven(path)) throw new Error(`set ${part} or ${part}Path, not both`)
   if (isGiven(given)) {
     if (typeof given !== 'string' && !(given instanceof Uint8Array)) throw new Error('must be PEM text')
-    return typeof given === 'string' ? given : Buffer.from(given).toString('latin1')
+    return typeof given === 'string' ? given : pemText(given)
   }
   if (!isGiven(path)) return undefined
   if (typeof path !== 'string') throw new Error('must be the path of a file')
-  return readPem(path)
+  return pemText(readPem(path))
 }
 
-function readPem(path: string): string {
+function readPem(path: string): Uint8Array {
   try {
-    if (statSync(path).size <= MAX_PEM_BYTES) return readFileSync(path, 'latin1')
+    return readAtMost(path, MAX_PEM_BYTES)
   } catch (error) {
+    if (error instanceof RangeError) throw new Error(`${path} ${error.message}, so it is not a PEM file`)
     const { code } = error as NodeJS.ErrnoException
     throw new Error(
       code === 'ENOENT' ? `there is no file ${path}` : `${path} cannot be read (${readFailure(error, path)})`,
     )
   }
-  throw new Error(`${path} is larger than ${MAX_PEM_BYTES} bytes, so it is not a PEM file`)
+}
+
+function pemText(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes)
+  } catch {
+    throw new Error('it contains no PEM text; convert DER or PKCS #12 to PEM, and save it as UTF-8')
+  }
 }
 
 /** Validators for each kind of PEM data. Each returns its input, or throws an error that describes the problem. */
