@@ -1,6 +1,6 @@
 /** The daemon: a node, its HTTP API, and its own instance in a hash ring. */
 
-import { isIPv6 } from 'node:net'
+import { isIP, isIPv6 } from 'node:net'
 import { type Admin, createAdmin } from '@hearsay/admin'
 import { type HttpServer, serveHttp } from '@hearsay/admin/internal'
 import { type Config, nodeOptions, problemLines } from '@hearsay/config'
@@ -64,17 +64,18 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
   let instance: RingInstance | undefined
   const { failed, onJoinFailed } = joinFailure(values['memberlist.abort-if-join-fails'])
   const metricsOf = values['server.metrics-of']
+  const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values
   const admin = createAdmin(() => node, {
     metricsOf: metricsOf === 'none' ? undefined : metricsOf,
     apiToken: config.apiToken,
-    allowedHosts: values['server.allowed-hosts'],
+    // Clients address the daemon by the name that it listens on.
+    allowedHosts: [...values['server.allowed-hosts'], ...(host === '' || isIP(host) ? [] : [host])],
     readyRequiresJoin: values['server.ready-requires-join'],
     whyNotReady: () => instance?.whyNotReady(),
     config: () => effectiveConfig(config),
     distributors: config.servers,
     logger: log,
   })
-  const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values
   const http = await serveHttp(host, port, admin).catch((error: NodeJS.ErrnoException) => {
     throw listenError(error, host, port)
   })

@@ -46,12 +46,17 @@ const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sent
     'HTTP_ADDRESS_NOT_AVAILABLE',
     'this machine has no such address; choose another one with -server.http-listen-address',
   ],
+  ENOTFOUND: [
+    'HTTP_ADDRESS_NOT_AVAILABLE',
+    'the name does not resolve; correct it, or give an IP address with -server.http-listen-address',
+  ],
 }
 
 /** Converts an HTTP listen error to a `StartError` whose message names the flag to change. */
 export function listenError(cause: NodeJS.ErrnoException, host: string, port: number): StartError {
   const where = `${host === '' ? 'all addresses' : isIPv6(host) ? `[${host}]` : host}, port ${port}`
-  const errno = cause.code === 'EAFNOSUPPORT' ? 'EADDRNOTAVAIL' : String(cause.code)
+  const errno =
+    cause.syscall === 'getaddrinfo' ? 'ENOTFOUND' : cause.code === 'EAFNOSUPPORT' ? 'EADDRNOTAVAIL' : String(cause.code)
   const [code, sentence] = listenErrors[errno] ?? ['HTTP_FAILED', cause.message]
   return new StartError(code, `cannot serve HTTP on ${where}: ${sentence}`, { cause })
 }

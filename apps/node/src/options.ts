@@ -47,6 +47,7 @@ import {
   number,
   OptionProblems,
   pick,
+  withLoopbackIp,
 } from '@hearsay/runtime/internal'
 import { encodeTags, SerfError } from '@hearsay/serf'
 import {
@@ -315,7 +316,7 @@ const checks: Checks<NodeOptions> = {
   signal: abortSignal,
   profile: (problems, value, path) => problems.choice(value, path, Object.keys(profiles)),
   bindAddress: (problems, value, path) => {
-    for (const address of [value].flat()) ipAddress(problems, address, path)
+    for (const address of [value].flat()) ipAddress(problems, withLoopbackIp(address as string), path)
   },
   bindPort: port,
   bindPortRange: checkedLater,
@@ -389,12 +390,17 @@ export function resolveOptions(options: NodeOptions): Settings {
   checkProgram(problems, given)
   const profile = Object.hasOwn(profiles, given.profile ?? 'lan') ? (given.profile ?? 'lan') : 'lan'
   const { namePrefix, ...usual } = profiles[profile]
+  const { bindAddress, advertiseAddress } = given
   const settings: Settings = {
     ...defaults,
     ...usual,
     // The default name follows dskit's scheme.
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
+    ...(bindAddress && {
+      bindAddress: Array.isArray(bindAddress) ? bindAddress.map(withLoopbackIp) : withLoopbackIp(bindAddress as string),
+    }),
+    ...(advertiseAddress && { advertiseAddress: withLoopbackIp(advertiseAddress) }),
     hasRandomName: given.name === undefined,
     profile,
     logger: loggerOf(given.logger),

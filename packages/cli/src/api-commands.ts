@@ -279,7 +279,7 @@ export async function keys(
   view: View,
 ): Promise<string> {
   const usage = (message: string) => new CommandError(`keys: ${message}`, exitCodes.usage)
-  const known = keyActions.find((each) => each === action)
+  const known = keyActions.find((each) => each === action.toLowerCase())
   if (known === undefined) throw usage('the action must be add, use or remove; omit it to list the keys')
   if (known === 'list') {
     if (given !== undefined) throw usage('list takes no key')

@@ -179,10 +179,12 @@ export class Client {
 function baseUrl(text: string): string {
   if (/^(\w+:\/\/)?[^/]*@/.test(text))
     throw new CommandError('--http: must not contain a user or a password; use --token-file', exitCodes.usage)
-  const url = URL.canParse(text) ? new URL(text) : undefined
+  // `localhost:8080` would otherwise be a URL with the scheme `localhost`.
+  const full = /^[^/]+:\d+(\/|$)/.test(text) ? `http://${text}` : text
+  const url = URL.canParse(full) ? new URL(full) : undefined
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
     throw new CommandError(
-      `--http: ${JSON.stringify(text)} is not a URL such as http://127.0.0.1:8080`,
+      `--http: ${JSON.stringify(text)} is not a URL such as http://127.0.0.1:8080, or HOST:PORT`,
       exitCodes.usage,
     )
   return url.href.replace(/\/+$/, '')

@@ -71,7 +71,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .showHelpAfterError('run with --help for usage')
     .option(
       '--http <url>',
-      'HTTP address of the daemon; also $HEARSAY_HTTP',
+      'URL or HOST:PORT of the daemon; also $HEARSAY_HTTP',
       io.environment?.HEARSAY_HTTP || 'http://127.0.0.1:8080',
     )
     .option('--token-file <file>', 'file containing the bearer token for writes; also $HEARSAY_TOKEN_FILE')
@@ -121,15 +121,15 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .option('--labels <labels>', 'look up a stream or series, such as {app="web"}')
     .option('--tenant <id>', 'the tenant of the labels')
     .addOption(
-      new Option('--hash <program>', "which product's hash of tenant and labels to use").choices(['loki', 'mimir']),
+      oneOf(new Option('--hash <program>', "which product's hash of tenant and labels to use"), ['loki', 'mimir']),
     )
     .addOption(
-      new Option('--op <operation>', 'operation type').choices(['write', 'write-no-extend', 'read', 'reporting']),
+      oneOf(new Option('--op <operation>', 'operation type'), ['write', 'write-no-extend', 'read', 'reporting']),
     )
     .option('--rf <count>', 'replication factor')
     .option('--heartbeat-timeout <duration>', "the servers' heartbeat timeout")
     .option('--shard-size <count>', "the tenant's number of ingesters in Mimir; 0 for all")
-    .addOption(new Option('--zone-aware <bool>', 'place replicas in different zones').choices(['true', 'false']))
+    .addOption(oneOf(new Option('--zone-aware <bool>', 'place replicas in different zones'), ['true', 'false']))
     .action(api((client, view, [ring, key], own: LookupOptions) => lookup(client, ring!, key, own, view)))
   program
     .command('keys')
@@ -161,12 +161,16 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .option('--key <base64>', 'decryption key; repeatable', collect)
     .option('--key-file <file>', 'file with one key per line')
     .option('--label <label>', 'the expected label, which is authenticated together with encrypted content')
-    .addOption(new Option('--framing <name>', "dskit: the input includes the framing of dskit's TCP transport"))
+    .addOption(
+      new Option('--framing <name>', "dskit: the input includes the framing of dskit's TCP transport").argParser(
+        (name) => name.toLowerCase(),
+      ),
+    )
     .action((hex: string[], _: object, self: Command) => end(decode(hex, self.optsWithGlobals<DecodeFlags>(), io)))
   program
     .command('keygen')
     .description('print a new encryption key in base64')
-    .addOption(new Option('--bytes <size>', 'size').choices(['16', '24', '32']).default('32'))
+    .addOption(oneOf(new Option('--bytes <size>', 'size'), ['16', '24', '32']).default('32'))
     .action((_: object, self: Command) => {
       const { bytes, json } = self.optsWithGlobals<GlobalOptions & { readonly bytes: string }>()
       const key = randomKey(Number(bytes))
@@ -226,7 +230,7 @@ function addClusterCommands(
   withConnection(program.command('doctor [seed...]'), '3s')
     .description('query every member of a cluster without joining it, and report faults with their remedies')
     .option('--ring <key>', 'a ring that must exist; repeatable', collect)
-    .addOption(new Option('--product <name>', 'product whose ring defaults apply').choices(productNames))
+    .addOption(oneOf(new Option('--product <name>', 'product whose ring defaults apply'), productNames))
     .option('--heartbeat-timeout <duration>', "the servers' heartbeat timeout, or RING=DURATION; repeatable", collect)
     .option('--replication-factor <count>', "the servers' replication factor, or RING=COUNT; repeatable", collect)
     .option('--zone-aware <bool>', 'whether replicas are in different zones, or RING=BOOL; repeatable', collect)
@@ -271,12 +275,9 @@ const withConnection = (command: Command, timeout: string): Command =>
     .option('--label <label>', 'the cluster label')
     .option('--key <base64>', 'encryption key; repeatable', collect)
     .option('--key-file <file>', 'file with one key per line')
-    .addOption(new Option('--profile <name>', 'hearsayd profile that supplies the defaults').choices(profileNames))
+    .addOption(oneOf(new Option('--profile <name>', 'hearsayd profile that supplies the defaults'), profileNames))
     .addOption(
-      new Option('--transport <name>', 'transport of the cluster: tcp for Mimir, otherwise udp').choices([
-        'udp',
-        'tcp',
-      ]),
+      oneOf(new Option('--transport <name>', 'transport of the cluster: tcp for Mimir, otherwise udp'), ['udp', 'tcp']),
     )
     .option('--config <file>', "a member's YAML file or /config URL, for its seeds, label, keys, TLS and ring settings")
     .option('--timeout <duration>', 'timeout for each address', timeout)
@@ -300,7 +301,7 @@ function addCompletion(program: Command, io: CliIo): void {
   program
     .command('completion')
     .description('print a shell completion script for hearsay and hearsayd')
-    .addArgument(new Argument('<shell>', 'name of the shell').choices(shells))
+    .addArgument(oneOf(new Argument('<shell>', 'name of the shell'), shells))
     .addHelpText(
       'after',
       '\nTo enable completion in the current shell:\n  eval "$(hearsay completion bash)"\n  eval "$(hearsay completion zsh)"\n  hearsay completion fish | source',
@@ -312,6 +313,13 @@ function addCompletion(program: Command, io: CliIo): void {
       const client = (options: object) => clientOf({ ...program.opts<GlobalOptions>(), ...options }, io)
       io.stdout(await complete(program, shell, line, client))
     })
+}
+
+/** Restricts an option or an argument to lower-case `words`, which the user may write in any case. */
+function oneOf<T extends Option | Argument>(parameter: T, words: readonly string[]): T {
+  const check = parameter.choices(words).parseArg!
+  parameter.argParser((given: string, previous: unknown) => check(given.toLowerCase(), previous))
+  return parameter
 }
 
 /**

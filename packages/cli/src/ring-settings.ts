@@ -27,7 +27,7 @@ export interface RingOverrides {
 /** Throws a {@link CommandError} for an invalid value. */
 export function ringOverrides(flags: RingFlags): RingOverrides {
   const count = (text: string) => (/^[1-9]\d{0,3}$/.test(text) ? Number(text) : undefined)
-  const bool = (text: string) => (/^(true|false)$/.test(text) ? text === 'true' : undefined)
+  const bool = (text: string) => (/^(true|false)$/i.test(text) ? /^t/i.test(text) : undefined)
   return {
     product: flags.product,
     heartbeatTimeoutMs: byRing('--heartbeat-timeout', flags.heartbeatTimeout, timeoutMsOf, 'a duration such as 10m'),

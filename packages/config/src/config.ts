@@ -114,7 +114,7 @@ function readRequest(
   const profileText = sources.flat().findLast(({ name }) => name === 'profile')?.text
   // The file does not select the mimir profile automatically, because hearsay-only clusters also use such files.
   const lacksProfile = file.isOfMimir && profileText === undefined && usualProfile === undefined
-  const profile = profileNames.find((name) => name === profileText) ?? usualProfile ?? 'lan'
+  const profile = profileNames.find((name) => name === profileText?.toLowerCase()) ?? usualProfile ?? 'lan'
   const { values, given, problems: wrong } = resolveFlags(flags, sources, profile)
   const token = readToken(values['server.api-token-file'])
   const encryption = configuredKeys(values['memberlist.encryption-key'], values['memberlist.encryption-key-file'])

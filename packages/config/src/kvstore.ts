@@ -3,7 +3,7 @@ import type { KvstoreSettings } from '@hearsay/ring-stores'
 import type { Environment, Given } from './flags/flag.ts'
 import type { Values } from './flags/flags.ts'
 import { list } from './flags/kinds.ts'
-import { type BlockTexts, blockSettings, DEFAULT_CONSUL, keyOf, readBlock } from './kvstore-block.ts'
+import { type BlockSetting, type BlockTexts, blockSettings, DEFAULT_CONSUL, keyOf, readBlock } from './kvstore-block.ts'
 import { ringBlocks, valueAt } from './mimir.ts'
 import type { ClusterSetting } from './setting-scopes.ts'
 import type { Value } from './yaml-value.ts'
@@ -66,7 +66,8 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
     // dskit adds the endpoints of flags to those of the file.
     if (inFile['etcd.endpoints']?.text && inFlags['etcd.endpoints'])
       ignored.push(`${inFile['etcd.endpoints'].place} (replaced by ${inFlags['etcd.endpoints'].place})`)
-    const isDisabled = sources.isPage && textOf(valueAt(root, `${path.split('.', 1)[0]}.enabled`)) === 'false'
+    const isDisabled =
+      sources.isPage && textOf(valueAt(root, `${path.split('.', 1)[0]}.enabled`))?.toLowerCase() === 'false'
     const isUnused =
       (isDisabled && inFile.store?.text === 'memberlist') || (hasUnusedDefaults && isDefaultStore(inFile))
     return isUnused && Object.keys(inFlags).length === 0 ? {} : { ...inFile, ...inFlags }
@@ -157,6 +158,10 @@ function textOf(value: Value): string | undefined {
   return value.kind === 'scalar' ? value.text : undefined
 }
 
+/** Converts the name of a store to lower case. */
+const canonical = (setting: BlockSetting, text: string): string =>
+  setting === 'store' || setting === 'multi.primary' || setting === 'multi.secondary' ? text.toLowerCase() : text
+
 function fileTexts(root: Value, path: string): BlockTexts {
   const block = valueAt(root, `${path}.kvstore`)
   const texts: BlockTexts = {}
@@ -165,7 +170,11 @@ function fileTexts(root: Value, path: string): BlockTexts {
     if (value.kind === 'nothing') continue
     const items = value.kind === 'list' ? value.items() : [value]
     const isMalformed = items.some(({ kind }) => kind === 'block' || kind === 'list')
-    texts[setting] = { text: textOf(value) ?? '{}', place: `${path}.kvstore.${keyOf(setting)}`, isMalformed }
+    texts[setting] = {
+      text: canonical(setting, textOf(value) ?? '{}'),
+      place: `${path}.kvstore.${keyOf(setting)}`,
+      isMalformed,
+    }
   }
   return texts
 }
@@ -202,7 +211,7 @@ function flagTexts(argv: readonly string[], prefix: string): BlockTexts {
     const isBoolean = /(enabled|reads|verify)$/.test(setting)
     const text = attached ?? (isBoolean ? 'true' : (argv[index + 1] ?? ''))
     const earlier = setting === 'etcd.endpoints' && texts[setting] ? `${texts[setting].text},` : ''
-    texts[setting] = { text: earlier + text, place: `-${name}` }
+    texts[setting] = { text: canonical(setting, earlier + text), place: `-${name}` }
   }
   return texts
 }
@@ -213,7 +222,7 @@ function ownFlags({ values, given }: KvstoreSources): BlockTexts {
   for (const setting of blockSettings) {
     const name = setting.includes('.') ? setting : `ring.${setting}`
     const place = given.get(name)
-    if (place !== undefined) texts[setting] = { text: String(values[name as keyof Values]), place }
+    if (place !== undefined) texts[setting] = { text: canonical(setting, String(values[name as keyof Values])), place }
   }
   return texts
 }

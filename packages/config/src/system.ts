@@ -10,7 +10,7 @@ export const hostName = (): string => hostname()
 
 /** Whether this machine can listen on an address. */
 export function isLocalAddress(address: string): boolean {
-  if (/^(localhost|0\.0\.0\.0|::1?|127(\.\d+){3})$/.test(address)) return true
+  if (/^(localhost|0\.0\.0\.0|::1?|127(\.\d+){3})$/i.test(address)) return true
   const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIPv6(ip) ? 'ipv6' : 'ipv4')
   const addresses = Object.values(listInterfaces(networkInterfaces, {})).flat()
   // Some sandboxes hide the interfaces. Listening then reports a wrong address.

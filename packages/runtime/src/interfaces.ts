@@ -11,3 +11,6 @@ export function listInterfaces<Table>(networkInterfaces: () => Table, fallback: 
     return fallback
   }
 }
+
+/** Replaces the name `localhost` with its IPv4 address, because members exchange IP addresses. */
+export const withLoopbackIp = (address: string): string => (/^localhost$/i.test(address) ? '127.0.0.1' : address)

@@ -32,15 +32,15 @@ export const text: Kind<string> = {
   show: (value) => value,
 }
 
-/** A boolean, in any spelling that Go accepts. */
+/** A boolean, in any spelling that Go accepts, and in any letter case. */
 export const bool: Kind<boolean> = {
   placeholder: 'bool',
   empty: false,
   words: ['true', 'false'],
   isBoolean: true,
   read(given) {
-    if (/^(1|t|T|true|TRUE|True)$/.test(given)) return { value: true }
-    if (/^(0|f|F|false|FALSE|False)$/.test(given)) return { value: false }
+    if (/^(1|t|true)$/i.test(given)) return { value: true }
+    if (/^(0|f|false)$/i.test(given)) return { value: false }
     return invalid(given, 'must be true or false')
   },
   show: String,
@@ -81,16 +81,25 @@ export const portRange: Kind<PortRange | undefined> = {
   show: (range) => (range ? `${range.first}-${range.last}` : ''),
 }
 
-/** One of a fixed set of strings. The first is the default. */
+/** One of a fixed set of strings, in any letter case. The first is the default. */
 export const oneOf = <T extends string>(...words: readonly [T, ...T[]]): Kind<T> => ({
   placeholder: words.join('|'),
   empty: words[0],
   words,
   read(given) {
-    const value = words.find((word) => word === given)
+    const value = words.find((word) => word.toLowerCase() === given.toLowerCase())
     return value === undefined ? invalid(given, `must be one of ${words.join(', ')}`) : { value }
   },
   show: (value) => value,
+})
+
+/** A kind whose values are converted to a canonical form. */
+export const mapped = <T>(kind: Kind<T>, canonical: (value: T) => T): Kind<T> => ({
+  ...kind,
+  read(given) {
+    const reading = kind.read(given)
+    return 'value' in reading ? { value: canonical(reading.value) } : reading
+  },
 })
 
 /** A repeatable flag whose values may also be comma-separated. Empty items are dropped. */

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net'
 import { advertiseAddressProblem, cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node/internal'
+import { withLoopbackIp } from '@hearsay/runtime/internal'
 import { keysProblem } from '../secrets.ts'
 import { flagGroup } from './flag.ts'
 import {
@@ -13,6 +14,7 @@ import {
   integer,
   type Kind,
   list,
+  mapped,
   oneOf,
   port,
   portRange,
@@ -34,7 +36,7 @@ const sizeProblem = (value: string, maxBytes: number): string | undefined => {
   return bytes > maxBytes ? `must be at most ${maxBytes} bytes, not ${bytes}` : undefined
 }
 /** The last label is not a number, so that a mistyped IPv4 address does not pass as a name. */
-const HOST_NAME = /^(?=.{1,254}$)([\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/
+export const HOST_NAME = /^(?=.{1,254}$)([\w-]{1,63}\.)*(?!\d+\.?$)[\w-]{1,63}\.?$/
 
 export function hostProblem(host = ''): string | undefined {
   if (host === '' || HOST_NAME.test(host)) return undefined
@@ -88,10 +90,10 @@ const identity = flagGroup('Identity and addresses', {
     help: 'Add a random suffix to the name; under alertmanager, the default name has one unless this is set to false',
   },
   'memberlist.bind-addr': {
-    kind: list,
+    kind: mapped(list, (addresses) => addresses.map(withLoopbackIp)),
     option: 'bindAddress',
     default: ['0.0.0.0'],
-    help: 'IP addresses to listen on, all with the same port; :: covers IPv4 and IPv6; repeatable',
+    help: 'IP addresses or localhost to listen on, all with the same port; :: covers IPv4 and IPv6; repeatable',
     check: (addresses) => {
       const wrong = addresses.find((address) => ipProblem(address) !== undefined)
       return wrong === undefined ? undefined : ipProblem(wrong)
@@ -110,7 +112,7 @@ const identity = flagGroup('Identity and addresses', {
     help: 'Listen on the first free port in this range, and join members on every port in it, on this host and on the seed hosts',
   },
   'memberlist.advertise-addr': {
-    kind: text,
+    kind: mapped(text, withLoopbackIp),
     option: 'advertiseAddress',
     defaultText: 'the bound address, or the local address used to reach the seeds',
     help: 'IP address advertised to other members, or an interface (eth1) or network (10.0.1.0/24) that selects it',
@@ -402,7 +404,7 @@ const tls = flagGroup('TLS', {
     help: 'Skip certificate verification when connecting, which lets any program impersonate a member',
   },
   'memberlist.tls-cipher-suites': {
-    kind: list,
+    kind: mapped(list, (names) => names.map((name) => name.toUpperCase())),
     option: 'tls.cipherSuites',
     defaultText: "Node.js's",
     help: 'Cipher suites for TLS 1.2 and earlier, by their Go names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
