@@ -39,7 +39,9 @@ const whitespace = /^x\.yaml:\d: contains a no-break space .*\(HEARSAY_CONFIG_WH
 
 it.each([
   ['CR as its line end', usual.replaceAll('\n', '\r'), /^$/],
-  ['UTF-16 without a byte order mark', Buffer.from(usual, 'utf16le'), /^$/],
+  ['Unicode line separators', usual.replaceAll('\n', '\u2028'), /^$/],
+  ['a no-break space before a comment', usual.replace('label: prod', 'label: prod\u00a0# ours'), whitespace],
+  ['marks of text direction', usual.replace(/^(?=.)/gm, '\u200e'), whitespace],
   ['no-break spaces as indentation', usual.replace(/^ +/gm, (spaces) => '\u00a0'.repeat(spaces.length)), whitespace],
   ['no-break spaces everywhere', usual.replaceAll(' ', '\u00a0'), whitespace],
   ['no-break spaces at the ends of lines', usual.replaceAll('\n', '\u00a0\r\n'), whitespace],
@@ -57,14 +59,6 @@ it('a no-break space within a configuration value is preserved', async () => {
     out: expect.stringContaining('a:\u00a0b'),
     err: '',
   })
-})
-
-it('an error hidden by CR line endings fails -config.check and logs a warning at startup', async () => {
-  const content = '# prod\rmemberlist:\r  join_member: [a]\r'
-  expect(await check(content)).toMatchObject({ status: 2, err: expect.stringContaining('did you mean join_members?') })
-  expect(await run(content)).toEqual([
-    expect.stringMatching(/are not used.*join_members\?.*HEARSAY_CONFIG_WHITESPACE$/),
-  ])
 })
 
 it.each(['', '\n \n', '# nothing yet\n', '---\n', '{}', 'null', 'memberlist:\n  # join_members: [a]\n'])(

@@ -31,7 +31,7 @@ import {
 import { advertisesListener, isServerOnly } from './setting-scopes.ts'
 import { whyUnreadable } from './system.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
-import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
+import { hasOddSpace, repairWhitespace } from './whitespace.ts'
 import { indentContinuations } from './yaml-continuations.ts'
 import type { Entry, Value } from './yaml-value.ts'
 
@@ -60,8 +60,6 @@ export interface ConfigFile extends Source {
   readonly isOfMimir: boolean
   readonly origin: Origin
   readonly warnings: readonly ConfigWarning[]
-  /** Whether unusual line endings or spaces were replaced. */
-  readonly isRepaired: boolean
   /** The root of the parsed YAML document. */
   readonly root: Value
 }
@@ -74,7 +72,6 @@ export const noConfigFile: ConfigFile = {
   isOfMimir: false,
   origin: 'own',
   warnings: [],
-  isRepaired: false,
   root: { kind: 'nothing' },
 }
 
@@ -82,8 +79,6 @@ export interface FileOptions {
   readonly environment: Environment
   /** Whether to expand variables. `infer` expands them unless a server's file shows no sign of needing it. */
   readonly expands: boolean | 'infer'
-  /** Whether to normalize unusual line endings and spaces. */
-  readonly repairs: boolean
   /** The content, if it has already been read. */
   readonly fileText: string | undefined
 }
@@ -98,10 +93,10 @@ export function readConfigFile(
   options: FileOptions,
   resolve: (inFile: readonly Assignment[]) => Values,
 ): ConfigFile {
-  const { repairs, fileText } = options
+  const { fileText } = options
   const read = fileText === undefined ? readText(file) : { text: fileText }
   if ('problem' in read) return { ...noConfigFile, problems: [{ flag: '-config.file', message: read.problem }] }
-  const { text: written, oddSpaceLine } = repairs ? repairWhitespace(read.text) : { ...read, oddSpaceLine: undefined }
+  const { text: written, oddSpaceLine } = repairWhitespace(read.text)
   const place = (line: number, path: string) => [`${file}:${line}`, path].filter(Boolean).join(': ')
   const yaml = withoutPageHeading(written)
   const expansion = expansionOf(yaml, options)
@@ -138,7 +133,7 @@ export function readConfigFile(
   const warnings = settings.warnings.slice(0, MAX_SHOWN_PROBLEMS)
   if (oddSpaceLine !== undefined) {
     const message = `${place(oddSpaceLine, '')}: contains a no-break space or an invisible character; hearsay reads it as ordinary whitespace but other programs do not, so replace it`
-    warnings.unshift({ code: WHITESPACE_CODE, message })
+    warnings.unshift({ code: 'HEARSAY_CONFIG_WHITESPACE', message })
   }
   const isBlank = (value: Value) => value.kind === 'nothing' || (value.kind === 'block' && value.entries().length === 0)
   if (isBlank(root) || (root.kind === 'block' && root.entries().every(({ value }) => isBlank(value)))) {
@@ -151,7 +146,6 @@ export function readConfigFile(
     .flatMap((path) => (hasServerSettings ? unreadParts(root, path) : path))
   return {
     warnings,
-    isRepaired: written !== read.text,
     assignments: settings.assignments,
     isOfMimir: isFileOfMimir(root),
     origin,
@@ -364,7 +358,7 @@ function readSettings(
   isOfServer: (path: string, texts: readonly string[], entry: Entry) => boolean,
   place: (line: number, path: string) => string,
   missingOn: ((entry: Entry) => readonly MissingVariable[]) | undefined,
-): Omit<ConfigFile, 'root' | 'origin' | 'isOfMimir' | 'isRepaired'> {
+): Omit<ConfigFile, 'root' | 'origin' | 'isOfMimir'> {
   const assignments: Assignment[] = []
   const problems: FlagProblem[] = []
   const ignored: string[] = []
@@ -374,11 +368,11 @@ function readSettings(
     void problems.push({ flag: place(line, path), message })
 
   function readBlock(block: Block, entries: readonly Entry[]): void {
-    for (const entry of entries) {
+    for (const [index, entry] of entries.entries()) {
       const { key, line, value } = entry
       const path = block.path === '' ? key : `${block.path}.${key}`
       const known = block.keys.get(key)
-      if (known === undefined && block.path === '' && reportMisplaced(block, entry)) continue
+      if (known === undefined && block.path === '' && reportMisplaced(block, entry, entries[index - 1])) continue
       if (known === undefined) readUnknown(block, key, path, line)
       else if ('flag' in known) readSetting(known.name, known.flag, entry, path)
       else if (value.kind === 'block') readBlock(known, value.entries())
@@ -387,17 +381,23 @@ function readSettings(
   }
 
   /**
-   * Reports a top-level entry that is or contains a `memberlist` setting, and returns whether it did. If the entry were
-   * ignored, the node would start alone.
+   * Reports a top-level entry that belongs in one of our blocks or contains a `memberlist` setting, and returns whether
+   * it did. If the entry were ignored, the node would start alone, or without its API token.
    */
-  function reportMisplaced(root: Block, entry: Entry): boolean {
-    const memberlist = root.keys.get('memberlist')
-    if (memberlist === undefined || 'flag' in memberlist) return false
+  function reportMisplaced(top: Block, entry: Entry, previous: Entry | undefined): boolean {
     const consequence = 'this file lists no members to join'
-    const isSetting = (key: string) => memberlist.keys.has(key)
-    if (isSetting(entry.key)) {
-      const hint = `must be indented under memberlist:${entry.key === 'join_members' ? `; as written, ${consequence}` : ''}`
+    const parents = [...top.keys.values()].flatMap((each) =>
+      'flag' in each || !each.keys.has(entry.key) ? [] : [`${each.path}:`],
+    )
+    if (parents.length > 0) {
+      const hint = `must be indented under ${parents.join(' or ')}${entry.key === 'join_members' ? `; as written, ${consequence}` : ''}`
       complain(entry.line, entry.key, hint)
+      return true
+    }
+    // In a server's file, an unknown key may be one of the server's own.
+    const followsEmptyBlock = previous?.value.kind === 'nothing' && 'keys' in (top.keys.get(previous.key) ?? {})
+    if (followsEmptyBlock && entry.value.kind !== 'block' && originOf(root) === 'own' && !isFileOfMimir(root)) {
+      complain(entry.line, entry.key, `no such key; if it belongs under ${previous.key}:, indent it with spaces`)
       return true
     }
     const found = misplaced(entry, entry.key, MAX_SEARCHED_DEPTH)
@@ -407,6 +407,12 @@ function readSettings(
 
   function readUnknown(block: Block, key: string, path: string, line: number): void {
     let meant: string | undefined
+    if (hasOddSpace(key))
+      return complain(
+        line,
+        JSON.stringify(path),
+        'has a tab, a no-break space or an invisible character in its name; retype the line',
+      )
     if (block.path === '') {
       const flat = flatPath(key)
       if (flat) return complain(line, path, `is at the top level; it belongs in a block: ${flat.replace('.', ': ')}`)

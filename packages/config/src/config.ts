@@ -30,7 +30,6 @@ import { componentRings, isFlagOfMimir, mayQuoteLoki, otherNames, serverSettings
 import type { Config } from './resolved-config.ts'
 import { configuredKeys, readToken, withoutKey } from './secrets.ts'
 import { hostName, randomSuffix } from './system.ts'
-import { WHITESPACE_CODE } from './whitespace.ts'
 
 /** The action that a command line requests. */
 export type Request =
@@ -80,34 +79,14 @@ export function parseConfig(
 export function parseSources(
   argv: readonly string[],
   usualProfile: Profile | undefined,
-  options: Omit<FileOptions, 'repairs'>,
-): Request {
-  const { request, isRepaired } = readRequest(argv, usualProfile, { ...options, repairs: true })
-  if (request.kind !== 'invalid' || !isRepaired) return request
-  // Unusual whitespace can hide errors. For compatibility, a file that is valid without the whitespace repair still
-  // starts a member.
-  const { request: literal } = readRequest(argv, usualProfile, { ...options, repairs: false })
-  if (literal.kind !== 'run') return request
-  const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
-  const warning: ConfigWarning = {
-    code: WHITESPACE_CODE,
-    message: `some settings in the file are not used: it contains no-break spaces or CR line endings, which hide another error (${flag}: ${message}); fix both, then run -config.check`,
-  }
-  return { ...literal, config: { ...literal.config, warnings: [warning] } }
-}
-
-/** Parses all sources once. `isRepaired` reports whether the file's whitespace was normalized. */
-function readRequest(
-  argv: readonly string[],
-  usualProfile: Profile | undefined,
   options: FileOptions,
-): { readonly request: Request; readonly isRepaired?: boolean } {
+): Request {
   const { environment } = options
   const line = readCommandLine(argv)
   const isSet = (...names: string[]) =>
     line.assignments.some(({ name, text }) => names.includes(name) && /^(1|t|true)$/i.test(text))
-  if (isSet('help', 'h')) return { request: { kind: 'help', text: helpText(flags, profileNames, intro) } }
-  if (isSet('version')) return { request: { kind: 'version' } }
+  if (isSet('help', 'h')) return { kind: 'help', text: helpText(flags, profileNames, intro) }
+  if (isSet('version')) return { kind: 'version' }
   const variables = readEnvironment(environment)
   const file = configFile([variables.assignments, line.assignments], options)
   const sources = [file.assignments, variables.assignments, line.assignments]
@@ -164,9 +143,8 @@ function readRequest(
     file.origin !== 'own' ||
     mayQuoteLoki(file.root) ||
     line.elsewhere.some(({ setting }) => isFlagOfMimir(setting.slice(1)))
-  if (problems.length === 0) return { request: { kind, config: isOfServer ? withServerJoining(config) : config } }
-  const sorted = problems.toSorted((a, b) => lineOf(a) - lineOf(b))
-  return { request: { kind: 'invalid', problems: sorted }, isRepaired: file.isRepaired }
+  if (problems.length === 0) return { kind, config: isOfServer ? withServerJoining(config) : config }
+  return { kind: 'invalid', problems: problems.toSorted((a, b) => lineOf(a) - lineOf(b)) }
 }
 
 /** Parses the flags of `hearsayd`, including the aliases that other programs use for them. */

@@ -3,20 +3,17 @@
  * an error.
  */
 
-import type { WarningCode } from '@hearsay/runtime'
-
-/** The warning code for unusual whitespace in a configuration file. */
-export const WHITESPACE_CODE: WarningCode = 'HEARSAY_CONFIG_WHITESPACE'
-
-/** Unicode spaces that look like an ASCII space, and zero-width characters. */
-const WIDE = '\u00a0\u2000-\u200a\u202f\u205f\u3000'
-const INVISIBLE = '\u200b\u2060\ufeff'
-const BLANK = `[ ${WIDE}${INVISIBLE}]`
+/** The line breaks of Unicode. A YAML parser that knows only LF reads a file that begins with a comment as empty. */
+const LINE_BREAK = /\r\n|[\n\v\f\r\u0085\u2028\u2029]/
+/** Matches spaces of any width, tabs and invisible characters. */
+const BLANK = String.raw`[\t\p{Zs}\p{Default_Ignorable_Code_Point}]`
 /**
  * Matches the part of a line before its value: indentation, dashes and a key. Spaces within a value are left unchanged.
  */
-const BEFORE_VALUE = new RegExp(`^(?:-?${BLANK})*(?:[\\w.-]+${BLANK}*:${BLANK}*)?`)
-const IS_BLANK = new RegExp(BLANK)
+const BEFORE_VALUE = new RegExp(String.raw`^(?:-?${BLANK})*(?:["']?[\w.-]+["']?${BLANK}*:${BLANK}*)?`, 'u')
+const IS_BLANK = new RegExp(BLANK, 'u')
+/** Like `BLANK`, but without variation selectors, since a value may end with an emoji. */
+const AFTER_VALUE = /[\t\p{Zs}\p{Cf}]/u
 
 /** A text whose line endings and spaces have been normalized. */
 export interface RepairedText {
@@ -26,20 +23,26 @@ export interface RepairedText {
 }
 
 export function repairWhitespace(text: string): RepairedText {
-  // Go's decoders also treat a lone CR as a line ending. CRLF needs no repair.
-  const lines = text.split(/\n|\r(?!\n)/)
+  const lines = text.split(LINE_BREAK)
   const repaired = lines.map(repairLine)
   const index = repaired.findIndex((line, at) => line !== lines[at])
   return { text: repaired.join('\n'), oddSpaceLine: index < 0 ? undefined : index + 1 }
 }
 
+/** Whether a key contains whitespace other than a plain space, or a character that editors do not show. */
+export const hasOddSpace = (key: string): boolean => IS_BLANK.test(key.replaceAll(' ', ''))
+
 function repairLine(line: string): string {
   const start = BEFORE_VALUE.exec(line)![0].length
-  let end = line.length
-  while (end > start && (line[end - 1] === '\r' || IS_BLANK.test(line[end - 1]!))) end--
-  return plainSpaces(line.slice(0, start)) + line.slice(start, end) + plainSpaces(line.slice(end))
+  // After a no-break space, a comment would become part of an unquoted value.
+  const beforeComment = /^[^"'#]*\p{Zs}(?=#)/u.exec(line.slice(start))?.[0]
+  const limit = beforeComment === undefined ? line.length : start + beforeComment.length
+  let end = limit
+  while (end > start && AFTER_VALUE.test(line[end - 1]!)) end--
+  return (
+    plainSpaces(line.slice(0, start)) + line.slice(start, end) + plainSpaces(line.slice(end, limit)) + line.slice(limit)
+  )
 }
 
-const wide = new RegExp(`[${WIDE}]`, 'g')
-const invisible = new RegExp(`[${INVISIBLE}]`, 'g')
-const plainSpaces = (text: string): string => text.replace(wide, ' ').replace(invisible, '')
+const plainSpaces = (text: string): string =>
+  text.replace(/\p{Zs}/gu, ' ').replace(/\p{Default_Ignorable_Code_Point}/gu, '')
