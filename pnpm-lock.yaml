@@ -646,7 +646,7 @@ importers:
         specifier: workspace:*
         version: link:../ring-stores
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/wire':
         specifier: workspace:*

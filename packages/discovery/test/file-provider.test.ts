@@ -24,7 +24,6 @@ it.each([
   ['UTF-8 with a byte order mark', `\ufeff${lines}`],
   ['UTF-16 as PowerShell writes it', utf16(`\ufeff${lines.replaceAll('\n', '\r\n')}`)],
   ['big-endian UTF-16', utf16(`\ufeff${lines}`).swap16()],
-  ['UTF-16 without a byte order mark', utf16(lines)],
   ['a JSON list', JSON.stringify(seeds)],
   ['an indented JSON list', JSON.stringify(seeds, null, 2)],
   ['a pasted JSON list with a comment', `\`\`\`json\n// exported today\n${JSON.stringify(seeds)}\n\`\`\`\n`],
@@ -43,6 +42,7 @@ it('fileProvider reads a JSON list with one seed or none', async () => {
 it.each([
   ['a JSON object', '{"seeds": ["10.0.0.5"]}', /contains JSON objects; use a list of strings/],
   ['a list of objects', '[\n {"Address": "10.0.0.5"}]', /contains JSON objects/],
+  ['UTF-16 without a byte order mark', utf16(lines), /save it as UTF-8/],
   ['UTF-32', Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), /save it as UTF-8/],
   ['a huge file', Buffer.alloc(MAX_SEED_FILE_BYTES + 1, 'a'), /is larger than/],
 ])('fileProvider rejects with a descriptive error for %s', async (_, content, cause) => {
