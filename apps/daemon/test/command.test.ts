@@ -125,6 +125,11 @@ describe('colours', () => {
 })
 
 describe('the daemon address', () => {
+  it.each(['localhost', '127.0.0.1'])('can be given as %s:PORT, without a scheme', async (host) => {
+    answers['GET /api/v1/members'] = { body: JSON.stringify(members) }
+    expect(await run(['members', '--http', `${host}:${new URL(url).port}`])).toMatchObject({ status: 0, err: '' })
+  })
+
   it('is chosen by --http before or after the command, or by the environment', async () => {
     answers['GET /api/v1/members'] = { body: JSON.stringify(members) }
     const told = (await run(['members', '--json', '--http', url])).out
@@ -299,6 +304,16 @@ describe('hearsay kv', () => {
       body: 'retry: 2000\n\n: alive\n\nevent: value\nid: b-1\ndata: {"a":1}\n\nevent: change\ndata: {"a":2}\n\n',
     }
     expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ out: '{"a":1}\n{"a":2}\n' })
+  })
+
+  it('watch reads events whose lines end with CRLF', async () => {
+    answers['GET /api/v1/kv/k/watch'] = { body: 'event: value\r\ndata: {"a":1}\r\n\r\n' }
+    expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ out: '{"a":1}\n' })
+  })
+
+  it('watch refuses an event that never ends', async () => {
+    answers['GET /api/v1/kv/k/watch'] = { body: `data: ${'x'.repeat(1000)}\n`.repeat(9000) }
+    expect((await run(['kv', 'watch', 'k', '--http', url])).err).toContain('sent an event that is larger than')
   })
 })
 
@@ -484,6 +499,7 @@ describe('a CLI error', () => {
 
   it.each([
     [['members', '--http', 'ftp://x'], /--http/],
+    [['members', '--http', '8080'], /or HOST:PORT/],
     [['lookup', 'r', 'x', '--op', 'fly'], /write, write-no-extend, read, reporting/],
     [['keys', 'steal'], /add, use or remove/],
     [['members', '--nonsense'], /--nonsense/],
@@ -510,4 +526,8 @@ describe('a CLI error', () => {
       expect(out.length).toBeGreaterThan(5)
     },
   )
+})
+
+it('a choice can be written in any letter case', async () => {
+  expect(await run(['completion', 'Bash'])).toMatchObject({ status: 0, out: expect.stringContaining('complete ') })
 })

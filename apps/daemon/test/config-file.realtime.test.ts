@@ -358,7 +358,10 @@ describe('a configuration file', () => {
     ],
     ['- memberlist\n', 'x.yaml:1: must be blocks of keys, such as memberlist:\n'],
     ['memberlist: "a\n', expect.stringMatching(/^x\.yaml:\d: is not YAML: .*quote\n$/)],
-    [Uint8Array.of(0x61, 0x3a, 0x20, 0xff), '-config.file: x.yaml is not UTF-8\n'],
+    [
+      Uint8Array.of(0x61, 0x3a, 0x20, 0xff),
+      '-config.file: x.yaml is not UTF-8 text, or UTF-16 with a byte order mark; save it as UTF-8\n',
+    ],
   ])('$0 is rejected', (content, told) => {
     expect(problems(content).replace(/ \d+\.yaml/, ' x.yaml')).toEqual(told)
   })

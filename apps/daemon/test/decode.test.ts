@@ -58,6 +58,7 @@ describe('hearsay decode', () => {
     expect(await decode([], hex)).toEqual(explained)
     expect(await decode(['-'], hex)).toEqual(explained)
     expect(await decode(['--file', file('hex', hex)])).toEqual(explained)
+    expect(await decode(['--file', file('utf16', Buffer.from(`\ufeff${hex}`, 'utf16le'))])).toEqual(explained)
   })
 
   it('accepts hex split across several arguments', async () => {

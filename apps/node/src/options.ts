@@ -316,13 +316,14 @@ const checks: Checks<NodeOptions> = {
   signal: abortSignal,
   profile: (problems, value, path) => problems.choice(value, path, Object.keys(profiles)),
   bindAddress: (problems, value, path) => {
-    for (const address of [value].flat()) ipAddress(problems, withLoopbackIp(address as string), path)
+    for (const address of [value].flat()) ipAddress(problems, withLoopbackIp(address), path)
   },
   bindPort: port,
   bindPortRange: checkedLater,
   advertiseAddress: (problems, value, path) => {
     // The transport rejects a wildcard address, with its own error code.
-    const problem = value === '' ? undefined : ipProblem(String(value)) && advertiseAddressProblem(String(value))
+    const address = withLoopbackIp(String(value))
+    const problem = value === '' ? undefined : ipProblem(address) && advertiseAddressProblem(address)
     problems.require(problem === undefined, path, problem ?? '')
   },
   advertisePort: port,
@@ -398,7 +399,7 @@ export function resolveOptions(options: NodeOptions): Settings {
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
     ...(bindAddress && {
-      bindAddress: Array.isArray(bindAddress) ? bindAddress.map(withLoopbackIp) : withLoopbackIp(bindAddress as string),
+      bindAddress: Array.isArray(bindAddress) ? bindAddress.map(withLoopbackIp) : withLoopbackIp(bindAddress),
     }),
     ...(advertiseAddress && { advertiseAddress: withLoopbackIp(advertiseAddress) }),
     hasRandomName: given.name === undefined,

@@ -26,7 +26,7 @@ describe('invalid options', () => {
     ],
     ['tags that are too long', { profile: 'serf', tags: { note: 'x'.repeat(512) } }, ['tags']],
     ['options incompatible with Alertmanager', { profile: 'alertmanager', kvTraffic: true }, ['kvTraffic']],
-    ['addresses', { bindAddress: 'localhost', advertiseAddress: '1.2.3' }, ['bindAddress', 'advertiseAddress']],
+    ['addresses', { bindAddress: 'somewhere', advertiseAddress: '1.2.3' }, ['bindAddress', 'advertiseAddress']],
   ])('%s are rejected with their paths', async (_name, options, paths) => {
     const error = await failure({ transport: memoryNetwork(), ...options } as NodeOptions)
     expect(error).toMatchObject({ name: 'NodeError', code: 'CONFIG_INVALID' })
@@ -59,4 +59,12 @@ it('a tombstone is removed after obsoleteEntriesTimeoutMs, which is 30 seconds u
   await node.kv.update('k', lastWriterMap<number>(), (state) => state.set('x', 1))
   await node.kv.delete('k')
   await soon(() => expect(node.kv.entries()).toEqual([]))
+})
+
+it('localhost stands for 127.0.0.1 in the bind and advertise addresses', () => {
+  expect(resolveOptions({ bindAddress: 'localhost', advertiseAddress: 'LOCALHOST' })).toMatchObject({
+    bindAddress: '127.0.0.1',
+    advertiseAddress: '127.0.0.1',
+  })
+  expect(resolveOptions({ bindAddress: ['localhost', '::1'] }).bindAddress).toEqual(['127.0.0.1', '::1'])
 })

@@ -4,9 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type Config, parseConfig, problemLines } from '../src/config.ts'
+import { parseConfig, problemLines } from '../src/config.ts'
 import { type Environment, environmentName, type Flag } from '../src/flags/flag.ts'
 import { flags } from '../src/flags/flags.ts'
+import type { Config } from '../src/resolved-config.ts'
 import { readMultiSwitch } from '../src/runtime-config.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-user-files-'))

@@ -12,5 +12,6 @@ export function listInterfaces<Table>(networkInterfaces: () => Table, fallback: 
   }
 }
 
-/** Replaces the name `localhost` with its IPv4 address, because members exchange IP addresses. */
-export const withLoopbackIp = (address: string): string => (/^localhost$/i.test(address) ? '127.0.0.1' : address)
+/** Replaces `localhost` with its IPv4 address, because members exchange IP addresses. Returns other values as is. */
+export const withLoopbackIp = <T>(address: T): T | string =>
+  typeof address === 'string' && address.toLowerCase() === 'localhost' ? '127.0.0.1' : address

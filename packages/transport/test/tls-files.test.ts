@@ -1,4 +1,5 @@
 // Tests that invalid certificate files are reported at startup, and that changed files are reloaded.
+import { X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +24,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true })
 })
 
-const file = (name: string, text: string): string => {
+const file = (name: string, text: string | Uint8Array): string => {
   const path = join(folder, name)
   writeFileSync(path, text)
   return path
@@ -42,6 +43,20 @@ describe('tlsProblems', () => {
       [],
     )
     expect(tlsProblems({})).toEqual([])
+  })
+
+  it.each<[string, (pem: string) => Buffer]>([
+    ['UTF-16', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
+    ['a UTF-8 byte order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
+    ['CR line ends', (pem) => Buffer.from(pem.replace(/\r?\n/g, '\r'))],
+  ])('accepts PEM files and bytes with %s', (_, saved) => {
+    const paths = { certPath: file('cert.pem', saved(first.cert)), keyPath: file('key.pem', saved(first.key)) }
+    expect(tlsProblems({ ...paths, ca: saved(ca.cert) })).toEqual([])
+  })
+
+  it('tells the user to convert a DER certificate', () => {
+    const caPath = file('ca.der', new X509Certificate(ca.cert).raw)
+    expect(tlsProblems({ caPath })).toEqual([{ path: 'caPath', message: expect.stringContaining('convert DER') }])
   })
 
   it('reports all problems together, each with its option name', () => {
