@@ -92,11 +92,6 @@ export function compressSnappy(input: Uint8Array): Uint8Array {
   return !isShort && isMostlyFull ? output.subarray(0, out) : output.slice(0, out)
 }
 
-/** Returns the uncompressed size declared in a block's header. Throws `DecodeError`. */
-export function snappyUncompressedSize(block: Uint8Array): number {
-  return readUvarint32(new ByteReader(block))
-}
-
 /**
  * Decompresses a snappy block into `room` if it is given and large enough, otherwise into a new array. Pass `room` to
  * avoid an allocation for a short-lived result.

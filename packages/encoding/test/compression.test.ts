@@ -3,10 +3,10 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { toHex } from '../src/bytes.ts'
+import { ByteReader, readUvarint32, toHex } from '../src/bytes.ts'
 import { DecodeError } from '../src/errors.ts'
 import { compressLzw, uncompressLzw } from '../src/lzw.ts'
-import { compressSnappy, snappyUncompressedSize, uncompressSnappy } from '../src/snappy.ts'
+import { compressSnappy, uncompressSnappy } from '../src/snappy.ts'
 import { damage, payloads } from './property-samples.ts'
 import { reasonOf } from './samples.ts'
 
@@ -86,7 +86,7 @@ describe('snappy', () => {
   it('decodes arbitrary bytes to exactly the declared size, or fails', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), (block) => {
-        reasonOf(() => expect(uncompressSnappy(block, BOUND_BYTES).length).toBe(snappyUncompressedSize(block)))
+        reasonOf(() => expect(uncompressSnappy(block, BOUND_BYTES).length).toBe(readUvarint32(new ByteReader(block))))
       }),
       { numRuns: runs(1000) },
     )

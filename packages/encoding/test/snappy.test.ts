@@ -3,7 +3,7 @@ import * as snappyjs from 'snappyjs'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { fromHex, toHex } from '../src/bytes.ts'
-import { compressSnappy, SnappyPieces, snappyUncompressedSize, uncompressSnappy } from '../src/snappy.ts'
+import { compressSnappy, SnappyPieces, uncompressSnappy } from '../src/snappy.ts'
 import { lcg, reasonOf, utf8 } from './samples.ts'
 
 /** A protobuf-encoded ring with one instance, and its snappy block as produced by Go. */
@@ -36,7 +36,6 @@ describe('snappy', () => {
   ])('compresses %s to the same block as Go, and decompresses it', (_name, message, block) => {
     expect(toHex(compressSnappy(fromHex(message)))).toBe(block)
     expect(toHex(uncompressSnappy(fromHex(block), message.length / 2))).toBe(message)
-    expect(snappyUncompressedSize(fromHex(block))).toBe(message.length / 2)
   })
 
   it('decodes a literal-only block and a copy with a large offset', () => {

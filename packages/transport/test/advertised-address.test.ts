@@ -7,7 +7,6 @@ import {
   defaultBindIp,
   hostIpTowards,
   ipProblem,
-  isLoopbackIp,
   toldIpProblem,
 } from '../src/node/advertised-address.ts'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
@@ -229,10 +228,6 @@ it('without a list of interfaces, loopback is advertised only if no route leaves
     chooseAdvertiseIp({ bindAddress: '0.0.0.0', interfaces: {}, defaultRouteIp })
   expect(choose('::1')).toBe('127.0.0.1')
   expect(() => choose('fd00::1')).toThrow('same IP version')
-})
-
-it('isLoopbackIp knows both address families', () => {
-  expect(['127.1.2.3', '::1', '169.254.0.1', 'fe80::1'].filter(isLoopbackIp)).toEqual(['127.1.2.3', '::1'])
 })
 
 it('advertiseAddressProblem accepts an IP address or a local network, but no port', () => {

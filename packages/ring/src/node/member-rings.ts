@@ -1,4 +1,5 @@
 /** The rings of one member: their defaults, their link to membership, and the routing of their requests. */
+
 import {
   assertOptions,
   type Checks,
@@ -20,9 +21,10 @@ import { replicaDesc } from '../instances/other-dskit-values.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
-import { type NodeRingOptions, type RingOptions, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
+import { type NodeRingOptions, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
+import type { TokenStore } from '../tokens/tokens.ts'
 import { leaveRing } from './leave-within.ts'
 import { OwnedKeys, type RequestKey } from './owned-keys.ts'
 import { Ring } from './ring.ts'
@@ -34,7 +36,6 @@ const FORGET_AFTER_TIMEOUTS = 10
 const RANDOM_ID_IN_FILES = '(default)'
 
 type RingInit = ConstructorParameters<typeof Ring>[0]
-type TokenStore = RingOptions['tokenStore']
 type RequestOwner = (
   member: string,
   name: string,
@@ -62,7 +63,7 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
       }
     | undefined
   /** Returns where an instance saves its tokens, such as `dataDir.tokenStore(key, id)`. Default: they are not saved. */
-  readonly tokenStore?: ((key: string, instanceId: string) => TokenStore) | undefined
+  readonly tokenStore?: ((key: string, instanceId: string) => TokenStore | undefined) | undefined
   /** Clocks, timers and the random source. Default: those of Node.js. */
   readonly system?: RingInit['system']
   /** @internal The settings that only a node has. */
@@ -73,7 +74,7 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
         readonly followsMimir: boolean
         readonly allowForeignCodecs: boolean
         readonly hasRandomName: boolean
-        tokensFile(path: string, instanceId: string): TokenStore
+        tokensFile(path: string, instanceId: string): TokenStore | undefined
       }
     | undefined
 }
@@ -233,7 +234,7 @@ export class MemberRings {
     }
   }
 
-  #tokenStore(key: string, instanceId: string, path: string | undefined): TokenStore {
+  #tokenStore(key: string, instanceId: string, path: string | undefined): TokenStore | undefined {
     const { tokenStore, node } = this.#options
     if (path === undefined) return tokenStore?.(key, instanceId)
     if (node) return node.tokensFile(path, instanceId)

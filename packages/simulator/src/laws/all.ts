@@ -19,12 +19,6 @@ export const allLaws: readonly CheckerFactory[] = [records, suspicion, probing, 
   .flatMap((file): object[] => Object.values(file))
   .filter(isLaw)
 
-/** Safety properties, which always hold and are checked on every input. */
-export const safetyLaws: readonly CheckerFactory[] = allLaws.filter(({ isPromise }) => !isPromise)
-
-/** Liveness properties, which must hold within a time bound if the fault plan meets their preconditions. */
-export const livenessLaws: readonly CheckerFactory[] = allLaws.filter(({ isPromise }) => isPromise)
-
 /**
  * Combines the checkers of one cluster into a single observer. Inputs are reported with the time of the member's own
  * clock.

@@ -107,9 +107,6 @@ export function defaultBindIp(advertiseAddress: string | undefined, interfaces: 
 
 const isOutsideIpv4 = ({ address, internal }: InterfaceAddress): boolean => !internal && isIPv4(address)
 
-/** Returns whether an IP address is a loopback address, which other hosts cannot reach. */
-export const isLoopbackIp = (ip: string): boolean => contains(loopback, ip)
-
 /**
  * Validates a user-supplied IP address. Returns a message to append to the option's name, or `undefined` if the address
  * is valid.
@@ -227,7 +224,6 @@ const contains = (list: BlockList, ip: string): boolean =>
 /** Address ranges that are valid only on this host or link. */
 const LOCAL = '0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 ::/128 ::1/128 fe80::/10'
 const hostOnly = ranges(LOCAL)
-const loopback = ranges('127.0.0.0/8 ::1/128')
 
 /** Address ranges that routers do not forward, and that peers in other networks therefore cannot reach. */
 const notForwardable = ranges(
