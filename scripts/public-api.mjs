@@ -46,10 +46,40 @@ export function isInternal({ declaration, declarations = declaration ? [declarat
 }
 
 /**
+ * Compares the public entry points with the names that the manual shows. `missingTypes` has, for each public name, the
+ * types in its signatures that no public entry point exports. Generic aliases are exempt, because they only derive a
+ * type from others.
+ */
+export function surfaceProblems(shownNames) {
+  const { checker, exports } = publicApi()
+  const all = [...exports]
+    .filter(([entry]) => !entry.endsWith('/internal'))
+    .flatMap(([entry, symbols]) => symbols.map((each) => ({ entry, name: each.name, symbol: declared(checker, each) })))
+  const shown = all.filter(({ name }) => shownNames.has(name)).map(({ symbol }) => symbol)
+  const needed = withReferencedTypes(checker, shown)
+  const surplus = all.filter(({ symbol }) => !needed.has(symbol))
+  const isType = ({ symbol }) => symbol.flags & ts.SymbolFlags.Type
+  const label = ({ entry, name }) => `${name} in ${entry}`
+
+  const importable = new Set(all.map(({ symbol }) => symbol))
+  const isGenericAlias = ({ declarations: [node] }) => ts.isTypeAliasDeclaration(node) && node.typeParameters
+  const missingTypes = {}
+  for (const symbol of importable)
+    for (const type of referencedTypes(checker, symbol).inSignatures)
+      if (!importable.has(type) && !isGenericAlias(type))
+        missingTypes[symbol.name] = [...(missingTypes[symbol.name] ?? []), type.name].sort()
+  return {
+    unshownValues: surplus.filter((each) => !isType(each)).map(label),
+    unneededTypes: surplus.filter(isType).map(label),
+    missingTypes,
+  }
+}
+
+/**
  * Returns this project's named types that the published declaration of `symbol` refers to. `inSignatures` holds those
  * that it names as the type of a parameter or result of a function, constructor or method.
  */
-export function referencedTypes(checker, symbol) {
+function referencedTypes(checker, symbol) {
   const all = new Set()
   const inSignatures = new Set()
   const visited = new Set()
@@ -92,7 +122,7 @@ export function referencedTypes(checker, symbol) {
 }
 
 /** Returns the symbols, and every type that they refer to directly or indirectly. */
-export function withReferencedTypes(checker, symbols) {
+function withReferencedTypes(checker, symbols) {
   const reached = new Set(symbols)
   // Iterating over a Set also visits the elements that are added during the loop.
   for (const symbol of reached) for (const type of referencedTypes(checker, symbol).all) reached.add(type)

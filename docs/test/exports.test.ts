@@ -1,9 +1,10 @@
-// Goal: every class and function that an entry point exports can be imported at run time. A type-only export compiles,
-// but is missing at run time. Method: each type-only export is looked up among the values of the module that declares
-// it.
+// Goal: the public entry points export what the manual shows and the types that it needs, and nothing else. Method: the
+// TypeScript compiler lists the exports and follows their declarations, and the names are looked up in the manual.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { surfaceProblems } from '../../scripts/public-api.mjs'
+import { sourceFiles } from '../../scripts/source-files.mjs'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -21,8 +22,65 @@ const entryPoints = ['packages', 'apps'].flatMap((parent) =>
   }),
 )
 
+/**
+ * The guides, the reference and the READMEs. The table of limits is excluded, because it also lists private constants.
+ */
+const isManual = (file: string): boolean =>
+  /^(README|(docs|packages|apps|examples)\/.*)\.md$/.test(file) &&
+  !/^docs\/(measurements\/|reference\/limits\.md)|CHANGELOG/.test(file)
+
+/** Returns a page's code and the calls and errors that have a heading, or the imports of an example. */
+function shownCode(file: string): string[] {
+  const matches = (pattern: RegExp) => readFileSync(join(root, file), 'utf8').match(pattern) ?? []
+  if (isManual(file)) return matches(/```[\s\S]*?```|`[^`]+`|^#+ \w+(Error$|\()/gm)
+  return /^examples\/[^/]+\/src\//.test(file) ? matches(/\{[^{}]*\}(?= from '@hearsay\/)/g) : []
+}
+
+const shownNames = new Set(
+  sourceFiles(root)
+    .flatMap(shownCode)
+    .flatMap((code) => code.match(/\w+/g) ?? []),
+)
+
+/** Types that users need not name, by the public name whose signatures have them. Most are for calls within hearsay. */
+const privateTypes: Record<string, string[]> = {
+  Beliefs: ['Effect', 'Input'],
+  Counter: ['Counts', 'PendingCount'],
+  CounterJson: ['CountJson'],
+  Laws: ['Effect', 'Input'],
+  Leadership: ['Hold'],
+  MessageHistory: ['KvBroadcast', 'KvEffect'],
+  Network: ['Codec', 'Input', 'Listener', 'Observers', 'PacketFlight', 'Port'],
+  NodeHooks: ['Effect'],
+  Observation: ['Origin'],
+  Observer: ['Effect', 'Input'],
+  PeerTable: ['Circle'],
+  RemoteRingStore: ['Backend'],
+  RingChange: ['RingMoment'],
+  RingView: ['Roster', 'ViewOptions'],
+  SimNode: ['Input', 'Machine', 'Maker', 'NodeProcess'],
+  TenantShard: ['RingMoment'],
+}
+
+describe('the public entry points', () => {
+  const { unshownValues, unneededTypes, missingTypes } = surfaceProblems(shownNames)
+
+  it('export only functions and constants that the manual shows', () => {
+    expect(unshownValues).toEqual([])
+  })
+
+  it('export only types and classes that the manual shows, or that a shown name refers to', () => {
+    expect(unneededTypes).toEqual([])
+  })
+
+  it('export the types of the parameters and results in their signatures', () => {
+    expect(missingTypes).toEqual(privateTypes)
+  })
+})
+
 const typeExport = /^export\s+(type\s+)?\{([^}]*)\}\s+from\s+'([^']+)'/gm
 
+// A type-only export of a class or function compiles, but is missing at run time.
 it('no entry point exports a value as a type only', async () => {
   const hidden: string[] = []
   let typeCount = 0

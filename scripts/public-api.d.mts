@@ -1,0 +1,5 @@
+export declare function surfaceProblems(shownNames: ReadonlySet<string>): {
+  unshownValues: string[]
+  unneededTypes: string[]
+  missingTypes: Record<string, string[]>
+}
