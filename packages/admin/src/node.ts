@@ -6,7 +6,7 @@ import { HEARTBEAT_MS, MAX_MISSED_HEARTBEATS } from './http/event-stream.ts'
 import { ProblemError, problemResponse } from './http/requests.ts'
 
 /** Idle timeout for connections. Event streams stay open because they send heartbeats. */
-export const IDLE_MS = (MAX_MISSED_HEARTBEATS + 1) * HEARTBEAT_MS
+const IDLE_MS = (MAX_MISSED_HEARTBEATS + 1) * HEARTBEAT_MS
 
 export interface ListenerOptions {
   /**
