@@ -1,6 +1,16 @@
 /** One lease of this process: runs a contender against the store, and notifies the owner when the lease ends. */
-import { Driver, type ThrottledLogger } from '@hearsay/runtime'
-import { deferred, detached, droppable, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
+
+import type { ThrottledLogger } from '@hearsay/runtime'
+import {
+  Driver,
+  deferred,
+  detached,
+  droppable,
+  isInstance,
+  messageOf,
+  stringOf,
+  untraced,
+} from '@hearsay/runtime/internal'
 import { Contender, type ContenderEffect, type ContenderInput } from './contender.ts'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'

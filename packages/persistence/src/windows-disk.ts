@@ -3,7 +3,7 @@
  * backups open new files for a moment, and may also deny reading or removing them.
  */
 
-import type { Timers } from '@hearsay/runtime'
+import type { Timers } from '@hearsay/runtime/internal'
 import { pause } from '@hearsay/runtime/internal'
 import type { Disk } from './host.ts'
 

@@ -2,7 +2,9 @@
  * Drives the membership state machine. In addition to the shared driver loop, it limits the packets handled per event
  * loop turn, and drains pending input before the machine suspects a member or declares it dead.
  */
-import { Driver, type System } from '@hearsay/runtime'
+
+import type { System } from '@hearsay/runtime'
+import { Driver } from '@hearsay/runtime/internal'
 import type { Effect, Input } from '../contract/inputs-effects.ts'
 import { type Deadline, isVerdict } from '../table/deadlines.ts'
 

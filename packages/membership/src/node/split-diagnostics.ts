@@ -1,5 +1,6 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
-import type { ProblemFields, ProblemLogger, ThrottledLogger, Timers } from '@hearsay/runtime'
+import type { ProblemFields, ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import type { Timers } from '@hearsay/runtime/internal'
 import type { MemberEvent, PeerTable } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { JoinResult } from '../seeds/join-seeds.ts'

@@ -1,6 +1,6 @@
 /** Joins the addresses of seeds, and reports the result for each. */
 
-import type { Timers } from '@hearsay/runtime'
+import type { Timers } from '@hearsay/runtime/internal'
 import { pause, unlessAborted } from '@hearsay/runtime/internal'
 import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'

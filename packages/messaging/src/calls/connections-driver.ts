@@ -1,5 +1,7 @@
 /** Passes inputs to the state machine of the connections in call order, and flushes it once per event loop turn. */
-import { Driver, type StateMachine } from '@hearsay/runtime'
+
+import type { StateMachine } from '@hearsay/runtime'
+import { Driver } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'
 import type { ConnectionsEffect, ConnectionsInput } from '../sessions/inputs-effects.ts'

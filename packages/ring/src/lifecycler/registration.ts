@@ -2,10 +2,11 @@
  * One registration of an instance in a ring, from join to leave. Runs the lifecycler and settles its callers' promises.
  */
 
-import { type Driver, type ProblemFields, type ProblemLogger, type Some, ThrottledLogger } from '@hearsay/runtime'
+import { type ProblemFields, type ProblemLogger, type Some, ThrottledLogger } from '@hearsay/runtime'
 import {
   codeOf,
   type Deferred,
+  type Driver,
   deferred,
   detached,
   droppable,

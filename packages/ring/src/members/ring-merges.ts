@@ -1,5 +1,6 @@
 /** Detects from ring contents that a cluster of Go members has merged with another cluster. */
-import type { Disarm, Timers } from '@hearsay/runtime'
+import type { Disarm } from '@hearsay/runtime'
+import type { Timers } from '@hearsay/runtime/internal'
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { RingDesc } from '../instances/ring-desc.ts'

@@ -1,6 +1,7 @@
 /** Keeps one client for each address of a ring. */
 
-import type { ProblemLogger, Timers } from '@hearsay/runtime'
+import type { ProblemLogger } from '@hearsay/runtime'
+import type { Timers } from '@hearsay/runtime/internal'
 import {
   assertOptions,
   type Check,

@@ -1,6 +1,6 @@
 /** Sends a request to a key's owner, and retries it if the key has moved. */
 
-import type { Timers } from '@hearsay/runtime'
+import type { Timers } from '@hearsay/runtime/internal'
 import { assertOptions, type Checks, checkedLater, codeOf, droppableIf, must, pause } from '@hearsay/runtime/internal'
 import { emptyRing, invalidOptions } from '../errors.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
