@@ -1,6 +1,6 @@
 /** `hearsay decode`: prints a packet or a stream as an annotated dump. */
 import { decodeKey, keyProblems, mergeKeys, readKeyFile } from '@hearsay/config/internal'
-import { decodeText, readAtMost } from '@hearsay/runtime/internal'
+import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
 import { MAX_LABEL_BYTES } from '@hearsay/wire/internal'
 import { exitCodes } from './errors.ts'

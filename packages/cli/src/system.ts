@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { asUnixMs, type UnixMs } from '@hearsay/kv'
-import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal'
+import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal/files'
 import { CommandError, exitCodes } from './errors.ts'
 
 export const wallNow = (): UnixMs => asUnixMs(Date.now())

@@ -4,7 +4,8 @@
  */
 
 import type { WarningCode } from '@hearsay/runtime'
-import { codeOf, decodeText, nearest, readAtMost } from '@hearsay/runtime/internal'
+import { codeOf, nearest } from '@hearsay/runtime/internal'
+import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import {
   type Assignment,

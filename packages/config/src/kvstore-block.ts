@@ -3,7 +3,7 @@
  * secret.
  */
 import type { KvstoreSettings, Secret, StoreName } from '@hearsay/ring-stores'
-import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal'
+import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal/files'
 import type { Environment } from './flags/flag.ts'
 import { bool, duration, integer, type Kind, list, text } from './flags/kinds.ts'
 

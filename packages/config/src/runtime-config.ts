@@ -4,7 +4,8 @@
  */
 import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
-import { decodeText, messageOf, nearest, nodeClock, pollFile, readAtMost, readFailure } from '@hearsay/runtime/internal'
+import { messageOf, nearest, nodeClock, readFailure } from '@hearsay/runtime/internal'
+import { decodeText, pollFile, readAtMost } from '@hearsay/runtime/internal/files'
 import { isUrl, NOT_YAML, readYaml } from './config-file.ts'
 import { gunzipAtMost } from './system.ts'
 import type { Value } from './yaml-value.ts'

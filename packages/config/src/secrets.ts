@@ -5,7 +5,8 @@
 
 import type { HearsayNode, Keyring, Logger } from '@hearsay/node'
 import { KEY_LENGTHS_BYTES, keyFingerprint, MAX_KEYS } from '@hearsay/node/internal'
-import { codeOf, decodeText, nodeClock, pollFile, readAtMost } from '@hearsay/runtime/internal'
+import { codeOf, nodeClock } from '@hearsay/runtime/internal'
+import { decodeText, pollFile, readAtMost } from '@hearsay/runtime/internal/files'
 import type { FlagProblem } from './flags/flag.ts'
 import { isRegularFile, whyUnreadable } from './system.ts'
 

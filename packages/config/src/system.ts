@@ -4,7 +4,8 @@ import { statSync } from 'node:fs'
 import { BlockList, isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { gunzipSync } from 'node:zlib'
-import { codeOf, listInterfaces, NotTextError, readFailure } from '@hearsay/runtime/internal'
+import { codeOf, listInterfaces, readFailure } from '@hearsay/runtime/internal'
+import { NotTextError } from '@hearsay/runtime/internal/files'
 
 export const hostName = (): string => hostname()
 

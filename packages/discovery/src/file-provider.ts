@@ -1,6 +1,7 @@
 /** A seed provider that reads a file. */
 import { resolve } from 'node:path'
-import { decodeText, messageOf, pollFile, whenAborted } from '@hearsay/runtime/internal'
+import { messageOf, whenAborted } from '@hearsay/runtime/internal'
+import { decodeText, pollFile } from '@hearsay/runtime/internal/files'
 import type { SeedProvider } from './seed-list.ts'
 import { readStart } from './system.ts'
 

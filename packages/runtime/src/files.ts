@@ -1,7 +1,10 @@
-/** Reads and watches the files that users write: configuration, keys, tokens, certificates and seeds. */
+/**
+ * Reads and watches the files that users write: configuration, keys, tokens, certificates and seeds. This is an entry
+ * point of its own, because the live page bundles the rest of the package for browsers.
+ */
 import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync, unwatchFile, watchFile } from 'node:fs'
-import { legacyHookDecode } from '@exodus/bytes/encoding-browser.js'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { isAccessDenied } from './permissions.ts'
 
 /**

@@ -6,16 +6,15 @@ import {
   type Checks,
   checkedLater,
   checkOptions,
-  decodeText,
   each,
   flag,
   mustWithoutValue,
   OptionProblems,
   oneOf,
-  readAtMost,
   readFailure,
   trustOptions,
 } from '@hearsay/runtime/internal'
+import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import { nodeTls } from '../system.ts'
 
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
