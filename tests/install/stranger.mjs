@@ -65,7 +65,7 @@ export const updated = await node.kv.update('regions', orSet, (regions) => regio
 export const regions = node.kv.get('regions', orSet)
 export const flags = lastWriterMap<boolean>()
 export const [beta, hits, desc] = [node.kv.get('f', flags), node.kv.get('h', counter), node.kv.get('r', ringDesc)]
-export const [entries, foreign] = [node.kv.entries(), node.kv.foreign()]
+export const [entries, undeclared] = [node.kv.entries(), node.kv.undeclared()]
 export const proof = await node.kv.whenPropagated('regions')
 export const ringType = ringDesc
 export const ring = node.ring('workers')
