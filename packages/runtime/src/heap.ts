@@ -57,21 +57,37 @@ export class Heap<Value> {
 
   /** Sifts a node up or down from a vacant position until the heap is ordered. */
   #sift(node: HeapNode<Value>, from: number): void {
-    const nodes = this.#nodes
+    const position = this.#siftUp(node, from)
+    this.#put(node, position === from ? this.#siftDown(node, from) : position)
+  }
+
+  /** Moves the later ancestors of a vacant position down, and returns the position that they leave vacant. */
+  #siftUp(node: HeapNode<Value>, from: number): number {
     let position = from
     while (position > 0) {
-      const parent = (position - 1) >> 1
-      if (!isBefore(node, nodes[parent]!)) break
-      this.#put(nodes[parent]!, position)
-      position = parent
+      const parentPosition = (position - 1) >> 1
+      const parent = this.#nodes[parentPosition]!
+      if (!isBefore(node, parent)) break
+      this.#put(parent, position)
+      position = parentPosition
     }
-    for (let child = 2 * position + 1; child < nodes.length; child = 2 * position + 1) {
-      if (child + 1 < nodes.length && isBefore(nodes[child + 1]!, nodes[child]!)) child++
-      if (!isBefore(nodes[child]!, node)) break
-      this.#put(nodes[child]!, position)
-      position = child
+    return position
+  }
+
+  /** Moves the earlier descendants of a vacant position up, and returns the position that they leave vacant. */
+  #siftDown(node: HeapNode<Value>, from: number): number {
+    const nodes = this.#nodes
+    const size = nodes.length
+    let position = from
+    for (let next = 2 * position + 1; next < size; next = 2 * position + 1) {
+      let child = nodes[next]!
+      if (next + 1 < size && isBefore(nodes[next + 1]!, child)) child = nodes[++next]!
+      if (!isBefore(child, node)) break
+      nodes[position] = child
+      child.position = position
+      position = next
     }
-    this.#put(node, position)
+    return position
   }
 
   #put(node: HeapNode<Value>, position: number): void {
@@ -81,5 +97,5 @@ export class Heap<Value> {
 }
 
 function isBefore(a: HeapNode<unknown>, b: HeapNode<unknown>): boolean {
-  return a.at < b.at || (a.at === b.at && a.order < b.order)
+  return a.at === b.at ? a.order < b.order : a.at < b.at
 }
