@@ -36,6 +36,7 @@ it.each([
   const reading = (count: number, buckets: number[]) =>
     ({
       sentByName: new Map([['search', { count, buckets, bucketsS: [0.001, 0.01], errors: 0 }]]),
+      handledByName: new Map(),
     }) as unknown as MessagingCounters
   const buckets = added.map((count) => 9000 + count)
   expect(recentRequests(reading(9000, [9000, 9000]), reading(9100, buckets), 1000)[0]!.p99).toEqual(p99)

@@ -56,7 +56,7 @@ export function lookup(
   const ring = node.ring(ringKey)
   if (rememberedIn(node, ringKey, ring.view(reading)).length > 0)
     assumed.push('the ring is unchanged since the daemon lost contact with the servers')
-  const shardOf = (options: Reading) => shard && ring.view(options).shard?.(shard.tenant, shard.size)
+  const shardOf = (options: Reading) => shard && ring.view(options).shard(shard.tenant, shard.size)
   const find = (mask: number, options: Reading): ReplicationSet =>
     shardOf(options)?.get(key, mask) ?? ring.replicas(key, { op: mask, reading: options })
   const view = shardOf(reading) ?? ring.view(reading)
@@ -65,7 +65,7 @@ export function lookup(
   // Repeat the lookup with all states allowed and no heartbeat timeout, to find the unhealthy replicas that were
   // skipped.
   const lenient = { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY }
-  const preferred = typeof key === 'string' ? (ring.view(reading).preferred?.(key) ?? []) : []
+  const preferred = typeof key === 'string' ? ring.view(reading).preferred(key) : []
   const ofKey = { token: owner.token, owner: owner.instance.id, ...(preferred[0] && { keyOwner: preferred[0].id }) }
   const withoutQuorum = (reason: string): LookupJson | undefined =>
     preferred[0] && {

@@ -79,7 +79,7 @@ export function readiness(node: AdminNode | undefined, requiresJoin: boolean): R
 
 /** Returns the problems that a node reports, or `undefined` if there are none. */
 export function problemsOf(node: AdminNode): readonly MemberProblem[] | undefined {
-  const problems = node.problems?.() ?? []
+  const problems = node.problems()
   return problems.length > 0 ? problems : undefined
 }
 

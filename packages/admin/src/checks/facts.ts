@@ -1,6 +1,6 @@
 /** The input of the checks. */
 import type { Member } from '@hearsay/membership'
-import type { PartitionRingDesc, Reading, RingView } from '@hearsay/ring'
+import type { PartitionRingDesc, Reading } from '@hearsay/ring'
 import type { AdminRingView } from '../admin-node.ts'
 
 export type MemberFacts = Pick<Member, 'name' | 'address' | 'status' | 'incarnation'>
@@ -28,8 +28,7 @@ export interface ServerFacts {
 /** A snapshot of one ring and its settings, as returned by `evaluateRing`. */
 export interface RingFacts {
   readonly key: string
-  /** The ring snapshot. Quorum is checked only if it supports replica lookups. */
-  readonly view: AdminRingView & Partial<Pick<RingView, 'get' | 'replicationSet' | 'without'>>
+  readonly view: AdminRingView
   readonly role: RingRole
   /** The settings that an option or the configuration provides. */
   readonly configured: Pick<Reading, keyof RingSettings>

@@ -44,7 +44,7 @@ export function evaluateNodeRings(
  * whose heartbeat differs from the gossiped one, as in a view from etcd or Consul.
  */
 export function rememberedIn({ kv }: AdminNode, key: string, view: AdminRingView): readonly string[] {
-  const names = new Set(kv.remembered?.(key))
+  const names = new Set(kv.remembered(key))
   const gossiped = (id: string): number => Number((kv.get(key) as RingDesc).get(id)?.timestamp) * 1000
   return view.instances.flatMap(({ id, heartbeatAtMs }) => (names.has(id) && gossiped(id) === heartbeatAtMs ? id : []))
 }

@@ -8,14 +8,14 @@ import { needsQuorum } from './ring-health.ts'
 /** The ring operation for writes. The distributors of Mimir and Loki do not replace a replica that is leaving. */
 const write = operationMasks['write-no-extend']
 
-/** Returns a ring's quorum status, or `undefined` if the ring needs no quorum or its view does not support lookups. */
+/** Returns a ring's quorum status, or `undefined` if the ring needs no quorum or has no tokens. */
 export function quorumOf(ring: RingFacts): Quorum | undefined {
   const { view } = ring
-  if (!needsQuorum(ring) || view.tokenCount === 0 || !view.get || !view.replicationSet) return undefined
+  if (!needsQuorum(ring) || view.tokenCount === 0) return undefined
   // Distributors write to a shuffle shard, which omits read-only ingesters.
   const readOnly = view.instances.filter(({ isReadOnly }) => isReadOnly && isIngesterRing(ring.key))
-  const writable = view.without?.(new Set(readOnly.map(({ id }) => id))) ?? view
-  return { reads: succeeds(() => view.replicationSet?.(operationMasks.read)), writes: servesAllKeys(writable) }
+  const writable = view.without(new Set(readOnly.map(({ id }) => id)))
+  return { reads: succeeds(() => view.replicationSet(operationMasks.read)), writes: servesAllKeys(writable) }
 }
 
 /** Whether every key has as many healthy ACTIVE replicas as the ring's clients need. */
@@ -24,7 +24,7 @@ export function servesAllKeys(view: RingFacts['view']): boolean {
   // few instances.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
-  return view.tokenCount > 0 && keys.every((each) => succeeds(() => view.get?.(each, write)))
+  return view.tokenCount > 0 && keys.every((each) => succeeds(() => view.get(each, write)))
 }
 
 function succeeds(lookup: () => unknown): boolean {

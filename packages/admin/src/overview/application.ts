@@ -59,8 +59,8 @@ export class Application {
     const states = this.#states?.take() ?? []
     const presence = this.#activity?.presence(MAX_SHOWN_NAMES)
     const requests = recentRequests(before, now, elapsedMs)
-    const { topicMessagesPublished: published = 0, topicMessagesDelivered: delivered = 0, topicGaps: gaps = 0 } = now
-    const publishedPerSecond = perSecond(published - (before.topicMessagesPublished ?? 0), elapsedMs)
+    const { topicMessagesPublished: published, topicMessagesDelivered: delivered, topicGaps: gaps } = now
+    const publishedPerSecond = perSecond(published - before.topicMessagesPublished, elapsedMs)
     const topics = { ...this.#topics(atMs), publishedPerSecond, gaps }
     return {
       ...(states.length > 0 && { shardedStates: { count: this.#activity!.shardedStates.size, rows: states } }),

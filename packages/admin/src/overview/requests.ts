@@ -25,11 +25,11 @@ const MEASURED_NAMES = 100
 /** Returns the requests between two readings: failing ones first, and then the most frequent. */
 export function recentRequests(before: MessagingCounters, now: MessagingCounters, elapsedMs: number): RequestJson[] {
   const rows = sides.flatMap(([side, field]) => {
-    const all = Array.from(now[field] ?? [])
+    const all = Array.from(now[field])
     // Hide `_OTHER` below the name limit. It then counts only requests without a handler, which sharded states
     // routinely send.
     const shown = all.filter(([name]) => (name === '_OTHER' ? all.length > MEASURED_NAMES : !INTERNAL.test(name)))
-    return shown.map(([name, counts]) => ({ name, side, ...figures(before[field]?.get(name), counts, elapsedMs) }))
+    return shown.map(([name, counts]) => ({ name, side, ...figures(before[field].get(name), counts, elapsedMs) }))
   })
   return rows.sort((left, right) => right.errors - left.errors || (right.perSecond ?? 0) - (left.perSecond ?? 0))
 }
