@@ -25,7 +25,7 @@ await shardedState(node, 'a', { ...storage, methods, reads: ['balanse'] })
 // @ts-expect-error: there is no such method
 await shardedState(node, 'a', { ...storage, methods: { get: (it) => it.balance }, reads: ['got'] })
 
-// Options that were typed before `reads` existed.
+// Options whose type says nothing about `reads`.
 declare const typed: ShardedStateOptions<Account, typeof methods>
 const untyped: ShardedStateOptions<Account> = typed
 typed satisfies ShardedStateOptions<Account, Pick<typeof methods, 'balance'>>

@@ -43,11 +43,9 @@ type MayBePlain<T, Path extends unknown[] = []> = Path['length'] extends MaxDept
 /** No actual type gets the verdict `generic`, but the compiler considers it while `T` has type parameters. */
 type Verdict<T, Plain, Other> = true extends MayBePlain<T> ? Plain : true extends MayBePlain<T> ? 'generic' : Other
 
-/** The arguments and result of each method. For compatibility, an `unknown` argument exempts the others too. */
+/** The arguments and result of each method. */
 type Sent<M> = {
-  [Name in keyof M]: M[Name] extends (state: never, ...args: infer A) => infer R
-    ? [unknown extends A[number] ? null : A, Awaited<R>]
-    : never
+  [Name in keyof M]: M[Name] extends (state: never, ...args: infer A) => infer R ? [A, Awaited<R>] : never
 }
 
 /** `State` if it must be plain data, or `null` if the option names in `Given` include `snapshot`, `save` or `host`. */
