@@ -1,4 +1,4 @@
-/** Checks that warn instead of throwing, for arguments that releases have accepted. */
+/** Checks of arguments that warn instead of throwing. */
 
 import type { ProblemLogger } from '@hearsay/runtime'
 import { type Check, OptionProblems, warnOfIgnored } from '@hearsay/runtime/internal'

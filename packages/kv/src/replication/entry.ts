@@ -127,12 +127,12 @@ export class Entry implements EntryFields {
   at(wallNow: UnixMs): Entry {
     if (this.expiresAt === undefined || this.expiresAt > wallNow) return this
     try {
-      const last = previews.get(this) ?? this
+      const last = expiredVersions.get(this) ?? this
       const merged = (last.expiresAt ?? NONE) > wallNow ? undefined : this.type.expire?.(last.state, wallNow)
       if (merged?.change === undefined) return last
-      const preview = afterExpiry(this, merged.state, wallNow)
-      previews.set(this, preview)
-      return preview
+      const expired = afterExpiry(this, merged.state, wallNow)
+      expiredVersions.set(this, expired)
+      return expired
     } catch {
       // The next sweep reports the error.
       return this
@@ -311,7 +311,7 @@ export class Entry implements EntryFields {
 export const SMALL_VALUE_BYTES = 2048
 
 /** The results of {@link Entry.at}, so that repeated reads do not repeat the work. */
-const previews = new WeakMap<Entry, Entry>()
+const expiredVersions = new WeakMap<Entry, Entry>()
 
 const NONE = Number.POSITIVE_INFINITY
 

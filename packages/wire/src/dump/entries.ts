@@ -253,10 +253,10 @@ function valueText({ key, type }: Field<never>, value: unknown, reader: ByteRead
       return isNil ? 'nil' : quoted(value as string)
     case 'bytes':
       if (addressKeys.has(key)) return ipText(value as Bytes)
-      // A preview of compressed data is useless, so show only its size.
-      return key === 'Buf' && value !== null ? bytesText((value as Uint8Array).length) : preview(value as Bytes)
+      // An excerpt of compressed data is useless, so show only its size.
+      return key === 'Buf' && value !== null ? bytesText((value as Uint8Array).length) : excerpt(value as Bytes)
     case 'hello':
-      return preview(value as Bytes)
+      return excerpt(value as Bytes)
     case 'versions':
       return versionsText(value as Versions | null, readBytes(new ByteReader(reader.bytes, start, reader.end)))
     default:
@@ -273,7 +273,7 @@ function numberText(key: string, value: number | boolean): string {
 // Human-readable formatting of values, with control characters escaped.
 
 /** Maximum number of bytes of a value shown in a dump. */
-export const MAX_PREVIEW_BYTES = 48
+export const MAX_EXCERPT_BYTES = 48
 
 /** Formats a byte count: `1 byte`, `2 bytes`. */
 export const bytesText = (count: number): string => `${count} ${count === 1 ? 'byte' : 'bytes'}`
@@ -281,7 +281,7 @@ export const bytesText = (count: number): string => `${count} ${count === 1 ? 'b
 /** Quotes and escapes a string, and truncates it if it is long. Invalid UTF-8 bytes are shown as `\x80`. */
 export function quoted(text: string): string {
   // Truncate by code point, so that no surrogate pair is split.
-  const start = [...text.slice(0, 2 * MAX_PREVIEW_BYTES)].slice(0, MAX_PREVIEW_BYTES).join('')
+  const start = [...text.slice(0, 2 * MAX_EXCERPT_BYTES)].slice(0, MAX_EXCERPT_BYTES).join('')
   const shown = `"${escapeControlCharacters(start.replace(/["\\]/g, '\\$&'))}"`
   return start.length === text.length ? shown : `${shown}… (${text.length} characters)`
 }
@@ -297,19 +297,19 @@ function escaped(character: string): string {
   return `\\u{${point.toString(16)}}`
 }
 
-/** Formats bytes as their count followed by an ASCII preview between vertical bars. */
-export function preview(bytes: Bytes): string {
+/** Formats bytes as their count followed by an ASCII excerpt between vertical bars. */
+export function excerpt(bytes: Bytes): string {
   if (bytes === null) return 'nil'
   if (bytes.length === 0) return 'empty'
   let shown = ''
-  for (const byte of bytes.subarray(0, MAX_PREVIEW_BYTES))
+  for (const byte of bytes.subarray(0, MAX_EXCERPT_BYTES))
     shown += byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.'
-  return `${bytesText(bytes.length)} |${shown}|${bytes.length > MAX_PREVIEW_BYTES ? '…' : ''}`
+  return `${bytesText(bytes.length)} |${shown}|${bytes.length > MAX_EXCERPT_BYTES ? '…' : ''}`
 }
 
 /** Formats an IP address without a port. */
 export function ipText(ip: Bytes): string {
-  if (ip === null || ip.length === 0) return preview(ip)
+  if (ip === null || ip.length === 0) return excerpt(ip)
   if (ip.length !== 4 && ip.length !== 16) return `${bytesText(ip.length)}, not an IP address`
   const text = formatAddress(ip, 0).replace(/^\[?(.*?)\]?:0$/, '$1')
   return ip.length === 16 && canonicalIp(ip).length === 4 ? `${text} (in 16 bytes)` : text

@@ -21,8 +21,8 @@ import {
   type DumpOptions,
   dumpBody,
   type EntryWriter,
+  excerpt,
   hex32,
-  preview,
   quotedBytes,
 } from './entries.ts'
 
@@ -124,7 +124,7 @@ class PayloadWalk {
     if (type === MessageType.compress) return this.#compressed(writer, reader, nesting, place)
     if (type === MessageType.user) {
       writer.entry(start, start + 1, 'user', place).sizeBytes = end - start
-      return writer.nested().rest(start + 1, end, 'payload', preview(writer.bytes.subarray(start + 1, end)))
+      return writer.nested().rest(start + 1, end, 'payload', excerpt(writer.bytes.subarray(start + 1, end)))
     }
     const codec = packetCodec(type)
     if (codec === undefined)

@@ -33,7 +33,7 @@ import {
   type DumpOptions,
   dumpBody,
   type EntryWriter,
-  preview,
+  excerpt,
   quotedBytes,
 } from './entries.ts'
 import { dumpLabel, dumpSealed, dumpStreamFrame, expand, openWith, typeText } from './packet.ts'
@@ -248,7 +248,7 @@ function dumpOpaque(writer: EntryWriter, reader: ByteReader, sizeBytes: number, 
   const isWhole = sizeBytes <= reader.remaining
   reader.offset = isWhole ? start + sizeBytes : reader.end
   const bytes = writer.bytes.subarray(start, reader.offset)
-  writer.nested().rest(start, reader.offset, name, isWhole ? preview(bytes) : `truncated after ${preview(bytes)}`)
+  writer.nested().rest(start, reader.offset, name, isWhole ? excerpt(bytes) : `truncated after ${excerpt(bytes)}`)
   if (!isWhole)
     writer.problem('truncated', reader.end, `${what} of ${sizeBytes} bytes, but only ${bytes.length} are present`)
 }
