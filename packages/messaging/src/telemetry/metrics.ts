@@ -35,11 +35,11 @@ export interface MessagingMetrics {
   readonly bytesSent: number
   readonly bytesReceived: number
   /** The links that `HEARSAY_LINK_BROKEN` currently names. */
-  readonly brokenLinks?: readonly BrokenLink[]
+  readonly brokenLinks: readonly BrokenLink[]
   /** Connections that this member relays between others. */
-  readonly relayedConnections?: number
+  readonly relayedConnections: number
   /** Bytes that this member has relayed between others. */
-  readonly bytesRelayed?: number
+  readonly bytesRelayed: number
   /**
    * Membership packets sent over persistent connections. Always 0 unless the transport opens a connection for each
    * packet.
@@ -113,7 +113,7 @@ export class Counters {
     this.#failures.set(code, (this.#failures.get(code) ?? 0) + count)
   }
 
-  all(openConnections: number): MessagingMetrics {
+  all(openConnections: number): Omit<MessagingMetrics, 'brokenLinks' | 'relayedConnections'> {
     return {
       openConnections,
       subscriptions: 0,
