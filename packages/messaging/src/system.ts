@@ -5,7 +5,7 @@ import type { System } from '@hearsay/runtime'
 import { nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock and timers that messaging depends on. A simulation provides its own. */
-export type MessagingSystem = Pick<System, 'now' | 'arm' | 'afterIo'>
+export interface MessagingSystem extends Pick<System, 'now' | 'arm' | 'afterIo'> {}
 
 /** Node's clocks and timers. No timer keeps the process alive, whatever its `hold`: the member's sockets do that. */
 export const nodeSystem: System = {

@@ -25,14 +25,14 @@ export interface System {
 export type Timers = Pick<System, 'now' | 'arm'>
 
 /** Maximum timer delay in Node.js, about 24.8 days. A timer with a longer delay would fire immediately. */
-export const LONGEST_DELAY_MS = 2 ** 31 - 1
+export const MAX_DELAY_MS = 2 ** 31 - 1
 
 const startTimer = (run: () => void, delayMs: number): NodeJS.Timeout => setTimeout(run, delayMs)
 const startImmediate = (run: () => void): NodeJS.Immediate => setImmediate(run)
 
 /**
  * The {@link System} of Node.js. Timers keep the process alive by default, run in an empty `AsyncLocalStorage` context,
- * and fire after {@link LONGEST_DELAY_MS} at the latest.
+ * and fire after {@link MAX_DELAY_MS} at the latest.
  */
 export const nodeClock: System = {
   now: () => performance.now(),
@@ -40,7 +40,7 @@ export const nodeClock: System = {
   random: () => Math.random(),
   arm(delayMs, run, hold = true) {
     // Round up, since Node.js keeps a separate timer list for each distinct delay.
-    const timer = detached(startTimer, run, Math.min(LONGEST_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
+    const timer = detached(startTimer, run, Math.min(MAX_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
     if (!hold) timer.unref()
     return () => clearTimeout(timer)
   },

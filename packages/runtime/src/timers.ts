@@ -1,7 +1,7 @@
 /** Delays, timeouts and backoff on an injected clock. */
 
 import { whenAborted } from './cancellation.ts'
-import { LONGEST_DELAY_MS, type System, type Timers } from './system.ts'
+import { MAX_DELAY_MS, type System, type Timers } from './system.ts'
 
 /** Resolves after `delayMs` or when `signal` aborts. With `hold` false, the timer does not keep the process alive. */
 export function pause(timers: Timers, delayMs: number, signal?: AbortSignal, hold = true): Promise<void> {
@@ -42,7 +42,7 @@ export async function withTimeout<T>(
 }
 
 const armFinite = (timers: Timers, delayMs: number, run: () => void, hold: boolean): (() => void) =>
-  timers.arm(Math.min(delayMs, LONGEST_DELAY_MS), run, hold)
+  timers.arm(Math.min(delayMs, MAX_DELAY_MS), run, hold)
 
 /**
  * Returns a generator of jittered exponential backoff delays. Each delay is uniform in a range that starts as `minMs`

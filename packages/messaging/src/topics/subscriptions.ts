@@ -18,8 +18,10 @@ import { StallWatch } from './stall-watch.ts'
 import { type Publishers, Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
 import { Interest, TopicReader } from './wire.ts'
 
-/** How long listeners run in one event loop turn. Reading the clock costs about as much as a small message. */
-const listenerLimits: TurnLimits = { maxMs: 50, stepsPerClockRead: 8 }
+/** Listener calls between clock reads. Reading the clock costs about as much as delivering a small message. */
+const CALLS_PER_CLOCK_READ = 8
+/** How long listeners run in one event loop turn. */
+const listenerLimits: TurnLimits = { maxMs: 50, stepsPerClockRead: CALLS_PER_CLOCK_READ }
 
 /** Subscriptions of one member, over all topics. Further calls of `subscribe` fail with TOO_MANY_SUBSCRIPTIONS. */
 export const MAX_SUBSCRIPTIONS = 500_000
