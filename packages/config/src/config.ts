@@ -4,7 +4,7 @@ import type { Logger, NodeOptions, Profile } from '@hearsay/node'
 import { portRangeProblems, profiles, tlsOptionProblems, unsupportedTls } from '@hearsay/node/internal'
 import { nearest } from '@hearsay/runtime/internal'
 import { Document, type Node } from 'yaml'
-import { type ConfigWarning, type FileOptions, noConfigFile, readConfigFile } from './config-file.ts'
+import { type FileOptions, noConfigFile, readConfigFile } from './config-file.ts'
 import {
   type Assignment,
   defaultOf,
