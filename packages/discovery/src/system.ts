@@ -2,7 +2,6 @@
 import { createSocket } from 'node:dgram'
 import { createReadStream } from 'node:fs'
 import { isIPv6 } from 'node:net'
-import { buffer } from 'node:stream/consumers'
 import { isAccessDenied, readFailure, unlessAborted } from '@hearsay/runtime/internal'
 
 /**
@@ -11,7 +10,7 @@ import { isAccessDenied, readFailure, unlessAborted } from '@hearsay/runtime/int
  */
 export async function readStart(file: string, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {
   try {
-    return await buffer(createReadStream(file, { end: maxBytes - 1, signal }))
+    return Buffer.concat(await createReadStream(file, { end: maxBytes - 1, signal }).toArray())
   } catch (cause) {
     throw isAccessDenied(cause) ? new Error(readFailure(cause, file), { cause }) : cause
   }

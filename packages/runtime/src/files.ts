@@ -1,11 +1,10 @@
 /**
  * Reads and watches the files that users write: configuration, keys, tokens, certificates and seeds. This is an entry
- * point of its own, because the live page bundles the rest of the package for browsers.
+ * point of its own, because the live page bundles the rest of the package for browsers. It imports nothing from
+ * that rest, since a shared chunk would be one more module to load at every start.
  */
-import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync, unwatchFile, watchFile } from 'node:fs'
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
-import { isAccessDenied } from './permissions.ts'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 
 /**
  * Reads a file, or standard input if `source` is 0. Throws a `RangeError` if the content exceeds `maxBytes`. The size
@@ -40,8 +39,14 @@ export class NotTextError extends TypeError {
  * binary data, and with `fatal` also for invalid bytes. Otherwise those become U+FFFD, which is harmless in a comment.
  */
 export function decodeText(bytes: Uint8Array, { fatal = false }: { readonly fatal?: boolean } = {}): string {
-  const text = legacyHookDecode(bytes)
-  if (text.includes('\0') || (fatal && text.includes('\ufffd') && !isUtf8(bytes))) throw new NotTextError()
+  let text: string
+  try {
+    // The library's `legacyHookDecode` cannot reject invalid bytes, and loads tables of legacy encodings.
+    text = new TextDecoder(getBOMEncoding(bytes) ?? 'utf-8', { fatal }).decode(bytes)
+  } catch {
+    throw new NotTextError()
+  }
+  if (text.includes('\0')) throw new NotTextError()
   return text.replace(/\r\n?/g, '\n')
 }
 
@@ -55,7 +60,7 @@ export function pollFile(file: string, intervalMs: number, onChange: () => void)
     watchFile(file, { interval: intervalMs, persistent: false }, listener)
   } catch (error) {
     // The caller reports the permission error when it reads the file.
-    if (!isAccessDenied(error)) throw error
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_ACCESS_DENIED') throw error
   }
   return () => unwatchFile(file, listener)
 }
