@@ -53,7 +53,7 @@ export function isInternal({ declaration, declarations = declaration ? [declarat
 export function surfaceProblems(shownNames) {
   const { checker, exports } = publicApi()
   const all = [...exports]
-    .filter(([entry]) => !entry.endsWith('/internal'))
+    .filter(([entry]) => !entry.includes('/internal'))
     .flatMap(([entry, symbols]) => symbols.map((each) => ({ entry, name: each.name, symbol: declared(checker, each) })))
   const shown = all.filter(({ name }) => shownNames.has(name)).map(({ symbol }) => symbol)
   const needed = withReferencedTypes(checker, shown)
