@@ -8,7 +8,7 @@ import { writeDeclarations } from './tsup.declarations.ts'
  * a call to the creation of every closure.
  */
 function restoreClassNames(code: string): string {
-  const names = Array.from(code.matchAll(/^var (\w+) = class _\1\b/gm), ([, name]) => name)
+  const names = Array.from(code.matchAll(/\b(\w+)\s?=\s?class\s_\1\b/g), ([, name]) => name)
   return names.length === 0 ? code : code.replace(new RegExp(`(?<![\\w$#])_(${names.join('|')})\\b`, 'g'), ' $1')
 }
 
@@ -19,6 +19,13 @@ export const library = (entry: string[] = ['src/index.ts']): Options => ({
   target: 'node20',
   sourcemap: true,
   clean: true,
+  // Parsing takes most of the time of an import. Names stay, so that stack traces are readable, and lines stay short,
+  // because Node.js prints the line of an uncaught error.
+  minifyWhitespace: true,
+  minifySyntax: true,
+  esbuildOptions(options) {
+    options.lineLimit = 120
+  },
   plugins: [{ name: 'class-names', renderChunk: (code) => ({ code: restoreClassNames(code) }) }],
   onSuccess: async () => writeDeclarations(entry),
 })

@@ -1,4 +1,5 @@
 import { defineConfig } from 'tsup'
 import { library } from '../../tsup.shared.ts'
 
-export default defineConfig(library(['src/index.ts', 'src/test-kit.ts']))
+// Minifying would remove the comments that keep bundlers from resolving the optional import of postgres.js.
+export default defineConfig({ ...library(['src/index.ts', 'src/test-kit.ts']), minifyWhitespace: false })
