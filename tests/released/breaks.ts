@@ -19,4 +19,9 @@ export interface Break {
   readonly edits?: readonly Edit[]
 }
 
-export const BREAKS: readonly Break[] = [{ changeset: 'incompatible-members' }]
+export const BREAKS: readonly Break[] = [
+  { changeset: 'faulty-files-never-start' },
+  { changeset: 'fewer-exports' },
+  { changeset: 'incompatible-members' },
+  { changeset: 'utf-16-needs-a-byte-order-mark' },
+]
