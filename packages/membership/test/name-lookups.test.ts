@@ -216,7 +216,7 @@ describe('under a permission model that denies the system resolver files', () =>
     expect(query).not.toHaveBeenCalled()
   })
 
-  it('getaddrinfo gets one name at a time from all members, and none from a member that has closed', async () => {
+  it('a name that getaddrinfo does not answer delays neither another name nor a close', async () => {
     denyAll()
     const calls: { host: string; fail(error: Error): void }[] = []
     const getaddrinfo = vi.spyOn(dns, 'lookup')
@@ -226,19 +226,14 @@ describe('under a permission model that denies the system resolver files', () =>
       getaddrinfo.mockRestore()
       syncBuiltinESMExports()
     })
-    const [closing, staying] = [nameResolver(), nameResolver()]
+    const resolver = nameResolver()
     // The real getaddrinfo would send no query for these names either.
-    const cancelled = ['127.1', '127.2'].map((host) => closing.addresses(host).catch(({ code }) => code))
-    await expect.poll(() => calls).toHaveLength(1)
-    const other = staying.addresses('127.3').catch(({ code }) => code)
-    closing.cancel?.()
-    expect(await Promise.all(cancelled)).toEqual(['ECANCELLED', 'ECANCELLED'])
-    expect(calls).toHaveLength(1)
-
-    calls[0]!.fail(dnsError('EAI_AGAIN'))
-    await expect.poll(() => calls.slice(1).map(({ host }) => host)).toEqual(['127.3'])
-    calls[1]!.fail(dnsError('ENOTFOUND'))
+    const [silent, other] = ['127.1', '127.2'].map((host) => resolver.addresses(host).catch(({ code }) => code))
+    await expect.poll(() => calls).toHaveLength(2)
+    calls.find(({ host }) => host === '127.2')!.fail(dnsError('ENOTFOUND'))
     expect(await other).toBe('ENOTFOUND')
+    resolver.cancel?.()
+    expect(await silent).toBe('ECANCELLED')
   })
 
   it('a failed SRV lookup names the flag that enables search domains', async () => {

@@ -36,16 +36,12 @@ export interface NameSources {
   readonly hosts?: string
 }
 
-/** Settles once the `dns.lookup` calls of all members in this process have ended. */
-let systemLookups: Promise<unknown> = Promise.resolve()
-
 /**
- * Calls `dns.lookup`, one at a time: libuv runs only two such calls at once by default, and the application needs one.
- * `signal` drops a queued call. A running one continues, but is no longer awaited.
+ * Calls `dns.lookup`. `signal` ends only the wait for it. The calls are not queued, because one silent name would then
+ * delay every other seed.
  */
 async function lookUpAll(host: string, signal: AbortSignal): Promise<string[]> {
-  const found = systemLookups.then(() => (signal.aborted ? [] : untraced(() => lookup(host, { all: true }))))
-  systemLookups = found.catch(() => {})
+  const found = untraced(() => lookup(host, { all: true }))
   return (await unlessAborted(found, signal)).map(({ address }) => address)
 }
 
