@@ -395,11 +395,22 @@ function readSettings(
       complain(entry.line, entry.key, hint)
       return true
     }
-    // In a server's file, an unknown key may be one of the server's own.
-    const followsEmptyBlock = previous?.value.kind === 'nothing' && 'keys' in (top.keys.get(previous.key) ?? {})
-    if (followsEmptyBlock && entry.value.kind !== 'block' && originOf(root) === 'own' && !isFileOfMimir(root)) {
-      complain(entry.line, entry.key, `no such key; if it belongs under ${previous.key}:, indent it with spaces`)
-      return true
+    // In a server's file, an unknown key may be one of the server's own. By convention, `x-` keys hold anchors.
+    const isStray =
+      entry.value.kind !== 'block' && !entry.key.startsWith('x-') && originOf(root) === 'own' && !isFileOfMimir(root)
+    if (isStray) {
+      const blocks = [...top.keys.values()].flatMap((each) => ('flag' in each ? [] : [each]))
+      const parent =
+        blocks.find(({ keys }) => nearest([...keys.keys()], entry.key, Math.floor(entry.key.length / 6))) ??
+        blocks.find(({ path }) => previous?.value.kind === 'nothing' && previous.key === path)
+      if (parent) {
+        complain(
+          entry.line,
+          entry.key,
+          `no such key; if it belongs under ${parent.path}:, correct it and indent it with spaces`,
+        )
+        return true
+      }
     }
     const found = misplaced(entry, entry.key, MAX_SEARCHED_DEPTH)
     if (found) complain(found.line, found.path, `${found.what}; as written, ${consequence}`)

@@ -9,6 +9,7 @@ import { codeOf, nodeClock } from '@hearsay/runtime/internal'
 import { decodeText, pollFile, readAtMost } from '@hearsay/runtime/internal/files'
 import type { FlagProblem } from './flags/flag.ts'
 import { isRegularFile, whyUnreadable } from './system.ts'
+import { LINE_BREAK } from './whitespace.ts'
 
 /** Maximum size of a key file. A larger file is most likely the wrong one. */
 export const MAX_KEY_FILE_BYTES = 64 * 1024
@@ -76,8 +77,8 @@ export function readKeyFile(file: string): KeyFileReading {
   try {
     // Opening a pipe would block until another process writes to it.
     if (!isRegularFile(file)) return { keys, problems: [`${file} is not a regular file`] }
-    for (const [index, line] of decodeText(readAtMost(file, MAX_KEY_FILE_BYTES)).split('\n').entries()) {
-      const text = line.replace(/#.*/s, '').trim()
+    for (const [index, line] of decodeText(readAtMost(file, MAX_KEY_FILE_BYTES)).split(LINE_BREAK).entries()) {
+      const text = line.replace(/#.*/, '').trim()
       const problem = text === '' ? undefined : keyProblem(text)
       if (problem !== undefined) problems.push(`${file} line ${index + 1} ${problem}`)
       else if (text !== '') keys.push(decodeKey(text))

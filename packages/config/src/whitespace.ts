@@ -4,7 +4,7 @@
  */
 
 /** The line breaks of Unicode. A YAML parser that knows only LF reads a file that begins with a comment as empty. */
-const LINE_BREAK = /\r\n|[\n\v\f\r\u0085\u2028\u2029]/
+export const LINE_BREAK = /\r\n|[\n\v\f\r\u0085\u2028\u2029]/
 /** Matches spaces of any width, tabs and invisible characters. */
 const BLANK = String.raw`[\t\p{Zs}\p{Default_Ignorable_Code_Point}]`
 /**

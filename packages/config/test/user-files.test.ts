@@ -151,8 +151,20 @@ describe('a faulty file', () => {
   it.each([
     ['server:\napi_token_file: token\n', 'x.yaml:2: api_token_file: must be indented under server:'],
     ['ring:\n  key: a\nnum_tokens: 4\n', 'x.yaml:3: num_tokens: must be indented under ring:'],
+    ['memberlist:\n  bind_port: 1\nencryption_key_fiel: /x\n', 'no such key; if it belongs under memberlist:'],
+    ['server:\n  http_listen_port: 1\napi_token_fiel: /x\n', 'no such key; if it belongs under server:'],
     ['profile: lan\nmem\u200bber\u200bli\u200bst: {}\n', 'an invisible character in its name; retype the line'],
   ])('%j is refused with its remedy', (text, message) => {
     expect(() => configOf([yaml(text)])).toThrow(message)
   })
+})
+
+it('an anchor may follow an empty block', () => {
+  const text = 'ring:\nx-seeds: &seeds [127.0.0.1:1]\nmemberlist:\n  join_members: *seeds\n'
+  expect(configOf([yaml(text)]).values['memberlist.join']).toEqual(['127.0.0.1:1'])
+})
+
+it('a Unicode line separator ends a comment in a key file', () => {
+  const config = configOf([`-memberlist.encryption-key-file=${file('keys', keys.replaceAll('\n', '\u2028'))}`])
+  expect(config.keys.all.map((key) => Buffer.from(key))).toEqual([firstKey, secondKey])
 })
