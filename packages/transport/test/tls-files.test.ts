@@ -48,6 +48,7 @@ describe('tlsProblems', () => {
   it.each<[string, (pem: string) => Buffer]>([
     ['UTF-16', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
     ['a UTF-8 byte order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
+    ['a NUL at the end', (pem) => Buffer.from(`${pem}\0`)],
     ['CR line ends', (pem) => Buffer.from(pem.replace(/\r?\n/g, '\r'))],
   ])('accepts PEM files and bytes with %s', (_, saved) => {
     const paths = { certPath: file('cert.pem', saved(first.cert)), keyPath: file('key.pem', saved(first.key)) }
