@@ -48,7 +48,7 @@ const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sent
   ],
   ENOTFOUND: [
     'HTTP_ADDRESS_NOT_AVAILABLE',
-    'the name does not resolve; correct it, or give an IP address with -server.http-listen-address',
+    'the name could not be resolved; check it and the name server, or give an IP address with -server.http-listen-address',
   ],
 }
 

@@ -300,6 +300,7 @@ describe('a slow leave', () => {
         joined: true,
         members: () => [],
         leave: () => leaving,
+        problems: () => [],
         seeds: () => [],
         keyring: { size: 0 },
       }) as never
