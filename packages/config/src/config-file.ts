@@ -401,13 +401,13 @@ function readSettings(
     if (isStray) {
       const blocks = [...top.keys.values()].flatMap((each) => ('flag' in each ? [] : [each]))
       const parent =
-        blocks.find(({ keys }) => nearest([...keys.keys()], entry.key, Math.floor(entry.key.length / 6))) ??
+        blocks.find(({ keys }) => nearest([...keys.keys()], entry.key, Math.floor(entry.key.length / 5))) ??
         blocks.find(({ path }) => previous?.value.kind === 'nothing' && previous.key === path)
       if (parent) {
         complain(
           entry.line,
           entry.key,
-          `no such key; if it belongs under ${parent.path}:, correct it and indent it with spaces`,
+          `no such key; if it belongs under ${parent.path}:, correct it and indent it with spaces; if it holds an anchor, begin its name with x-`,
         )
         return true
       }

@@ -153,6 +153,7 @@ describe('a faulty file', () => {
     ['ring:\n  key: a\nnum_tokens: 4\n', 'x.yaml:3: num_tokens: must be indented under ring:'],
     ['memberlist:\n  bind_port: 1\nencryption_key_fiel: /x\n', 'no such key; if it belongs under memberlist:'],
     ['server:\n  http_listen_port: 1\napi_token_fiel: /x\n', 'no such key; if it belongs under server:'],
+    ['memberlist:\n  bind_port: 1\ntls_enabeld: true\n', 'no such key; if it belongs under memberlist:'],
     ['profile: lan\nmem\u200bber\u200bli\u200bst: {}\n', 'an invisible character in its name; retype the line'],
   ])('%j is refused with its remedy', (text, message) => {
     expect(() => configOf([yaml(text)])).toThrow(message)

@@ -207,9 +207,9 @@ function readPem(path: string): Uint8Array {
 
 function pemText(bytes: Uint8Array): string {
   try {
-    // Programs in C often write the NUL that ends a string, and OpenSSL ignores it.
-    const isTerminated = bytes.at(-1) === 0 && bytes.indexOf(0) === bytes.length - 1
-    return decodeText(isTerminated ? bytes.subarray(0, -1) : bytes)
+    // Programs in C often write the NUL that ends a string, and OpenSSL skips whatever is between the blocks.
+    const isAscii = Buffer.from(bytes).includes('-----BEGIN')
+    return decodeText(isAscii ? bytes.map((byte) => byte || 0x0a) : bytes)
   } catch {
     throw new Error('it contains no PEM text; convert DER or PKCS #12 to PEM, and save it as UTF-8')
   }
