@@ -72,7 +72,7 @@ export const messagingMutants: readonly Mutant[] = [
     name: 'no gap',
     wrong: 'broadcasts are discarded without a gap',
     at: 'tell-gap',
-    change: condition(false),
+    change: drop,
     invariants: ['broadcasts'],
     seed: 73,
   },
