@@ -1,5 +1,5 @@
 /** The clock and timers that the handler uses, behind an interface that tests can replace. */
-import { nodeClock } from '@hearsay/runtime/internal'
+import { detached, nodeClock } from '@hearsay/runtime/internal'
 
 /** The clock and timers that the handler uses. */
 export interface AdminSystem {
@@ -13,12 +13,7 @@ export interface AdminSystem {
 export const hostSystem: AdminSystem = {
   wallNowMs: nodeClock.wallNow,
   every(periodMs, tick) {
-    const repeat = (): void => {
-      // Set first, so that `tick` can stop the repetition.
-      disarm = nodeClock.arm(periodMs, repeat, false)
-      tick()
-    }
-    let disarm = nodeClock.arm(periodMs, repeat, false)
-    return () => disarm()
+    const timer = detached(() => setInterval(tick, periodMs)).unref()
+    return () => clearInterval(timer)
   },
 }
