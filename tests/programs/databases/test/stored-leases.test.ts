@@ -30,6 +30,9 @@ describe.each(['PostgreSQL', 'Redis', ...nightlyOnly('etcd', 'Kubernetes')] as c
     const hasTicks = writer !== '46ded5b'
 
     const freed = await old.call('run', 'freed')
+    // The first request also connects, which can outlast its timeout on a busy machine. This call retries; the one with
+    // `waitMs: 0` does not.
+    await leases.run('connected', () => {})
     const heldFence = await old.call('hold', 'held')
     if (hasTicks) {
       await old.call('runTick', 'finished', tickAt(1).getTime())
