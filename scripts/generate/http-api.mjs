@@ -18,7 +18,7 @@ const operations = Object.entries(openapi.paths).flatMap(([path, item]) =>
 // Errors that are common to the endpoints, such as failed access checks and malformed bodies or paths.
 const common = [
   ...['host-refused', 'origin-refused', 'token-required', 'loopback-only', 'not-started', 'internal'],
-  ...['json-malformed', 'body-too-large', 'path-malformed'],
+  ...['json-malformed', 'body-too-large', 'path-malformed', 'query-invalid'],
 ]
 const text = formatted(`# HTTP API
 
@@ -30,8 +30,8 @@ its \`type\` is \`urn:hearsay:problem:\` followed by a name from the last column
 
 ${routes().join('\n')}
 
-A write with an unknown or ambiguous parameter, or with a field that a built-in codec does not have, is refused with 400.
-A read ignores such a parameter, names it in the header \`Hearsay-Warning\`, and logs \`HEARSAY_ARGUMENT_IGNORED\` once.
+A request with an unknown or ambiguous parameter, or with a field that a built-in codec does not have, is refused with 400.
+Only reads of the probes, the metrics and the HTML pages accept any parameter.
 
 The result of \`GET\` can be edited and sent back with \`PUT\`. An edited entry of a register, a map or a ring is a new write, and so is an entry without \`timestampMs\`, even with the stored value.
 A counter's \`value\` cannot be edited: \`{"add": N}\` adds N, and with \`If-Match\` it sets the counter to N.

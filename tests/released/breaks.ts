@@ -22,6 +22,7 @@ export interface Break {
 export const BREAKS: readonly Break[] = [
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
+  { changeset: 'http-refuses-unknown-parameters' },
   { changeset: 'incompatible-members' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

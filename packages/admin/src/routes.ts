@@ -1,6 +1,5 @@
 /** The route table: every path that the handler serves, and the function that handles it. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { warnOfIgnored } from '@hearsay/runtime/internal'
 import { Hono } from 'hono'
 import type { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
@@ -49,7 +48,7 @@ interface Parts {
 /** Creates the router for the API, the probes and the pages, including its 404 and error handlers. */
 export function router(parts: Parts): Hono<AdminEnv> {
   const app = new Hono<AdminEnv>({ strict: true })
-  for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, checked(path, handlers, parts))
+  for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, checked(path, handlers))
   app.notFound(({ req }) => {
     const hint = /^(\/api\/v1)?\/(kv|rings)\/.+\/./.test(req.path) ? '; write a slash in a key as %2F' : ''
     return problemResponse(new ProblemError('not-found', `no resource at ${req.path}${hint}`))
@@ -74,26 +73,19 @@ const formParameters: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Adds a check of the query to each handler. A write with a parameter that would be ignored is refused. A read of the
- * API only warns, because it is harmless and clients add parameters to bypass caches.
+ * Refuses a query parameter that a handler would ignore. Reads of the probes, the metrics and the pages are exempt,
+ * because Prometheus, load balancers and links to dskit's pages add parameters of their own.
  */
-function checked(path: string, handlers: Handlers, { logger }: Parts): Handlers {
+function checked(path: string, handlers: Handlers): Handlers {
   const all: Record<string, Handlers['GET']> = { ...handlers }
   for (const [method, handler] of Object.entries(handlers)) {
     if (method === 'GET' && !path.startsWith('/api/')) continue
     const name = `${method} ${path.replace(':key', '{key}')}`
     const known = formParameters[name] ?? queryParametersOf(name)
-    all[method] = async (context) => {
+    all[method] = (context) => {
       const problem = ignoredParameter(new URL(context.req.url).searchParams, known)
       if (problem === undefined) return handler(context)
-      if (method !== 'GET') throw new ProblemError('query-invalid', `${problem}${writeHints[method] ?? ''}`)
-      const response = await handler(context)
-      response.headers.set('hearsay-warning', problem.replace(/[^ -~]/g, '?'))
-      // The log omits the parameter, because any client can choose it, and it may be a secret.
-      const advice = `ignores an unknown or repeated query parameter; it takes ${known.join(', ') || 'none'}`
-      const log = logger()
-      if (log.warn) warnOfIgnored(log as Required<AdminLogger>, name, advice)
-      return response
+      throw new ProblemError('query-invalid', `${problem}${writeHints[method] ?? ''}`)
     }
   }
   return all

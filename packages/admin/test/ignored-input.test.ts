@@ -1,6 +1,6 @@
 // Tests that no part of a request is dropped silently: edits of a value that was read, parameters and fields.
 import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { halves, nowSeconds, register, setUp } from './fake-node.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests edit JSON of several codecs
@@ -207,20 +207,21 @@ it('errors explain an unencoded slash and an unquoted ETag', async () => {
   expect(await response.text()).toContain('double quotes')
 })
 
-it('a read with an ignored parameter succeeds, and warns in its response and once in the log', async () => {
-  const logger = { error: vi.fn(), warn: vi.fn() }
-  const { call } = setUp({ logger })
-  await call(`${url}?codec=ringDesc`, { method: 'PUT', body: halves() })
-  const warningOf = async (path: string) => {
-    const { status, headers } = await call(path)
-    expect(status).toBe(200)
-    return headers.get('hearsay-warning')
-  }
-  expect(await warningOf('/api/v1/rings/k/lookup?key=a&rf=1')).toBeNull()
-  expect(await warningOf('/metrics?format=text')).toBeNull()
-  expect(await warningOf('/api/v1/rings/k/lookup?key=a&rf=1&zoneAware=true')).toContain('did you mean zone-aware?')
-  expect(await warningOf('/api/v1/rings/k/lookup?key=a&rf=1&key=b')).toContain('send it once')
-  expect(logger.warn).toHaveBeenCalledOnce()
-  expect(await warningOf('/api/v1/kv?%E2%82%AC%0A=1')).toContain('has no parameters')
-  expect(await warningOf('/api/v1/events?type=join')).toContain('has no parameters')
+it.each([
+  ['/api/v1/rings/k/lookup?key=a&rf=1&zoneAware=true', 'did you mean zone-aware?'],
+  ['/api/v1/rings/k/lookup?key=a&rf=1&key=b', 'send it once'],
+  ['/api/v1/kv?prefix=a', 'has no parameters'],
+  ['/api/v1/kv/k?name=a', 'has no parameters'],
+  ['/api/v1/events?type=join', 'has no parameters'],
+])('the read %s is refused', async (path, advice) => {
+  const { call } = await stored('ringDesc')
+  expect(await (await call(path)).json()).toMatchObject({ status: 400, detail: expect.stringContaining(advice) })
 })
+
+it.each(['/metrics?format=prometheus', '/live?probe=1', '/rings/k?tokens=true', '/memberlist?format=json'])(
+  '%s accepts the parameters of other clients',
+  async (path) => {
+    const { call } = await stored('ringDesc')
+    expect((await call(path)).status).toBe(200)
+  },
+)

@@ -15,7 +15,7 @@ interface OperationParts {
   readonly body?: Schema
   /** Problem kinds specific to this operation, in addition to those implied by its method, key and body. */
   readonly problems?: readonly ProblemKind[]
-  /** Whether the operation is exempt from the `Host` check. */
+  /** Whether the operation is exempt from the checks of `Host` and of the query. */
   readonly isOpen?: boolean
   /** Whether the operation is available while the node is starting. */
   readonly isEarly?: boolean
@@ -35,7 +35,7 @@ interface Parameter {
   readonly required?: boolean
 }
 
-const ofWrites: readonly ProblemKind[] = ['origin-refused', 'token-required', 'loopback-only', 'query-invalid']
+const ofWrites: readonly ProblemKind[] = ['origin-refused', 'token-required', 'loopback-only']
 const ofBodies: readonly ProblemKind[] = ['json-malformed', 'body-too-large']
 
 /** Builds an OpenAPI operation object. */
@@ -43,7 +43,7 @@ function operation(method: string, parts: OperationParts): object {
   const { id, summary, answers, parameters = [], body, problems = [] } = parts
   const isWrite = method !== 'GET'
   const kinds: readonly ProblemKind[] = [
-    ...(parts.isOpen ? [] : (['host-refused'] as const)),
+    ...(parts.isOpen ? [] : (['host-refused', 'query-invalid'] as const)),
     ...(parts.isEarly ? [] : (['not-started'] as const)),
     ...(isWrite ? ofWrites : []),
     ...(body === undefined ? [] : ofBodies),
@@ -290,7 +290,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
       ),
     ],
     answers: { 200: json('Replicas in ring order', ref('Lookup')) },
-    problems: ['ring-unknown', 'query-invalid', 'lookup-failed'],
+    problems: ['ring-unknown', 'lookup-failed'],
   },
   'POST /api/v1/rings/{key}/forget': {
     id: 'forgetInstance',
@@ -380,7 +380,7 @@ export const openapi = {
     description: [
       'Inspects and changes a member of a gossip cluster: its member list, its key-value store and its hash rings.',
       'Writes require the bearer token if one is configured. Otherwise they are accepted from loopback only.',
-      'A write with an unknown parameter or field is refused. A read ignores such a parameter, and names it in the header `Hearsay-Warning`.',
+      'A request under /api with an unknown parameter or field is refused.',
       'Every error response is `application/problem+json` with a stable `type`.',
     ].join(' '),
     license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
