@@ -24,5 +24,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'fewer-exports' },
   { changeset: 'http-refuses-unknown-parameters' },
   { changeset: 'incompatible-members' },
+  { changeset: 'invalid-arguments-throw' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

@@ -51,7 +51,7 @@ describe('the prefix of a prefixed client', () => {
 
 describe('an invalid key', () => {
   it.each([undefined, null, '', 5, {}])(
-    'reads as undefined and is rejected by writes, with or without a prefix: %j',
+    'is rejected by writes, and by reads unless it is empty, with or without a prefix: %j',
     async (key) => {
       const store = new KvStore({ logger: false })
       for (const client of [store, prefixed(store, 'p/')]) {
@@ -66,7 +66,8 @@ describe('an invalid key', () => {
         await Promise.all(
           writes.map((write) => expect(write).rejects.toMatchObject({ name: 'KvError', code: 'KEY_EMPTY' })),
         )
-        expect(client.get(key as never)).toBeUndefined()
+        if (key) expect(() => client.get(key as never)).toThrow('takes a string')
+        else expect(client.get(key as never)).toBeUndefined()
         if (key !== '')
           for (const options of [{}, { prefix: true }])
             expect(() => client.watch(key as never, options)).toThrow(expect.objectContaining({ code: 'KEY_EMPTY' }))

@@ -1,5 +1,5 @@
 // Tests values that are converted to JSON, edited, and written back.
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { counter, KvStore, lastWriterMap, register } from '../src/index.ts'
 
 describe.each(['update', 'mergeIn'] as const)('an edited copy that is written with %s', (method) => {
@@ -30,14 +30,8 @@ describe.each(['update', 'mergeIn'] as const)('an edited copy that is written wi
   })
 })
 
-it("warns of a counter's edited value, but not of a total from after an expiry", () => {
-  using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+it("rejects a counter's edited value, but not of a total from after an expiry", () => {
   const counts = { a: { epochMs: 1, added: 50 }, b: { epochMs: 1, added: 5, expiresAtMs: 2 } }
-  for (const value of [55, 50]) counter.fromJson({ value, counts })
-  expect(emitWarning).not.toHaveBeenCalled()
-  expect(counter.fromJson({ value: 10, counts }).value).toBe(55)
-  expect(emitWarning).toHaveBeenCalledExactlyOnceWith(
-    expect.stringContaining('ignores an edited value'),
-    expect.anything(),
-  )
+  for (const value of [55, 50]) expect(counter.fromJson({ value, counts }).value).toBe(55)
+  expect(() => counter.fromJson({ value: 10, counts })).toThrow('use `{ add }`')
 })

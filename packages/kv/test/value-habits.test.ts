@@ -66,31 +66,6 @@ it('a counter converts to its number', async () => {
   expect([admitted, key.get() + 1, Number(key.get())]).toEqual([5, 21, 20])
 })
 
-it.each<[AnyValueType, Edit, json: string, advice: string]>([
-  [
-    lastWriterMap,
-    (m) => m.set('a', 1, 50),
-    '{"a":1}',
-    'map.set() ignores a number in the place of its options: use set(name, value, { ttlMs })',
-  ],
-  [lastWriterMap, (m) => m.set('a', 1, new Date()), '{"a":1}', 'ignores a Date'],
-  [lastWriterMap, (m) => m.set('1', 1).delete(1), '{"1":1}', 'use String(name)'],
-  [lastWriterMap, (m) => m.set('a', m.get(1) ?? 0), '{"a":0}', 'use String(name)'],
-  [lastWriterMap, (m) => m.set('a', 1).set('b', 2).delete('a', 'b'), '{"b":2}', 'delete(a).delete(b)'],
-  [register, (r) => r.set('a', 50), '"a"', 'set(value, { ttlMs })'],
-  [orSet, (s) => s.add(1, 2), '[1]', 'add(a).add(b)'],
-  [orSet, async (s) => (await s).add(1, true), '[1]', 'ignores a boolean'],
-  [orSet, (s) => s.add(1).add(2).delete(1, 2), '[2]', 'delete(a).delete(b)'],
-  [counter, (c) => c.clear().add(1, 60_000), '1', 'add(amount, { windowMs })'],
-])('an ignored argument is reported once, to the logger of the store: %#', async (type, edit, json, advice) => {
-  const { key, warnings } = start(type)
-  await key.update(edit)
-  await key.update(edit)
-  expect(JSON.stringify(key.get())).toBe(json)
-  expect(warnings).toEqual([expect.stringMatching(/^HEARSAY_ARGUMENT_IGNORED/)])
-  expect(warnings[0]).toContain(advice)
-})
-
 it.each<[AnyValueType, Edit]>([
   [lastWriterMap, (m) => m.set('a', 1, undefined).set('b', 1, {}).delete(undefined)],
   [lastWriterMap, (m) => (m.has(null) ? m.delete('a') : m)],
@@ -106,6 +81,17 @@ it.each<[AnyValueType, Edit]>([
 })
 
 it.each<[AnyValueType, Edit, code: string, advice: string]>([
+  [lastWriterMap, (m) => m.set('a', 1, 50), 'OPTION_INVALID', 'set(name, value, { ttlMs })'],
+  [lastWriterMap, (m) => m.set('a', 1, new Date()), 'OPTION_INVALID', 'got a Date'],
+  [lastWriterMap, (m) => m.set('1', 1).delete(1), 'VALUE_INVALID', 'use String(name)'],
+  [lastWriterMap, (m) => m.set('a', m.get(1) ?? 0), 'VALUE_INVALID', 'use String(name)'],
+  [lastWriterMap, (m) => m.set('a', 1).delete('a', 'b'), 'OPTION_INVALID', 'delete(a).delete(b)'],
+  [register, (r) => r.set('a', 50), 'OPTION_INVALID', 'set(value, { ttlMs })'],
+  [register, (r) => r.clear('field'), 'OPTION_INVALID', 'removes the whole value'],
+  [orSet, (s) => s.add(1, 2), 'OPTION_INVALID', 'add(a).add(b)'],
+  [orSet, (s) => s.add(1).delete(1, 2), 'OPTION_INVALID', 'delete(a).delete(b)'],
+  [counter, (c) => c.add(1, 60_000), 'OPTION_INVALID', 'add(amount, { windowMs })'],
+  [counter, (c) => c.clear('ann'), 'OPTION_INVALID', 'removes the whole value'],
   [orSet, (s) => s.add('a', 'b'), 'OPTION_INVALID', 'add(a).add(b)'],
   [lastWriterMap, (m) => m.set('a', 1, '5s'), 'OPTION_INVALID', 'set(name, value, { ttlMs })'],
   [counter, (c) => c.add(1n), 'VALUE_INVALID', 'use Number(amount)'],

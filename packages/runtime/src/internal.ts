@@ -1,6 +1,7 @@
 /** Internal API shared by the hearsay packages. It may change in any version. */
 
 export type * from './activity.ts'
+export * from './arguments.ts'
 export * from './async-context.ts'
 export * from './async-stack.ts'
 export * from './callbacks.ts'

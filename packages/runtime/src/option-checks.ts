@@ -1,6 +1,8 @@
 /**
  * Table-driven option validation. Every option needs an entry, so none goes unchecked and misspelt names are rejected.
  */
+
+import { kindUnlessOptions } from './arguments.ts'
 import { type Given, NO_SUCH_OPTION, type OptionProblem, OptionProblems, shown } from './options.ts'
 
 /** Validates the value of one option, and records any problems. */
@@ -19,6 +21,12 @@ export type Checks<Options> = { readonly [Name in keyof Options]-?: Check }
 export function checkOptions<Options>(problems: OptionProblems, options: unknown, checks: Checks<Options>, path = '') {
   const given = problems.group(options, path || 'options')
   if (!given) return
+  const kind = kindUnlessOptions(given)
+  if (kind) {
+    const example = given instanceof AbortSignal && 'signal' in checks ? ' such as { signal }' : ' of options'
+    problems.require(false, path || 'options', `must be an object${example}, not ${kind}`)
+    return
+  }
   const prefix = path && `${path}.`
   problems.names(given, checks, prefix)
   // Avoid `Object.entries`, which allocates, since this runs for every request that has options.

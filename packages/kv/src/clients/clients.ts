@@ -3,18 +3,17 @@ import type { Logger, ProblemLogger } from '@hearsay/runtime'
 import {
   cancellable,
   isInstance,
+  isIteration,
   loggerOf,
   messageOf,
   OptionProblems,
   shown,
   throwIfAny,
-  warnOfIgnored,
-  warnOfIgnoredOptions,
 } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
-import { invalidOptions } from '../contract/options.ts'
+import { assertKnownOptions, invalidCall, invalidOptions } from '../contract/options.ts'
 import type { ValueType } from '../contract/value-type.ts'
-import { loggingOf, warnOfArgument, warnOfWatchArguments } from '../store/arguments.ts'
+import { assertPrefix, assertWatchArguments } from '../store/arguments.ts'
 import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from '../store/edits.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import { assertValidName, type KvChange, type WatchOptions } from '../store/subscribers.ts'
@@ -44,25 +43,24 @@ export function prefixed(client: KvClient, prefix: string): KvClient {
       'OPTION_INVALID',
       `the first argument must be a store, not ${shown(client)}: call prefixed(store, 'name/')`,
     )
-  const logging = loggingOf(client)
   if (typeof prefix !== 'string')
-    warnOfArgument(
-      logging,
-      'prefixed()',
-      `converts ${shown(prefix)} to text: pass a string, as in prefixed(store, 'name/')`,
-    )
+    throw invalidCall('prefixed()', `takes a string, not ${shown(prefix)}: call prefixed(store, 'name/')`)
   // An invalid key is passed on without the prefix, so that the store rejects it.
   const wired = (key: string): string => (typeof key === 'string' && key !== '' ? prefix + key : key)
   return {
     get: (key: string, type?: Parameters<KvClient['get']>[1]) => client.get(wired(key), type as never) as never,
-    keys: (start = '') => client.keys(prefix + start).map((key) => key.slice(prefix.length)),
+    keys: (start = '') => {
+      assertPrefix(start)
+      return client.keys(prefix + start).map((key) => key.slice(prefix.length))
+    },
     update: (key, type, fn, options) => client.update(wired(key), type, fn, options),
     cas: (key, type, fn, options) => client.cas(wired(key), type, fn, options),
-    // Surplus arguments are passed on, so that the store warns of them.
+    // Surplus arguments are passed on, so that the store rejects them.
     mergeIn: (key, type, state, ...surplus: []) => client.mergeIn(wired(key), type, state, ...surplus),
-    delete: (key, ...surplus: []) => client.delete(wired(key), ...surplus),
+    delete: (key, ...surplus: unknown[]) =>
+      client.delete(wired(key), ...((isIteration(key, surplus[0], surplus[1]) ? [] : surplus) as [])),
     watch: <State>(name: string, options: WatchOptions = {}, surplus?: unknown) => {
-      warnOfWatchArguments(logging, options, surplus)
+      assertWatchArguments(options, surplus)
       // The default of `options.prefix` depends on the caller's name, before the namespace is added.
       assertValidName(name)
       const isPrefix = options.prefix ?? (name === '' || name.endsWith('/'))
@@ -107,6 +105,11 @@ export interface MultiClientOptions {
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
+function assertMultiOptions(call: string, options: Pick<MultiClientOptions, 'mirror'>, known: readonly string[]): void {
+  assertKnownOptions(call, options, known)
+  if (typeof options.mirror === 'string') throw invalidCall(call, 'got text as `mirror`: pass a boolean')
+}
+
 /** Counters of a {@link MultiClient}, equivalent to dskit's `multikv_…` metrics. */
 export interface MultiClientMetrics {
   readonly primary: string
@@ -133,6 +136,7 @@ export class MultiClient implements KvClient {
 
   /** Throws OPTION_INVALID, listing every invalid option. */
   constructor(options: MultiClientOptions) {
+    assertMultiOptions('new MultiClient()', options, ['stores', 'primary', 'mirror', 'mirrorTimeoutMs', 'logger'])
     const names = Object.keys(Object(options.stores))
     const problems = new OptionProblems()
     problems.require(names.length >= 2, 'stores', 'must contain at least two stores')
@@ -144,13 +148,6 @@ export class MultiClient implements KvClient {
     this.#logger = loggerOf<'warn'>(options.logger)
     this.#primary = options.primary
     this.#mirror = options.mirror ?? false
-    this.#warnOfIgnored('new MultiClient()', options, ['stores', 'primary', 'mirror', 'mirrorTimeoutMs', 'logger'])
-  }
-
-  #warnOfIgnored(call: string, options: Pick<MultiClientOptions, 'mirror'>, known: readonly string[]): void {
-    warnOfIgnoredOptions(this.#logger, call, options, known)
-    if (typeof options.mirror === 'string')
-      warnOfIgnored(this.#logger, call, "treats any text in `mirror` as true, even 'false': pass a boolean")
   }
 
   /**
@@ -163,7 +160,7 @@ export class MultiClient implements KvClient {
     /** Whether to mirror writes. Default: unchanged. */
     readonly mirror?: boolean | undefined
   }): void {
-    this.#warnOfIgnored('configure()', options, ['primary', 'mirror'])
+    assertMultiOptions('configure()', options, ['primary', 'mirror'])
     const { primary, mirror } = options
     if (mirror !== undefined) this.#mirror = mirror
     if (primary === undefined || primary === '' || primary === this.#primary) return
@@ -233,7 +230,7 @@ export class MultiClient implements KvClient {
 
   watch<State = unknown>(name: string, options?: WatchOptions): AsyncIterableIterator<KvChange<State>>
   watch<State>(name: string, options: WatchOptions = {}, surplus?: unknown): AsyncIterableIterator<KvChange<State>> {
-    warnOfWatchArguments({ logger: this.#logger }, options, surplus)
+    assertWatchArguments(options, surplus)
     const ended = new AbortController()
     const signal = options.signal ? AbortSignal.any([options.signal, ended.signal]) : ended.signal
     const begin = (): Watching<State> => {

@@ -1,6 +1,7 @@
 /** The options of a store, and validation of options and value types. */
 import type { Logger } from '@hearsay/runtime'
 import {
+  argumentChecks,
   assertOptions,
   type Checks,
   checkedLater,
@@ -107,9 +108,28 @@ export const invalidOptions: ErrorFactory = (message) => new KvError('OPTION_INV
 /** Throws OPTION_INVALID, with every problem in its message. */
 export const checkStoreOptions = (options: KvStoreOptions): void => assertOptions(options, storeChecks, invalidOptions)
 
+export const { invalidCall, assertOptionsObject, assertKnownOptions, assertNoSurplus } = argumentChecks(
+  (message) => new KvError('OPTION_INVALID', message),
+)
+
+/** The default options of a write, which need no check. */
+export const NO_OPTIONS = Object.freeze({})
+
 /** Throws OPTION_INVALID if the options of a call are invalid. Returns immediately in the common case of no options. */
 export function checkCallOptions<Options extends object>(options: Options, checks: Checks<NoInfer<Options>>): void {
   if (options === null || Object.keys(options).length > 0) assertOptions(options, checks, invalidOptions)
+}
+
+/** Like {@link checkCallOptions}, and shows `usage` if something else is in the place of the options. */
+export function checkOptionsOf<Options extends object>(
+  call: string,
+  options: Options,
+  checks: Checks<NoInfer<Options>>,
+  usage: string,
+): void {
+  if (options === NO_OPTIONS) return
+  assertOptionsObject(call, options, usage)
+  checkCallOptions(options, checks)
 }
 
 /** Accepts any stand-in for a signal, but not a controller, which has none of a signal's methods. */

@@ -1,13 +1,14 @@
 /** Keys that are defined once, with their type, and used by both writers and readers. */
+
+import { asReceived } from '@hearsay/encoding/internal'
 import type { PlainData } from '@hearsay/encoding/plain-data'
-import { isStandardSchema, type StandardSchema, shown, warnOfIgnored } from '@hearsay/runtime/internal'
+import { isIteration, isStandardSchema, type StandardSchema, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
-import { callChecks, checkCallOptions, valueTypeProblems } from '../contract/options.ts'
+import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall, valueTypeProblems } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import type { OrSet } from '../values/or-set.ts'
 import type { Register } from '../values/register.ts'
-import { isSurplus } from './arguments.ts'
 
 /**
  * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from
@@ -16,7 +17,7 @@ import { isSurplus } from './arguments.ts'
 export interface KeyDefinition<Value, Input = Value> {
   readonly name: string
   readonly schema: StandardSchema<Input, Value> | undefined
-  /** Returns the definition of the key `name/id`, which has the same type. */
+  /** Returns the definition of the key `name/id`, which has the same type. Only the last id may contain `/`. */
   for(id: string | number): KeyDefinition<Value, Input>
   /** A phantom property that makes definitions of different types incompatible for the compiler. Absent at run time. */
   readonly '~types'?: (value: Value, input: Input) => [Value, Input]
@@ -26,7 +27,7 @@ export interface KeyDefinition<Value, Input = Value> {
 export interface CrdtKeyDefinition<State> {
   readonly name: string
   readonly type: ValueType<State>
-  /** Returns the definition of the key `name/id`, which has the same type. */
+  /** Returns the definition of the key `name/id`, which has the same type. Only the last id may contain `/`. */
   for(id: string | number): CrdtKeyDefinition<State>
 }
 
@@ -59,9 +60,9 @@ export function defineKey(
   const invalid = (problem: string): KvError => new KvError('OPTION_INVALID', `the key ${shown(name)}: ${problem}`)
   if (isStandardSchema(contents) || valueTypeProblems(contents).length === 0)
     throw invalid('write { value: schema } or { type: valueType } as the second argument')
-  checkCallOptions(contents, callChecks.defineKey)
-  if (typeof contents !== 'object' && isSurplus(contents, collection))
-    warnOfIgnored(undefined, 'defineKey()', 'ignores its second argument: use { value: schema } or { type: valueType }')
+  if (isIteration(name, contents, collection)) return defineKey(name)
+  checkOptionsOf('defineKey()', contents, callChecks.defineKey, '{ value: schema } or { type: valueType }')
+  assertNoSurplus('defineKey()', collection, 'pass ttlMs to each write')
   const { value: schema, type } = contents
   if (schema !== undefined && type !== undefined) throw invalid('give either value or type, not both')
   if (schema !== undefined && !isStandardSchema(schema))
@@ -73,20 +74,36 @@ export function defineKey(
 
 type Family<Contents> = Contents & { readonly name: string; for(id: string | number): Family<Contents> }
 
-function family<Contents extends object>(name: string, contents: Contents): Family<Contents> {
+function family<Contents extends object>(name: string, contents: Contents, lastId = ''): Family<Contents> {
   return Object.freeze({
     ...contents,
     name,
     for: (id: string | number, surplus?: unknown, collection?: unknown) => {
-      if (isSurplus(surplus, collection))
-        warnOfIgnored(undefined, 'definition.for()', 'ignores all ids but the first: use `.for(a).for(b)`')
-      return family(memberKey(name, id), contents)
+      if (surplus !== undefined && !isIteration(id, surplus, collection))
+        throw invalidCall('definition.for()', 'takes one id: use `.for(a).for(b)`')
+      // Otherwise `.for('a/b').for('c')` and `.for('a').for('b/c')` would share a key.
+      if (lastId.includes('/'))
+        throw invalidCall(
+          'definition.for()',
+          `cannot follow the id ${shown(lastId)}, because only the last id may contain a slash: use \`.for(encodeURIComponent(a)).for(b)\``,
+        )
+      return family(memberKey(name, id), contents, typeof id === 'string' ? id : '')
     },
   })
 }
 
 function memberKey(name: string, id: string | number): string {
-  if ((typeof id === 'string' && id !== '') || Number.isFinite(id)) return `${name}/${id}`
+  if (typeof id === 'string' && id !== '') {
+    if (asReceived(id) === id) return `${name}/${id}`
+    throw invalidCall(
+      'definition.for()',
+      'got an id with an unpaired surrogate, which is not unique once it is encoded: pass the whole text',
+    )
+  }
+  if (typeof id === 'number' && Number.isFinite(id)) {
+    if (Math.abs(id) <= Number.MAX_SAFE_INTEGER) return `${name}/${id}`
+    throw invalidCall('definition.for()', `got the id ${id}, which may have been rounded: keep large ids as strings`)
+  }
   throw new KvError(
     'KEY_EMPTY',
     `the id for the key ${shown(name)} must be a non-empty string or a finite number, not ${shown(id)}`,

@@ -1,14 +1,22 @@
 /** Reads, writes and watches one defined key of a store. */
 import { compareBytes } from '@hearsay/encoding/internal'
-import { droppableIf, isThenable, messageOf, type StandardSchema, shown, validate } from '@hearsay/runtime/internal'
+import {
+  droppableIf,
+  isIteration,
+  isThenable,
+  messageOf,
+  type StandardSchema,
+  shown,
+  validate,
+} from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
-import { callChecks } from '../contract/options.ts'
+import { assertNoSurplus, callChecks, checkOptionsOf, NO_OPTIONS } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
 import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
 import { type Register, register } from '../values/register.ts'
-import { checkOptionsOf, DELETES_WHOLE_KEY, type Logging, NO_OPTIONS, warnOfArgument } from './arguments.ts'
+import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
 import type { WatchOptions } from './subscribers.ts'
@@ -69,7 +77,7 @@ export interface CrdtKey<State> {
 }
 
 /** The part of `KvStore` that a key uses. */
-interface Store extends Logging {
+interface Store {
   readonly closing: AbortSignal
   type(codecId: string): AnyValueType | undefined
   declare(type: AnyValueType): void
@@ -95,15 +103,11 @@ export function bindKey(
   return 'type' in definition ? crdtKey(store, definition, warn) : valueKey(store, definition, warn)
 }
 
-// Only a method call warns, because a callback, as in `.then(key.get)`, receives arguments that are not meant for it.
-const warnOfGet = (store: Store): void =>
-  warnOfArgument(
-    store,
-    'key.get()',
-    'ignores its argument, and returns the whole value: use `key.get().get(name)` for an entry of a map, or `??` for a default',
-  )
-const warnOfDelete = (store: Store): void =>
-  warnOfArgument(store, 'key.delete()', `ignores its argument, ${DELETES_WHOLE_KEY}`)
+const SET_USAGE = '`set(value, { ttlMs })`, or `update((value) => ({ ...value, field }))` for one field'
+const GET_REMEDY = 'use `key.get().get(name)` for an entry of a map, or `??` for a default'
+
+const deleteKey = (store: Store, name: string, surplus: readonly unknown[]): Promise<UpdateResult> =>
+  surplus.length > 0 ? Promise.reject(surplusOfDelete('key.delete()')) : store.delete(name)
 
 function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, warn: WarnOfKey): CrdtKey<State> {
   if (store.type(type.codecId) === undefined) store.declare(type)
@@ -118,14 +122,12 @@ function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, 
   const key: CrdtKey<State> = {
     name,
     get(surplus?: unknown) {
-      if (surplus !== undefined && this === key) warnOfGet(store)
+      // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
+      if (this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
       return get()
     },
     update: (fn, options) => store.update(name, type, fn, options),
-    delete(surplus?: unknown) {
-      if (surplus !== undefined && this === key) warnOfDelete(store)
-      return store.delete(name)
-    },
+    delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
     watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
   return key
@@ -176,24 +178,24 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
   const key: TypedKey<unknown> = {
     name,
     get(surplus?: unknown) {
-      if (surplus !== undefined && this === key) warnOfGet(store)
+      // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
+      if (this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
       return get()
     },
     set: (value, options, collection?: unknown) =>
       droppableIf(isClosed, () => {
-        // As a callback of `forEach`, this receives an index in the place of its options.
-        const isIndex = typeof options === 'number' && collection !== undefined
-        const hasOptions =
-          options !== undefined &&
-          !isIndex &&
-          checkOptionsOf(store, 'key.set()', options, callChecks.write, '`{ ttlMs }`')
+        const hasOptions = options !== undefined && !isIteration(value, options, collection)
+        if (hasOptions) {
+          checkOptionsOf('key.set()', options, callChecks.write, SET_USAGE)
+          assertNoSurplus('key.set()', collection, 'use `set(value, { ttlMs })`')
+        }
         return write((state) => state.set(value, hasOptions ? options : undefined), NO_OPTIONS)
       }),
     update: (fn, options = NO_OPTIONS) =>
       droppableIf(
         () => isClosed() || options?.signal?.aborted === true,
         () => {
-          checkOptionsOf(store, 'key.update()', options, callChecks.keyUpdate)
+          checkOptionsOf('key.update()', options, callChecks.keyUpdate, '`update(fn, { ttlMs, attempts, signal })`')
           assertFunction(name, fn)
           const { ttlMs, ...rest } = options
           return write((state) => {
@@ -221,10 +223,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
           }, rest)
         },
       ),
-    delete(surplus?: unknown) {
-      if (surplus !== undefined && this === key) warnOfDelete(store)
-      return store.delete(name)
-    },
+    delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
     watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
   return key
@@ -278,8 +277,8 @@ function watchKey<Value>(
   warn: WarnOfKey,
 ): AsyncIterableIterator<Value> {
   const usage = '`for await (const value of key.watch({ signal }))`'
-  checkOptionsOf(store, 'key.watch()', options, callChecks.keyWatch, usage)
-  if (surplus !== undefined) warnOfArgument(store, 'key.watch()', `ignores its second argument: use ${usage}`)
+  checkOptionsOf('key.watch()', options, callChecks.keyWatch, usage)
+  assertNoSurplus('key.watch()', surplus, `use ${usage}`)
   const changes = store.watch(name, { ...options, prefix: false })
   const read = (): IteratorResult<Value> | undefined => {
     try {

@@ -3,10 +3,9 @@ import { hash } from 'node:crypto'
 import { wellFormed } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
-import { callChecks, checkCallOptions } from '../contract/options.ts'
+import { assertNoSurplus, callChecks, checkCallOptions } from '../contract/options.ts'
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { PlainValue } from './msgpack.ts'
-import { warnOfArgument } from './update-calls.ts'
 
 /** Maximum accepted timestamp: the latest time that a `Date` can represent. */
 export const MAX_TIMESTAMP_MS = 8.64e15
@@ -44,19 +43,6 @@ export interface WriteOptions {
 export function lifetimeOf(options: WriteOptions): UnixMs | undefined {
   checkCallOptions(options, callChecks.write)
   return durationOf(options.ttlMs, 'ttlMs')
-}
-
-/**
- * Checks that the options of an edit of `state` are an object, and not a bare TTL or a further value. It throws
- * OPTION_INVALID for text and lists, and warns of what released programs may pass.
- */
-export function checkEditOptions(state: object, method: string, options: unknown, usage: string): void {
-  const isList = Array.isArray(options)
-  if (typeof options === 'object' && !isList && !(options instanceof Date)) return
-  const kind = isList ? 'a list' : options instanceof Date ? 'a Date' : `a ${typeof options}`
-  const problem = `${kind} in the place of its options: use ${usage}`
-  if (Object.keys(options as object).length > 0) throw new KvError('OPTION_INVALID', `${method} got ${problem}`)
-  warnOfArgument(state, method, `ignores ${problem}`)
 }
 
 /** Parses an optional duration into whole milliseconds. Throws VALUE_INVALID if it is below 1. */
@@ -125,9 +111,13 @@ export const malformedJson = (path: string, what: string): KvError => new KvErro
  * same methods.
  */
 export function callable<Type extends object, Call extends () => unknown>(type: Type): Type & Call {
+  const call = (surplus?: unknown): Type => {
+    assertNoSurplus('A value type', surplus, 'pass ttlMs to each write, and a schema to defineKey(name, { value })')
+    return type
+  }
   // `Object.assign` would put the function into V8's dictionary mode, in which every call of a method needs a hash
   // lookup.
-  return Object.defineProperties(() => type, {
+  return Object.defineProperties(call, {
     ...Object.getOwnPropertyDescriptors(type),
     // Otherwise every key definition and entry would print all methods of its type.
     [Symbol.for('nodejs.util.inspect.custom')]: { value: () => `[ValueType ${Object(type).codecId}]` },

@@ -1,8 +1,9 @@
 import { brandValue } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
+import { assertOptionsObject, invalidCall } from '../contract/options.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
-import { callable, checkEditOptions, type WriteOptions } from './common.ts'
+import { callable, type WriteOptions } from './common.ts'
 import { isRewriteOf, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { printAs } from './printing.ts'
@@ -46,7 +47,7 @@ export class Register<T> {
    * unless the function of an `update` returns the result. Throws VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
-    checkEditOptions(this, 'set()', options, 'set(value, { ttlMs })')
+    assertOptionsObject('set()', options, 'set(value, { ttlMs })')
     const next = Written.edit(value, options)
     const { written } = this
     if (!written?.isSameAs(next)) return editResult(this, new Register(next))
@@ -57,6 +58,8 @@ export class Register<T> {
 
   /** Returns a register without a value. Stores nothing unless the function of an `update` returns the result. */
   clear(): Register<T> {
+    // biome-ignore lint/complexity/noArguments: a further parameter would be part of the public signature
+    if (arguments.length > 0) throw invalidCall('clear()', 'removes the whole value, and takes no argument')
     return this.written === undefined ? this : editResult(this, new Register<T>())
   }
 }

@@ -10,7 +10,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ProblemLogger } from '@hearsay/runtime'
-import { isThenable, warnOfIgnored } from '@hearsay/runtime/internal'
+import { isThenable } from '@hearsay/runtime/internal'
 import { type CopyEdits, editedCopies, NO_PARTS } from './edited-copies.ts'
 
 /** Receives the findings about a call of an update function that has succeeded. */
@@ -118,10 +118,6 @@ class FirstRead<Value extends object> implements ProxyHandler<Value> {
     return result[property as keyof Value]
   }
 }
-
-/** Logs that a method of `value` ignores an argument, with the logger of the store that is updating it, if any. */
-export const warnOfArgument = (value: object, method: string, problem: string): void =>
-  warnOfIgnored((callEditing(value) ?? currentCall())?.observer?.logger, method, problem)
 
 /** Returns the edits that lead from a copy to `value`, or `undefined` if it does not derive from a copy. */
 function copyEditsOf(value: object, isFromStore: boolean): CopyEdits | undefined {
