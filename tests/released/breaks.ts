@@ -25,5 +25,8 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'http-refuses-unknown-parameters' },
   { changeset: 'incompatible-members' },
   { changeset: 'invalid-arguments-throw' },
+  { changeset: 'ring-keys' },
+  { changeset: 'ring-objects-share-the-registration' },
+  { changeset: 'ring-settings-that-cannot-work' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

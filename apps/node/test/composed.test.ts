@@ -87,6 +87,6 @@ describe('MemberRings', () => {
     b.handle('who', (body) => [b.name, body])
     for (const ring of [a.rings.get('jobs'), b.ring('jobs')])
       for (let token = 2 ** 27; token < 2 ** 32; token += 2 ** 27)
-        expect(await ring.request(token, 'who', token)).toEqual([ring.owner(token)?.instance.id, token])
+        expect(await ring.request({ token }, 'who', token)).toEqual([ring.owner({ token })?.instance.id, token])
   })
 })

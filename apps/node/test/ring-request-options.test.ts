@@ -54,7 +54,7 @@ async function scene(ofGateway: RingOptions, ofWorkers: RingOptions | undefined)
   }
   const ring = gateway.ring('r', ofGateway)
   const refusals = () => workers.filter((node) => node.metrics().messaging.drops.has('not-owner')).length
-  const answers = () => Promise.all(KEYS.map((key) => ring.request(key, 'who', 1, { timeoutMs: 10_000 })))
+  const answers = () => Promise.all(KEYS.map((key) => ring.request({ token: key }, 'who', 1, { timeoutMs: 10_000 })))
   return { store, copy, ring, refusals, answers }
 }
 
@@ -64,7 +64,7 @@ describe.each(['the caller', 'the receivers'])('ring.request with an option set 
     const { store, copy, ring, refusals, answers } = await (side === 'the caller'
       ? scene(options, {})
       : scene({}, options))
-    expect(await answers()).toEqual(KEYS.map((key) => ring.owner(key)!.instance.id))
+    expect(await answers()).toEqual(KEYS.map((key) => ring.owner({ token: key })!.instance.id))
     expect(refusals()).toBe(0)
 
     // `b` stays ACTIVE, but loses a key to a new instance of its own zone, which runs on `a`.
@@ -72,7 +72,7 @@ describe.each(['the caller', 'the receivers'])('ring.request with an option set 
     const { addr, timestamp } = before.get('a')!
     const added = new InstanceDesc({ addr, timestamp, zone: 'b', tokens: [KEYS[2]!] })
     await store.update('r', ringDesc, (stored) => stored.with([['added', added]]))
-    const answer = ring.request(KEYS[2]! - 1, 'who')
+    const answer = ring.request({ token: KEYS[2]! - 1 }, 'who')
     await Promise.race([answer, soon(() => expect(refusals()).toBe(1))])
     await copy.update('r', ringDesc, (stored) => stored.with([['added', added]]))
     expect(await answer).toBe('a')

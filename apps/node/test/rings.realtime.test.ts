@@ -148,9 +148,11 @@ describe('in a ring with other members', () => {
     for (const ring of rings) await ring.join({ tokens: 8 })
     await soon(() => rings[0]!.instances().length).toBe(3)
     // Use tokens from all around the ring, because similar strings hash close together.
-    const key = Array.from({ length: 4096 }, (_, index) => index * 2 ** 20).find((each) => rings[2]!.owns(each))!
+    const key = Array.from({ length: 4096 }, (_, index) => index * 2 ** 20).find((each) =>
+      rings[2]!.owns({ token: each }),
+    )!
     await c!.close()
-    for (const ring of rings.slice(0, 2)) await soon(() => ring.owner(key)!.instance.id).not.toBe('c')
+    for (const ring of rings.slice(0, 2)) await soon(() => ring.owner({ token: key })!.instance.id).not.toBe('c')
     const silent = rings[0]!.instances().find(({ id }) => id === 'c')
     expect(silent?.isHeartbeatHealthy).toBe(true)
     await Promise.all([a!.close(), b!.close()])

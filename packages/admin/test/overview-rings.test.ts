@@ -29,7 +29,7 @@ async function survivor(key: string, options: RingOptions = {}, versions: object
 
 it('the overview assigns every key to the only healthy instance, and still reports token ownership', async () => {
   const { node, ring } = await survivor('workers')
-  expect([0, 1, 2, 3].every((quarter) => ring.owns(quarter * 2 ** 30))).toBe(true)
+  expect([0, 1, 2, 3].every((quarter) => ring.owns({ token: quarter * 2 ** 30 }))).toBe(true)
   const { instances, effectiveArcs } = ringPictures(ringFacts(node), [])[0]!
   expect(instances.map(({ effectiveOwnership }) => effectiveOwnership)).toEqual([1, 0, 0])
   expect(effectiveArcs).toEqual([[0, PIECES]])

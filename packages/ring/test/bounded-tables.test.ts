@@ -7,9 +7,13 @@ import { at, I, ring } from './rings.ts'
 
 it('a view caches the results of its last 32 lookup plans', () => {
   const view = new RingView(ring({ a: I(1000, 'ACTIVE', [1]) }), at(1000))
-  const results = Array.from({ length: 33 }, (_, index) => view.preferred(0, index + 1))
-  expect([33, 2, 1].map((count) => view.preferred(0, count) === results[count - 1])).toEqual([true, true, false])
-  expect(view.preferred(0, 1).map(({ id }) => id)).toEqual(['a'])
+  const results = Array.from({ length: 33 }, (_, index) => view.preferred({ token: 0 }, index + 1))
+  expect([33, 2, 1].map((count) => view.preferred({ token: 0 }, count) === results[count - 1])).toEqual([
+    true,
+    true,
+    false,
+  ])
+  expect(view.preferred({ token: 0 }, 1).map(({ id }) => id)).toEqual(['a'])
 })
 
 it.each<[string, (id: number) => number[]]>([

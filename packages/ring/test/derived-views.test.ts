@@ -107,7 +107,7 @@ const shown = (one: InstanceView): string =>
 
 function replicasOf(view: RingView, key: number, operation: number): string {
   try {
-    const { instances, maxErrors } = view.get(key, operation)
+    const { instances, maxErrors } = view.get({ token: key }, operation)
     return `${instances.map(shown)} ${maxErrors}`
   } catch (error) {
     return String(error)
@@ -119,9 +119,9 @@ const answersOf = ({ view, alive }: RingMoment): string =>
   [
     view.validUntil,
     ...keys.flatMap((key) => [
-      `${alive.preferred(key).map(shown)}`,
-      `${alive.preferred(key, 1).map(shown)}`,
-      `${view.shard('tenant', 3).preferred(key).map(shown)}`,
+      `${alive.preferred({ token: key }).map(shown)}`,
+      `${alive.preferred({ token: key }, 1).map(shown)}`,
+      `${view.shard('tenant', 3).preferred({ token: key }).map(shown)}`,
       replicasOf(view, key, operations.write),
       replicasOf(view, key, operations.read),
     ]),
@@ -180,7 +180,7 @@ describe('a RingView derived incrementally from the previous view', () => {
     const ring = ringOf(9).with([[nameOf(2), entryOf(2).with({ zone: 'z1' })]])
     const [options, wallNow] = [{ zoneAwareness: true }, at(START_S + 5)]
     const previous = new RingView(ring, wallNow, options)
-    const preferred = (view: RingView): string[] => view.preferred(5, 4).map(({ id }) => id)
+    const preferred = (view: RingView): string[] => view.preferred({ token: 5 }, 4).map(({ id }) => id)
     const expected = preferred(new RingView(ring, wallNow, { ...options, ...other }))
     expect(preferred(previous)).not.toEqual(expected)
     expect(preferred(new RingView(ring, wallNow, { ...options, ...other }, previous))).toEqual(expected)
@@ -196,7 +196,7 @@ it('after a heartbeat, owner(), changes() and instances() examine only the insta
   const ring = new Ring({ key: 'ring', store, system, deaths, instance: { id: 'reader', address: 'reader:1' } })
   const onChange = vi.fn()
   void ring.changes().next().then(onChange)
-  expect(ring.owner(5)?.instance.id).toBe(nameOf(2))
+  expect(ring.owner({ token: 5 })?.instance.id).toBe(nameOf(2))
   const before = ring.instances()
   isDead.mockClear()
   const scans = vi.spyOn(RingDesc.prototype, 'forEach')
@@ -209,7 +209,7 @@ it('after a heartbeat, owner(), changes() and instances() examine only the insta
   store.receive(RingDesc.single(nameOf(2), entryOf(2, START_S + 1)))
   await settle()
 
-  expect(ring.owner(5)?.instance).toMatchObject({ id: nameOf(2), heartbeatAtMs: at(START_S + 1) })
+  expect(ring.owner({ token: 5 })?.instance).toMatchObject({ id: nameOf(2), heartbeatAtMs: at(START_S + 1) })
   expect(ring.instances().flatMap((one, position) => (one === before[position] ? [] : [one.id]))).toEqual([nameOf(2)])
   expect(before[2]!.heartbeatAtMs).toBe(at(START_S))
   expect(isDead.mock.calls.map(([{ id }]) => id)).toEqual([nameOf(2)])

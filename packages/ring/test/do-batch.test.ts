@@ -19,12 +19,12 @@ const ringOf = (set: Replicas<Server>): BatchRing<Server> => ({ instances: set.i
 const three = ringOf({ instances: ['a', 'b', 'c'].map(server), maxErrors: 1 })
 
 /** Starts a batch whose replicas respond in the order that the test chooses. */
-function begin(ring: BatchRing<Server>, keys: readonly number[] = [1], signal?: AbortSignal) {
+function begin(ring: BatchRing<Server>, numbers: readonly number[] = [1], signal?: AbortSignal) {
   const replicas = new Map<string, { resolve(): void; reject(error: Error): void }>()
   const told: string[] = []
   const batch = doBatch({
     ring,
-    keys,
+    keys: numbers.map(String),
     signal,
     send: ({ address }, indexes) => {
       told.push(`${address}:${indexes.join()}`)
@@ -104,10 +104,10 @@ describe('doBatch', () => {
     const twins = [0, 1].map((turn) => ({ address: 'x', turn }))
     const ring = {
       instances: twins,
-      get: (key: number | string) => ({ instances: [twins[Number(key)]!], maxErrors: 0 }),
+      get: (key: unknown) => ({ instances: [twins[Number(key)]!], maxErrors: 0 }),
     }
     const sent: unknown[] = []
-    await doBatch({ ring, keys: [0, 1], send: ({ turn }, indexes) => sent.push([turn, indexes]) })
+    await doBatch({ ring, keys: ['0', '1'], send: ({ turn }, indexes) => sent.push([turn, indexes]) })
     expect(sent).toEqual([[1, [0, 1]]])
   })
 
@@ -131,7 +131,7 @@ describe('doBatch', () => {
         const maxErrors = (key: number): number => Math.min(mayFail, keys[key]!.length - 1)
         const ring = {
           instances: outcomes.map((_, index) => server(String(index))),
-          get: (key: number | string) => ({
+          get: (key: unknown) => ({
             instances: keys[Number(key)]!.map((index) => server(String(index))),
             maxErrors: maxErrors(Number(key)),
           }),

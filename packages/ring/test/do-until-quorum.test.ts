@@ -199,7 +199,7 @@ describe('doUntilQuorum', () => {
     expect(listeners()).toBe(0)
     await doBatch({
       ring: { instances: [{ address: 'a' }], get: () => ({ instances: [{ address: 'a' }], maxErrors: 0 }) },
-      keys: [1],
+      keys: [{ token: 1 }],
       send: () => {},
       signal,
     })

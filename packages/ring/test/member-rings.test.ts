@@ -32,13 +32,47 @@ describe('MemberRings', () => {
     expect(rings.get('jobs', { instanceId: 'mine', address: '10.0.0.9:80', zone: 'east' }).instance).toEqual(instance)
   })
 
-  it('rejects invalid ring options, and warns of a wildcard address', async () => {
+  it('rejects invalid ring options', async () => {
     const members = new Members()
     const { rings } = await members.start('a')
     for (const [name, value] of Object.entries({ zoen: 'a', instanceId: '', replicationFactor: 0, tokensFile: 'f' }))
       expect(() => rings.get('jobs', { [name]: value })).toThrow(name)
-    rings.get('jobs', { address: '0.0.0.0:80' })
-    expect(members.warnings).toEqual(['HEARSAY_RING_ADDRESS_WILDCARD'])
+  })
+
+  it("replaces a wildcard host with the member's", async () => {
+    const { rings, memberlist } = await new Members().start('a')
+    const registered = (address: string) => rings.get('jobs', { address }).instance.address
+    const [host] = memberlist.address.split(':')
+    for (const address of ['0.0.0.0:80', '[::]:80', ':::80']) expect(registered(address)).toBe(`${host}:80`)
+    for (const address of ['10.0.0.0:80', '[::1]:80', '::1']) expect(registered(address)).toBe(address)
+  })
+
+  it.each([{}, { instanceId: 'mine' }])("shares a registration with %j among a ring's objects", async (options) => {
+    const members = new Members()
+    const { rings } = await members.start('a')
+    const other = rings.get('jobs', { replicationFactor: 1 })
+    const joiner = rings.get('jobs', { ...options, zone: 'east' })
+    await members.finish(joiner.join())
+    expect([other.isJoined, other.owns('job'), other.owner('job')?.isLocal]).toEqual([true, true, true])
+    expect(other.instance).toEqual(joiner.instance)
+    expect(rings.get('jobs')).toBe(joiner)
+    await expect(rings.get('jobs', { ...options, zone: 'west' }).join()).rejects.toMatchObject({
+      code: 'ALREADY_JOINED',
+    })
+    await members.finish(other.setState('JOINING'))
+    expect(joiner.instances()).toMatchObject([{ state: 'JOINING' }])
+    await members.finish(other.leave())
+    expect([joiner.isJoined, joiner.instances(), members.warnings]).toEqual([false, [], []])
+  })
+
+  it('keeps the registrations of different instance ids apart, and closes only that of the joiner', async () => {
+    const members = new Members()
+    const { rings } = await members.start('a')
+    const [own, second] = [rings.get('jobs', { zone: 'east' }), rings.get('jobs', { instanceId: 'second' })]
+    await members.finish(Promise.all([own.join(), second.join()]))
+    for (const ring of [own, own, rings.get('jobs', { instanceId: 'third' })]) await members.finish(ring.leave())
+    await rings.get('jobs', { instanceId: 'second', zone: 'west' }).close()
+    expect([second.isJoined, second.instances().map(({ id }) => id)]).toEqual([true, ['second']])
   })
 
   it('returns one ring for equal options, and without options the joined ring, or else the newest', async () => {
@@ -131,7 +165,7 @@ describe('MemberRings', () => {
     await members.until(() => [a, b].every(({ rings }) => working(rings.get('jobs')).length === 2), 5000)
     const who = ring.rpc(defineRequest<number, unknown>('who'))
     for (let token = 2 ** 28; token < 2 ** 32; token += 2 ** 28)
-      expect(await members.finish(who.request(token, token))).toEqual([ring.owner(token)?.instance.id, token])
+      expect(await members.finish(who.request({ token }, token))).toEqual([ring.owner({ token })?.instance.id, token])
     expect(() => ring.rpc('who' as never)).toThrow(/defineRequest/)
   })
 

@@ -18,7 +18,7 @@ describe('moved ranges', () => {
         const moved = movedRanges(before.instances, after.instances)
         for (const key of keys) {
           const range = moved.find(({ start, end }) => start <= key && key <= end)
-          const [from, to] = [before.preferred(key)[0]?.id, after.preferred(key)[0]?.id]
+          const [from, to] = [before.preferred({ token: key })[0]?.id, after.preferred({ token: key })[0]?.id]
           if (range === undefined) expect(from).toBe(to)
           else expect({ from: range.from, to: range.to }).toEqual({ from, to })
         }
@@ -39,7 +39,7 @@ describe('moved ranges', () => {
         for (const { id } of [...before.instances, ...after.instances]) {
           const ids = { joined: [], left: [], changed: [] }
           const change = new RingChange({ view: before, alive: before }, { view: after, alive: after }, id, ids)
-          for (const key of [...keys, text]) {
+          for (const key of [...keys.map((token) => ({ token })), text]) {
             const [from, to] = [before.preferred(key)[0]?.id, after.preferred(key)[0]?.id]
             const move = change.moveOf(key)
             expect(move && [move.from, move.to]).toEqual(from === to ? undefined : [from, to])

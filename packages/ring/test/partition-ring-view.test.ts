@@ -40,7 +40,7 @@ describe('PartitionRingView', () => {
     [123456789, 5],
     [4294967295, 0],
   ])('key %i lies in partition %i', (key, expected) => {
-    expect(viewOf(ten).activePartition(key)).toBe(expected)
+    expect(viewOf(ten).activePartition({ token: key })).toBe(expected)
   })
 
   it('computes the same shards as dskit', () => {
@@ -96,8 +96,8 @@ describe('PartitionRingView with random rings', () => {
         fc.pre(view.activeCount > 0)
         const tokens = partitions.filter(({ state }) => state === Active).flatMap(tokensWithOwner)
         const naive = keys.map((key) => nextAfter(tokens, key).id)
-        expect(keys.map((key) => view.activePartition(key))).toEqual(naive)
-        const groups = view.groupByActivePartition(keys)
+        expect(keys.map((key) => view.activePartition({ token: key }))).toEqual(naive)
+        const groups = view.groupByActivePartition(keys.map((token) => ({ token })))
         const used = [...new Set(naive)].sort((a, b) => a - b)
         expect(groups.map(({ partition, indexes }) => [partition, [...indexes]])).toEqual(
           used.map((id) => [id, naive.flatMap((each, index) => (each === id ? [index] : []))]),

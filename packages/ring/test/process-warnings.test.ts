@@ -85,17 +85,22 @@ it('a partition ring without options throws an error that names what is missing'
   expect(() => new PartitionRing({ key: 'k' } as never)).toThrow('store: must be a store, such as new KvStore()')
 })
 
-it('a heartbeat timeout that looks like seconds causes a warning', () => {
-  const spy = warned()
-  const instance = { id: 'a', address: '10.0.0.1:1' }
-  new Ring({ key: 'workers', store: new KvStore(), instance, heartbeatTimeoutMs: 60 })
-  expect(codes(spy)).toEqual(['HEARSAY_RING_TIMEOUT_SHORT'])
+it('a heartbeat timeout below one second is refused', () => {
+  const options = { key: 'workers', store: new KvStore(), instance: { id: 'a', address: '10.0.0.1:1' } }
+  expect(() => new Ring({ ...options, heartbeatTimeoutMs: 999 })).toThrow('must be at least 1000 milliseconds')
+  expect(new Ring({ ...options, heartbeatTimeoutMs: 1000 }).reading.heartbeatTimeoutMs).toBe(1000)
+})
+
+it('a standalone ring refuses to join with a wildcard address', async () => {
+  const ring = new Ring({ key: 'workers', store: new KvStore(), instance: { id: 'a', address: '0.0.0.0:80' } })
+  await expect(ring.join()).rejects.toThrow('not the wildcard 0.0.0.0:80')
+  expect(ring.instances()).toEqual([])
 })
 
 it('no process warning is emitted when a custom system is given', async () => {
   const spy = warned()
   const instance = { id: 'a', address: '10.0.0.1:1' }
-  const ring = new Ring({ key: 'workers', store: new KvStore(), instance, heartbeatTimeoutMs: 60, system: nodeSystem })
+  const ring = new Ring({ key: 'workers', store: new KvStore(), instance, system: nodeSystem })
   await ring.join({ onDrain: fail })
   await ring.leave()
   expect(spy).not.toHaveBeenCalled()

@@ -47,21 +47,21 @@ describe('ring operations', () => {
 describe('the owner of a key', () => {
   it('holds the first token strictly greater than the key, wrapping around the ring', () => {
     const view = new RingView(ring({ a: I(1000, 'ACTIVE', [3, 5]) }), now)
-    expect([0, 3, 4, 5, 7, 2 ** 32 - 1].map((key) => view.owner(key)!.token)).toEqual([3, 5, 5, 3, 3, 3])
+    expect([0, 3, 4, 5, 7, 2 ** 32 - 1].map((key) => view.owner({ token: key })!.token)).toEqual([3, 5, 5, 3, 3, 3])
   })
 
   it('is found with its token, in any state', () => {
     const view = new RingView(ring({ a: I(1, 'LEAVING', [3]), b: I(1000, 'ACTIVE', [5]) }), now)
-    expect(view.owner(2)).toMatchObject({ token: 3, instance: { id: 'a' } })
-    expect(new RingView(RingDesc.empty, now).owner(2)).toBeUndefined()
+    expect(view.owner({ token: 2 })).toMatchObject({ token: 3, instance: { id: 'a' } })
+    expect(new RingView(RingDesc.empty, now).owner({ token: 2 })).toBeUndefined()
   })
 
   it('is determined by the FNV-1a hash for a string key', () => {
     // 0xe40c292c is the published hash of "a".
     const view = new RingView(ring({ a: I(1, 'ACTIVE', [0xe40c292c]), b: I(1, 'ACTIVE', [0xe40c292d]) }), now)
     expect(view.owner('a')).toMatchObject({ token: 0xe40c292d })
-    expect(codeOf(() => view.owner(1.5))).toBe('OPTION_INVALID')
-    expect(codeOf(() => view.owner(2 ** 32))).toBe('OPTION_INVALID')
+    expect(codeOf(() => view.owner({ token: 1.5 }))).toBe('OPTION_INVALID')
+    expect(codeOf(() => view.owner({ token: 2 ** 32 }))).toBe('OPTION_INVALID')
   })
 })
 
@@ -80,7 +80,7 @@ describe('the replicas of a key', () => {
     const view = new RingView(RingDesc.of(entries), now, { replicationFactor: 3, zoneAwareness: true })
     const get = (key: number): string =>
       view
-        .get(key)
+        .get({ token: key })
         .instances.map(({ id }) => id.replace(/ingester-zone-(.)-/, '$1'))
         .join(' ')
     expect(get(0)).toBe('b0 c0 a1')
@@ -115,10 +115,10 @@ describe('the replicas of a key', () => {
     const inZone = new RingView(RingDesc.of([...leaving].filter(([, { zone }]) => zone === 'zone-c')), now)
     let replaced = 0
     for (let key = 0; key < 300; key++) {
-      const { instances, maxErrors } = view.get(key)
+      const { instances, maxErrors } = view.get({ token: key })
       expect(new Set(instances.map(({ zone }) => zone))).toEqual(new Set(zoneList))
       expect(instances).toHaveLength(3)
-      const isMet = inZone.owner(key)!.instance.state === 'LEAVING'
+      const isMet = inZone.owner({ token: key })!.instance.state === 'LEAVING'
       expect(maxErrors).toBe(isMet ? 0 : 1)
       replaced += Number(isMet)
     }
@@ -131,39 +131,41 @@ describe('the replicas of a key', () => {
       Array.from({ length: 16 }, (_, index) => [`i-${index}`, I(1000, 'ACTIVE', [index], { zone: 'z' })]),
     )
     const aware = new RingView(one, now, { zoneAwareness: true })
-    expect(() => aware.get(0)).toThrow(
+    expect(() => aware.get({ token: 0 })).toThrow(
       'at least 2 live replicas required across different availability zones, could only find 1',
     )
-    expect(codeOf(() => aware.get(0))).toBe('NOT_ENOUGH_REPLICAS')
-    expect(new RingView(one, now).get(0).instances).toHaveLength(3)
+    expect(codeOf(() => aware.get({ token: 0 }))).toBe('NOT_ENOUGH_REPLICAS')
+    expect(new RingView(one, now).get({ token: 0 }).instances).toHaveLength(3)
   })
 
   it('still form a quorum while a whole zone is LEAVING', () => {
     const leaving = even(33, (zone) => (zone === 'zone-b' ? 'LEAVING' : 'ACTIVE'))
     const view = new RingView(leaving, now, { zoneAwareness: true })
-    expect(codeOf(() => view.get(5, operations.write))).toBe('NOT_ENOUGH_REPLICAS')
-    const { instances, maxErrors } = view.get(5, operations['write-no-extend'])
+    expect(codeOf(() => view.get({ token: 5 }, operations.write))).toBe('NOT_ENOUGH_REPLICAS')
+    const { instances, maxErrors } = view.get({ token: 5 }, operations['write-no-extend'])
     expect([instances.map(({ zone }) => zone).sort(), maxErrors]).toEqual([['zone-a', 'zone-c'], 0])
     const lenient = new RingView(leaving, now, { zoneAwareness: true, strategy: ignoreUnhealthyReplication })
-    expect(lenient.get(5).instances).toHaveLength(2)
+    expect(lenient.get({ token: 5 }).instances).toHaveLength(2)
   })
 
   it('can exceed the configured replication factor if the strategy supports it', () => {
     const options: RingViewOptions = { zoneAwareness: true }
     const strict = new RingView(even(4), now, options)
-    expect(codeOf(() => strict.get(5, operations.write, { replicationFactor: 6 }))).toBe(
+    expect(codeOf(() => strict.get({ token: 5 }, operations.write, { replicationFactor: 6 }))).toBe(
       'REPLICATION_FACTOR_UNSUPPORTED',
     )
-    expect(() => strict.get(5, operations.write, { replicationFactor: 6 })).toThrow(/6.*3/)
-    expect(strict.get(5, operations.write, { replicationFactor: 1 }).instances).toHaveLength(3)
+    expect(() => strict.get({ token: 5 }, operations.write, { replicationFactor: 6 })).toThrow(/6.*3/)
+    expect(strict.get({ token: 5 }, operations.write, { replicationFactor: 1 }).instances).toHaveLength(3)
     const lenient = new RingView(even(4), now, { ...options, strategy: ignoreUnhealthyReplication })
-    const zones = lenient.get(5, operations.write, { replicationFactor: 6 }).instances.map(({ zone }) => zone)
+    const zones = lenient
+      .get({ token: 5 }, operations.write, { replicationFactor: 6 })
+      .instances.map(({ zone }) => zone)
     expect(zones.sort()).toEqual(['zone-a', 'zone-a', 'zone-b', 'zone-b', 'zone-c', 'zone-c'])
   })
 
   it('cannot be looked up in a ring without instances or without tokens', () => {
-    expect(codeOf(() => new RingView(RingDesc.empty, now).get(0))).toBe('EMPTY_RING')
-    expect(codeOf(() => new RingView(ring({ a: I(1000) }), now).get(0))).toBe('EMPTY_RING')
+    expect(codeOf(() => new RingView(RingDesc.empty, now).get({ token: 0 }))).toBe('EMPTY_RING')
+    expect(codeOf(() => new RingView(ring({ a: I(1000) }), now).get({ token: 0 }))).toBe('EMPTY_RING')
   })
 
   const anyInstances = fc
@@ -217,8 +219,8 @@ describe('the replicas of a key', () => {
           const extending = new Set([0, 1, 2, 3, 4].filter((state) => extendsIn(operation, state)))
           const expected = naiveGet(instances, { key, rf, configuredRf, isZoneAware, extending })
           const serving = expected.filter((id) => view.instance(id)!.serves(operation))
-          if (view.tokenCount === 0) expect(codeOf(() => view.get(key, operation))).toBe('EMPTY_RING')
-          else expect(ids(view.get(key, operation, { replicationFactor: rf }).instances)).toEqual(serving)
+          if (view.tokenCount === 0) expect(codeOf(() => view.get({ token: key }, operation))).toBe('EMPTY_RING')
+          else expect(ids(view.get({ token: key }, operation, { replicationFactor: rf }).instances)).toEqual(serving)
           expect(candidates).toBe(expected.length)
           shapes.extended += Number(expected.length > rf)
           shapes.partial += Number(expected.length > 0 && expected.length < rf)
@@ -244,7 +246,7 @@ describe('the replicas of a key', () => {
         const active = instances.filter(({ state }) => state === InstanceState.ACTIVE)
         const view = new RingView(toRing(instances), now, { zoneAwareness, replicationFactor: 2 })
         const without = new RingView(toRing(active), now, { zoneAwareness, replicationFactor: 2 })
-        expect(ids(view.preferred(key))).toEqual(ids(without.preferred(key)))
+        expect(ids(view.preferred({ token: key }))).toEqual(ids(without.preferred({ token: key })))
       }),
     )
   })
@@ -273,7 +275,7 @@ describe('the quorum', () => {
   ])(
     'for replication factor %i with %i healthy and %i unhealthy instances tolerates %i errors',
     (rf, healthy, unhealthy, maxErrors) => {
-      const found = view(rf, healthy, unhealthy).get(0, op)
+      const found = view(rf, healthy, unhealthy).get({ token: 0 }, op)
       expect(found.maxErrors).toBe(maxErrors)
       expect(ids(found.instances)).toEqual(Array.from({ length: healthy }, (_, index) => `i-${index}`))
     },
@@ -285,7 +287,7 @@ describe('the quorum', () => {
   ])(
     'for replication factor %i with %i healthy and %i unhealthy instances cannot be reached',
     (rf, healthy, unhealthy, message) => {
-      expect(() => view(rf, healthy, unhealthy).get(0, op)).toThrow(message)
+      expect(() => view(rf, healthy, unhealthy).get({ token: 0 }, op)).toThrow(message)
     },
   )
 })

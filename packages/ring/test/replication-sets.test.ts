@@ -78,8 +78,8 @@ describe('a subring', () => {
     )
     const writable = view.subring(operations.write)
     expect(writable.instances.map(({ id, isHeartbeatHealthy }) => [id, isHeartbeatHealthy])).toEqual([['a', false]])
-    expect(view.subring(operations.read).owner(1)!.instance.id).toBe('b')
-    expect(view.subring(operations.read).owner(2)!.instance.id).toBe('a')
+    expect(view.subring(operations.read).owner({ token: 1 })!.instance.id).toBe('b')
+    expect(view.subring(operations.read).owner({ token: 2 })!.instance.id).toBe('a')
   })
 })
 

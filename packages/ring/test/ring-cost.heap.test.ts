@@ -37,8 +37,8 @@ describe('a ring of 1,000 instances with 512 tokens each', () => {
   it('uses at most 16 bytes per token, including the entries', () => {
     const before = bytesInUse()
     const view = new RingView(large, now, options)
-    view.get(1)
-    view.shard('tenant-1', 30).get(1)
+    view.get({ token: 1 })
+    view.shard('tenant-1', 30).get({ token: 1 })
     view.ownership()
     const own = (bytesInUse() - before) / view.tokenCount
     const inEntries = 4
@@ -52,13 +52,13 @@ describe('a ring of 1,000 instances with 512 tokens each', () => {
     const ring = largeRing()
     const first = new RingView(ring, now, options)
     // Indexes are lazy, so a lookup forces them to be built.
-    first.get(1)
+    first.get({ token: 1 })
     const next = ring.with([instance(500)])
     const owners = [...next].map(([id, { tokens }]) => ({ id, token: tokens[0]! }))
     // A view that read these lists again would lose their tokens.
     for (const [id, { tokens }] of next) if (id !== 'instance-500') tokens.fill(0)
     const view = new RingView(next, now, options, first)
-    expect(owners.map(({ token }) => ({ id: view.owner(token - 1)?.instance.id, token }))).toEqual(owners)
+    expect(owners.map(({ token }) => ({ id: view.owner({ token: token - 1 })?.instance.id, token }))).toEqual(owners)
     expect(view.tokenCount).toBe(512_000)
   })
 

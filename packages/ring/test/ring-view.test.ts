@@ -96,7 +96,7 @@ describe('a RingView derived from a previous view', () => {
         const reused = new RingView(mixed, NOW, {}, new RingView(before, NOW))
         expect(reused.hash()).toBe(fresh.hash())
         expect(reused.instances).toEqual(fresh.instances)
-        expect(reused.owner(key)).toEqual(fresh.owner(key))
+        expect(reused.owner({ token: key })).toEqual(fresh.owner({ token: key }))
         expect(reused.ownership()).toEqual(fresh.ownership())
       }),
     )
@@ -114,7 +114,7 @@ describe('a RingView derived from a previous view with unchanged tokens', () => 
   })
 
   it('reflects a changed instance name', () => {
-    expect(then(ring({ a, c: b })).owner(2)!.instance.id).toBe('c')
+    expect(then(ring({ a, c: b })).owner({ token: 2 })!.instance.id).toBe('c')
     expect([
       ...then(ring({ a, c: b }))
         .ownership()
@@ -124,8 +124,8 @@ describe('a RingView derived from a previous view with unchanged tokens', () => 
   })
 
   it('reassigns a contested token when its holder starts leaving', () => {
-    expect(before.owner(1)!.instance.id).toBe('a')
-    expect(then(ring({ a: a.with({ state: 1 }), b })).owner(1)!.instance.id).toBe('b')
+    expect(before.owner({ token: 1 })!.instance.id).toBe('a')
+    expect(then(ring({ a: a.with({ state: 1 }), b })).owner({ token: 1 })!.instance.id).toBe('b')
   })
 })
 
@@ -161,10 +161,10 @@ describe('RingView ownership', () => {
         // Random tokens lie below 13; from there up all keys belong to the owner of the first token.
         const owned = new Map<string, number>()
         for (let key = 0; key < 13; key++) {
-          const id = view.owner(key)?.instance.id
+          const id = view.owner({ token: key })?.instance.id
           if (id !== undefined) owned.set(id, (owned.get(id) ?? 0) + 1)
         }
-        const last = view.owner(13)?.instance.id
+        const last = view.owner({ token: 13 })?.instance.id
         for (const [id, { ring }] of shares)
           expect(ring * 2 ** 32).toBe((owned.get(id) ?? 0) + (id === last ? 2 ** 32 - 13 : 0))
       }),

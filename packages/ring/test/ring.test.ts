@@ -42,7 +42,7 @@ describe('a ring', () => {
       expect(seenByA.isLocal).toBe(seenByA.instance.id === 'a')
       expect(seenByB.isLocal).toBe(seenByB.instance.id === 'b')
       expect(seenByA.replicas.map(({ id }) => id).sort()).toEqual(['a', 'b'])
-      expect(seenByA.instance.id).toBe(a.view().owner(fnv1a32(`job-${key}`))!.instance.id)
+      expect(seenByA.instance.id).toBe(a.view().owner({ token: fnv1a32(`job-${key}`) })!.instance.id)
       owned[seenByA.instance.id as 'a' | 'b']++
     }
     expect(Math.min(owned.a, owned.b)).toBeGreaterThan(200)
@@ -57,7 +57,7 @@ describe('a ring', () => {
     expect(() => a.replicas('k')).toThrow(code('NOT_ENOUGH_REPLICAS'))
     await b.join()
     expect(a.replicas('k', { op: 'read' })).toMatchObject({ maxErrors: 0 })
-    expect(a.replicas(5, { op: 0x0000ffff }).instances).toHaveLength(2)
+    expect(a.replicas({ token: 5 }, { op: 0x0000ffff }).instances).toHaveLength(2)
     expect(() => a.replicas('k', { replicationFactor: 9 })).toThrow(code('REPLICATION_FACTOR_UNSUPPORTED'))
     expect(a.replicas('k', { replicationFactor: Number.NaN }).instances).toHaveLength(2)
     for (const replicationFactor of [0, -1, 1.5, Number.NaN])
@@ -540,7 +540,7 @@ describe('Ring.changes', () => {
     await Promise.all([a.join({ tokens: 4 }), b.join({ tokens: 4 })])
     // A hash belongs to the next token. A list of keys can miss all of four random ranges.
     const theirs = a.instances().find(({ id }) => id === 'b')!.tokens[0]! - 1
-    expect(a.owns(theirs)).toBe(false)
+    expect(a.owns({ token: theirs })).toBe(false)
     const changes = a.changes()
     const next = changes.next()
     told(() => dead.add('b'))
@@ -548,16 +548,20 @@ describe('Ring.changes', () => {
     const death: RingChange = (await next).value
     expect(death).toMatchObject({ joined: [], left: [], changed: ['b'], lost: [] })
     expect(death.gained.every(({ from, to }) => from === 'b' && to === 'a')).toBe(true)
-    expect([a.owns(theirs), a.shard('t', 0).owns(theirs), a.owner(theirs)!.replicas.length]).toEqual([true, true, 1])
+    expect([
+      a.owns({ token: theirs }),
+      a.shard('t', 0).owns({ token: theirs }),
+      a.owner({ token: theirs })!.replicas.length,
+    ]).toEqual([true, true, 1])
     // Replica lookups ignore deaths, to match dskit's clients.
-    expect(a.replicas(theirs, { op: 'read' }).instances).toHaveLength(2)
+    expect(a.replicas({ token: theirs }, { op: 'read' }).instances).toHaveLength(2)
     const reading = { followsMembership: true }
     expect(a.view(reading).instances.map(({ isHeartbeatHealthy }) => isHeartbeatHealthy)).toEqual([true, false])
-    expect(() => a.replicas(theirs, { op: 'read', reading })).toThrow('unhealthy instances: b:1')
+    expect(() => a.replicas({ token: theirs }, { op: 'read', reading })).toThrow('unhealthy instances: b:1')
     expect([a.instances().length, a.working().length]).toEqual([2, 1])
     told(() => dead.delete('b'))
     expect((await changes.next()).value).toMatchObject({ changed: ['b'], gained: [] })
-    expect(a.owns(theirs)).toBe(false)
+    expect(a.owns({ token: theirs })).toBe(false)
     await a.close()
     await changes.next()
     expect(watchers.size).toBe(0)

@@ -178,7 +178,7 @@ describe('a shuffle shard', () => {
     const shard = new RingView(four, now, zoneAware).shard('tenant-1', 6)
     const members = new Set(ids(shard))
     for (let key = 0; key < 2 ** 32; key += 2 ** 27)
-      for (const { id } of shard.get(key).instances) expect(members).toContain(id)
+      for (const { id } of shard.get({ token: key }).instances) expect(members).toContain(id)
     expect(shard.shard('tenant-2', 3).counts().instances).toBe(3)
   })
 

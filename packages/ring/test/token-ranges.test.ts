@@ -68,7 +68,9 @@ describe('token ranges', () => {
         for (const { id } of view.instances) {
           const ranges = view.tokenRanges(id)
           for (const key of [...Array(15).keys(), LAST]) {
-            const isReplica = view.get(key, operations.reporting).instances.some((instance) => instance.id === id)
+            const isReplica = view
+              .get({ token: key }, operations.reporting)
+              .instances.some((instance) => instance.id === id)
             expect(rangesInclude(ranges, key)).toBe(isReplica)
           }
         }

@@ -1,12 +1,11 @@
 // Goal: the calls that a new user writes first either work, or say what to write instead. Method: real members on
 // virtual time.
 import { inspect } from 'node:util'
-import { TimeLimit } from '@hearsay/runtime/internal'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import * as api from '../src/index.ts'
 import { rangesInclude } from '../src/lookup/key-ranges.ts'
 import { fnv1a32 } from '../src/lookup/ring-view.ts'
-import { listed, Members } from './members.ts'
+import { Members } from './members.ts'
 
 const untyped = (value: unknown) => value as never
 const jobs = Array.from({ length: 100 }, (_, id) => `job-${id}`)
@@ -18,10 +17,9 @@ async function joined() {
   vi.spyOn(members.logger, 'warn').mockImplementation((message) => void warnings.push(message))
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)))
   const member = await members.start('a')
-  const early = member.rings.get('jobs')
   const ring = member.rings.get('jobs', { replicationFactor: 1 })
   await members.finish(ring.join())
-  return { ...member, members, warnings, early, ring, view: ring.view(), partitions: member.rings.partitionRing('p') }
+  return { ...member, members, warnings, ring, view: ring.view(), partitions: member.rings.partitionRing('p') }
 }
 type World = Awaited<ReturnType<typeof joined>>
 
@@ -55,52 +53,11 @@ describe('changes({ initial: true })', () => {
   })
 })
 
-describe('another object than the one that joined', () => {
-  it('warns once that leave() does nothing', async () => {
-    const { members, early, ring, warnings } = await joined()
-    await members.finish(early.leave())
-    await members.finish(early.leave())
-    expect(listed(ring)).toEqual(['a'])
-    expect(warnings).toEqual([expect.stringContaining('ring.leave() does nothing')])
-  })
-
-  it('says in its errors which object to use', async () => {
-    const { early } = await joined()
-    for (const call of [() => early.setState('ACTIVE'), () => early.setReadOnly(true), () => early.claimTokens('a')])
-      await expect(call()).rejects.toMatchObject({
-        code: 'NOT_JOINED',
-        message: expect.stringContaining('Keep the object that joined'),
-      })
-  })
-
-  it('causes no warning in lookups, with a second instance, in a repeated leave or in a shutdown', async () => {
-    const { members, rings, system, early, warnings } = await joined()
-    const second = rings.get('jobs', { instanceId: 'second' })
-    expect([early.owns('job'), second.owns('job')]).toEqual([true, false])
-    await members.finish(second.join())
-    await members.finish(second.leave())
-    await members.finish(second.leave())
-    await members.finish(rings.leaveWithin(new TimeLimit(system, 5000)))
-    await members.finish(early.leave())
-    expect(listed(early)).toEqual([])
-    expect(warnings).toEqual([])
-  })
-})
-
 it.each<[string, (world: World) => unknown]>([
   ['use for await (const change of ring.changes())', ({ ring }) => ring.changes(untyped(() => {}))],
   ['use `{ signal }`', ({ ring }) => ring.changes(untyped(new AbortController().signal))],
   ['did you mean initial?', ({ ring }) => ring.changes(untyped({ inital: true }))],
   ['of partitionRing.changes())', ({ partitions }) => partitions.changes(untyped(() => {}))],
-  ['registers the same instance a second time', ({ early }) => early.join()],
-  [
-    'ring.owns() checks an instance id that has not joined',
-    async ({ rings }) => {
-      const early = rings.get('named')
-      await rings.get('named', { instanceId: 'other' }).join()
-      early.owns('job')
-    },
-  ],
   ['node.ring() ignores a number', ({ rings }) => rings.get('new', untyped(3))],
   ['zoneAwareness must be true or false', ({ rings }) => rings.get('new', untyped({ zoneAwareness: 'false' }))],
   ['excludedZones must be a list', ({ rings }) => rings.get('new', untyped({ excludedZones: 'a' }))],

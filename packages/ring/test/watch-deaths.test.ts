@@ -142,18 +142,25 @@ describe('watchDeaths', () => {
   })
 
   it.each([
-    { isUsed: false, startsFirst: true, codes: ['HEARSAY_STORE_NOT_REPLICATED'] },
-    { isUsed: false, startsFirst: false, codes: ['HEARSAY_STORE_NOT_REPLICATED'] },
-    { isUsed: true, startsFirst: true, codes: [] },
-    { isUsed: true, startsFirst: false, codes: [] },
-  ])('warns once if the store is not replicated: %j', async ({ isUsed, startsFirst, codes }) => {
+    { isUsed: false, startsFirst: true },
+    { isUsed: false, startsFirst: false },
+    { isUsed: true, startsFirst: true },
+    { isUsed: true, startsFirst: false },
+  ])('a ring refuses joins and lookups unless the store is replicated: %j', async ({ isUsed, startsFirst }) => {
     const members = new Members()
     await startMember(members, 'seed')
     const { memberlist, store, system } = members.parts('one')
     if (isUsed) memberlist.use(store.delegate())
     if (startsFirst) await members.join(memberlist)
-    watchDeaths({ memberlist, store, system, logger: members.logger })
+    const deaths = watchDeaths({ memberlist, store, system })
+    const ring = new Ring({ key: 'workers', store, system, deaths, instance: { id: 'one', address: 'one:80' } })
     if (!startsFirst) await members.join(memberlist)
-    expect(members.warnings).toEqual(codes)
+    if (isUsed) {
+      await members.finish(ring.join())
+      expect(ring.owns('job')).toBe(true)
+    } else {
+      await expect(ring.join()).rejects.toThrow('Call replicate(')
+      expect(() => ring.owns('job')).toThrow('Call replicate(')
+    }
   })
 })

@@ -52,7 +52,7 @@ async function zonedCluster(caller: Version, receiver: Version, options: RingOpt
   return { cluster, workers, ring: gateway.ring('workers', options) }
 }
 
-const TOKENS = Array.from({ length: 40 }, (_, at) => at * 100_000_000)
+const KEYS = Array.from({ length: 40 }, (_, at) => `${at}-key`)
 
 it.each([
   ['today', 'today'],
@@ -62,8 +62,8 @@ it.each([
   const { cluster, workers, ring } = await zonedCluster(caller, receiver, { excludedZones: ['a'] })
   // The large requests are chunked.
   for (const size of [1, 100_000]) {
-    const answers = TOKENS.map((token) => ring.request(token, 'who', new Uint8Array(size), { headers: { a: 'b' } }))
-    expect(await cluster.finish(Promise.all(answers))).toEqual(TOKENS.map(() => 'b'))
+    const answers = KEYS.map((key) => ring.request(key, 'who', new Uint8Array(size), { headers: { a: 'b' } }))
+    expect(await cluster.finish(Promise.all(answers))).toEqual(KEYS.map(() => 'b'))
   }
   expect(workers.flatMap((node) => [...node.metrics().messaging.drops])).toEqual([])
 })
@@ -74,9 +74,9 @@ describe.each([
 ] as const)('a stale caller of %s and a receiver of %s', (caller, receiver) => {
   it.each([{}, { heartbeatTimeoutMs: 20_000, excludedZones: ['c'] }])('check ownership with %j', async (options) => {
     const { cluster, workers, ring } = await zonedCluster(caller, receiver, options)
-    const token = TOKENS.find((each) => ring.owner(each)!.instance.id === 'a')!
+    const key = KEYS.find((each) => ring.owner(each)!.instance.id === 'a')!
     // The key moves while the request is in flight.
-    const answer = ring.request(token, 'who')
+    const answer = ring.request(key, 'who')
     await cluster.finish(workers[0]!.ring('workers').setState('JOINING'))
     expect(await cluster.finish(answer)).toBe('b')
     expect(workers[0]!.metrics().messaging.drops.get('not-owner')).toBe(1)

@@ -57,10 +57,11 @@ export function lookup(
   if (rememberedIn(node, ringKey, ring.view(reading)).length > 0)
     assumed.push('the ring is unchanged since the daemon lost contact with the servers')
   const shardOf = (options: Reading) => shard && ring.view(options).shard(shard.tenant, shard.size)
+  const sought = typeof key === 'number' ? { token: key } : key
   const find = (mask: number, options: Reading): ReplicationSet =>
-    shardOf(options)?.get(key, mask) ?? ring.replicas(key, { op: mask, reading: options })
+    shardOf(options)?.get(sought, mask) ?? ring.replicas(sought, { op: mask, reading: options })
   const view = shardOf(reading) ?? ring.view(reading)
-  const owner = view.owner(key)
+  const owner = view.owner(sought)
   if (!owner) throw new ProblemError('lookup-failed', 'no instance of the ring holds a token')
   // Repeat the lookup with all states allowed and no heartbeat timeout, to find the unhealthy replicas that were
   // skipped.

@@ -24,7 +24,7 @@ export function servesAllKeys(view: RingFacts['view']): boolean {
   // few instances.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
-  return view.tokenCount > 0 && keys.every((each) => succeeds(() => view.get(each, write)))
+  return view.tokenCount > 0 && keys.every((each) => succeeds(() => view.get({ token: each }, write)))
 }
 
 function succeeds(lookup: () => unknown): boolean {

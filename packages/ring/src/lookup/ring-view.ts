@@ -16,6 +16,12 @@ import { drawShard, ShardCache } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
 import { type ViewOptions, type ViewRules, viewRules } from './view-options.ts'
 
+/**
+ * The key of a lookup: a string, which is hashed with 32-bit FNV-1a over UTF-8, or a hash that the caller has computed,
+ * as `{ token }`. Pass a numeric id as `String(id)`.
+ */
+export type RingKey = string | { readonly token: number }
+
 /** Options of one lookup. */
 export interface GetOptions {
   /** Replication factor for this lookup. Ignored if lower than the ring's. */
@@ -33,8 +39,7 @@ export interface ShardOptions<UnixMilliseconds extends number = UnixMs> {
 
 /**
  * An immutable snapshot of a ring for lookups. It has no tombstones, each token has one owner, and heartbeats are
- * evaluated as of `wallNow`. String keys are hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a
- * position in the ring, so pass ids as strings. Indexes are built lazily.
+ * evaluated as of `wallNow`. Indexes are built lazily.
  */
 export class RingView {
   static {
@@ -107,10 +112,10 @@ export class RingView {
    * Returns the first token after the key and the instance that holds it, regardless of health, or `undefined` if there
    * are no tokens.
    */
-  owner(key: number | string): { readonly token: number; readonly instance: InstanceView } | undefined {
+  owner(key: RingKey): { readonly token: number; readonly instance: InstanceView } | undefined {
     const { tokens, owners, index } = this.#topology
     if (tokens.length === 0) return undefined
-    const at = index.after(tokenOf(key, this.#rules.onNumericKey))
+    const at = index.after(tokenOf(key))
     return { token: tokens[at]!, instance: this.#roster.at(owners[at]!) }
   }
 
@@ -118,8 +123,8 @@ export class RingView {
    * Returns a key's replicas for an operation. Throws {@link RingError} EMPTY_RING or NOT_ENOUGH_REPLICAS, or
    * REPLICATION_FACTOR_UNSUPPORTED if the strategy cannot provide the requested number of replicas.
    */
-  get(key: number | string, operation: Operation = operations.write, options?: GetOptions): ReplicationSet {
-    const token = tokenOf(key, this.#rules.onNumericKey)
+  get(key: RingKey, operation: Operation = operations.write, options?: GetOptions): ReplicationSet {
+    const token = tokenOf(key)
     return this.#lookup.replicas(token, operation, options?.replicationFactor ?? 0)
   }
 
@@ -128,10 +133,10 @@ export class RingView {
    * distinct zones if the ring is zone-aware. Matches {@link get} when all instances are healthy. The list may be
    * shorter than requested, or empty. Throws only {@link RingError} OPTION_INVALID.
    */
-  preferred(key: number | string, replicationFactor: number = this.#rules.replicationFactor): readonly InstanceView[] {
+  preferred(key: RingKey, replicationFactor: number = this.#rules.replicationFactor): readonly InstanceView[] {
     if (!(Number.isInteger(replicationFactor) && replicationFactor > 0))
       throw new RingError('OPTION_INVALID', `replicationFactor: must be a positive integer, not ${replicationFactor}`)
-    return this.#lookup.preferred(tokenOf(key, this.#rules.onNumericKey), replicationFactor)
+    return this.#lookup.preferred(tokenOf(key), replicationFactor)
   }
 
   /**
@@ -236,15 +241,12 @@ export class RingView {
 const zoneAwareShards = () => new ShardCache<Topology | undefined>()
 const zonelessShards = () => new ShardCache<Topology | undefined>()
 
-/**
- * Returns a key's position in the ring: a number unchanged, or a string's hash. Throws OPTION_INVALID for anything
- * else.
- */
-export function tokenOf(key: number | string, onNumericKey?: (key: number) => void): number {
+/** Returns a key's position in the ring. Throws OPTION_INVALID for anything but a {@link RingKey}. */
+export function tokenOf(key: RingKey): number {
   if (typeof key === 'string') return fnv1a32(key)
-  if (typeof key !== 'number' || key >>> 0 !== key) throw invalidKey(key)
-  onNumericKey?.(key)
-  return key
+  const token = key?.token
+  if (typeof token !== 'number' || token >>> 0 !== token) throw invalidKey(key)
+  return token
 }
 
 const shardChecks = {
@@ -260,9 +262,13 @@ export function warnOfShardArguments(identifier: string, size: number, since: nu
 }
 
 function invalidKey(key: unknown): RingError {
-  const given = typeof key === 'bigint' ? `the bigint ${key}` : shown(key)
-  const remedy = typeof key === 'bigint' || typeof key === 'number' ? '. Pass an id as String(id).' : ''
-  return new RingError('OPTION_INVALID', `key: must be a string or an unsigned 32-bit integer, not ${given}${remedy}`)
+  const isBigint = typeof key === 'bigint'
+  const problem =
+    key instanceof Object && 'token' in key
+      ? `key.token: must be an unsigned 32-bit integer, not ${shown(key.token)}`
+      : `key: must be a string or { token }, not ${isBigint ? `the bigint ${key}` : shown(key)}`
+  const remedy = isBigint || typeof key === 'number' ? '. Pass an id as String(id), and a hash as { token: hash }.' : ''
+  return new RingError('OPTION_INVALID', problem + remedy)
 }
 
 const OFFSET_BASIS = 0x811c9dc5

@@ -62,15 +62,10 @@ export interface ViewOptions extends RingViewOptions {
    * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
    */
   readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
-  /**
-   * Called with the key of each lookup by number. A `Ring` uses it to warn of ids that are not hashed. Default: none.
-   */
-  readonly onNumericKey?: ((key: number) => void) | undefined
 }
 
 /** The view options with defaults applied. */
-export type ViewRules = Required<Given<RingViewOptions>> &
-  Pick<ViewOptions, 'key' | 'deaths' | 'marks' | 'onNumericKey'>
+export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'key' | 'deaths' | 'marks'>
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function viewRules(options: ViewOptions): ViewRules {
@@ -85,7 +80,6 @@ export function viewRules(options: ViewOptions): ViewRules {
     key: options.key,
     deaths: options.deaths,
     marks: options.marks,
-    onNumericKey: options.onNumericKey,
   }
 }
 

@@ -129,12 +129,9 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   // A memberlist attaches its delegates before its first event. Rings in external stores and a node's rings skip this
   // check.
   let shouldCheckStore = writesMarks && !options.isPartOfNode
+  let isUnreplicated = false
   const onMember = (event: MemberEvent): void => {
-    if (shouldCheckStore && store.isAttached === false)
-      logger.warn(
-        'the store is not replicated, so this member owns every key of its rings. Call replicate(store, { memberlist }) before start()',
-        { code: 'HEARSAY_STORE_NOT_REPLICATED' },
-      )
+    if (shouldCheckStore) isUnreplicated = store.isAttached === false
     shouldCheckStore = false
     merges.memberChanged(event)
     dead.memberChanged(event)
@@ -184,6 +181,13 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
           }
         },
       },
+    },
+    assertReplicated() {
+      if (isUnreplicated)
+        throw new RingError(
+          'OPTION_INVALID',
+          'store: is not replicated, so this member would own every key of its rings. Call replicate(store, { memberlist }) before memberlist.start().',
+        )
     },
     memberOf: (instance) => dead.memberOf(instance),
     close() {

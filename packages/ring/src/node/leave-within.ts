@@ -13,9 +13,7 @@ const SHARE_FOR_HOOKS = 0.75
 export async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | undefined> {
   try {
     const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
-    if (
-      await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leaveIfJoined({ signal })))
-    )
+    if (await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
       return undefined
     return new RingError('LEAVE_FAILED', `timed out removing ${ring.instance.id} from ${ring.key}`)
   } catch (error) {

@@ -18,6 +18,7 @@ import { invalidOptions, RingError } from '../errors.ts'
 import { withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { replicaDesc } from '../instances/other-dskit-values.ts'
+import { withoutWildcard } from '../instances/wildcard.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
@@ -52,7 +53,7 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly phase: string
     /** @internal */
-    storeSupport(): { readonly isDskitTransport: boolean; isWildcard(address: string): boolean }
+    storeSupport(): { readonly isDskitTransport: boolean }
   }
   /** That memberlist's `Messaging` from `@hearsay/messaging`, which `ring.request` needs. Default: none. */
   readonly messaging?:
@@ -195,18 +196,13 @@ export class MemberRings {
 
   #withDefaults(key: string, options: NodeRingOptions): RingInit {
     const { memberlist, logger, system, node } = this.#options
-    const { isDskitTransport, isWildcard } = memberlist.storeSupport()
+    const { isDskitTransport } = memberlist.storeSupport()
     // Go programs can register in a ring only through etcd, Consul, or gossip over dskit's transport.
     const isShared = this.#isExternal || isDskitTransport
     const own = { id: memberlist.name, address: memberlist.address, zone: '', ...given(options.instance ?? {}) }
     const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...others } = options
     const { hasDefaultId, hasHostId, ...rest } = others
-    // With a wildcard address, clients would connect to their own host.
-    if (isWildcard(String(address)))
-      this.#logger.warn(
-        'the ring instance has a wildcard address, which clients cannot connect to; set address to a routable address of this host',
-        { ring: key, instance: instanceId, address, code: 'HEARSAY_RING_ADDRESS_WILDCARD' },
-      )
+    const reachable = withoutWildcard(address, memberlist.address)
     const isNamedAfterMember = (options.instanceId ?? options.instance?.id) === undefined
     const hasRandomId = isNamedAfterMember && node?.hasRandomName === true
     const tokenStore = this.#tokenStore(key, hasRandomId ? RANDOM_ID_IN_FILES : instanceId, tokensFile)
@@ -219,7 +215,7 @@ export class MemberRings {
       ...rest,
       isPartOfNode: true,
       hasRandomId,
-      handles: { hasDefaultId: isNamedAfterMember, hasJoined: (id) => this.#rings.hasJoined(key, id) },
+      handles: { hasDefaultId: isNamedAfterMember, slots: this.#rings.slotsOf(key) },
       isNamedAfterHost: hasHostId,
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
@@ -227,7 +223,7 @@ export class MemberRings {
       key,
       store: this.#store,
       deaths: this.#deaths,
-      instance: { ...own, ...(versions && { versions }), id: instanceId, address, zone },
+      instance: { ...own, ...(versions && { versions }), id: instanceId, address: reachable, zone },
       ...(tokenStore && { tokenStore }),
       system,
       logger,

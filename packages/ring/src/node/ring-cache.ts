@@ -1,4 +1,5 @@
 /** Caches a node's rings, with one `Ring` per key and set of options. */
+import { InstanceSlots } from './instance-slots.ts'
 import type { Ring } from './ring.ts'
 
 /** Left out of the cache key, so that a default id and an equal explicit one select the same ring. */
@@ -9,6 +10,7 @@ export class RingCache {
   readonly #rings = new Map<string, Ring>()
   /** The rings of each key, oldest first. */
   readonly #byKey = new Map<string, readonly Ring[]>()
+  readonly #slots = new Map<string, InstanceSlots>()
 
   /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
   get(key: string, options: object, create: () => Ring): Ring {
@@ -24,11 +26,11 @@ export class RingCache {
     return ring
   }
 
-  /** Whether a ring with this key has joined, with this instance id if it is given. */
-  hasJoined(key: string, instanceId?: string): boolean {
-    for (const ring of this.#byKey.get(key) ?? [])
-      if (ring.isJoined && (instanceId === undefined || ring.instance.id === instanceId)) return true
-    return false
+  /** Returns the registrations that the rings of a key share. */
+  slotsOf(key: string): InstanceSlots {
+    const slots = this.#slots.get(key) ?? new InstanceSlots()
+    this.#slots.set(key, slots)
+    return slots
   }
 
   all(): readonly Ring[] {
@@ -38,7 +40,7 @@ export class RingCache {
   #usual(key: string): Ring | undefined {
     const rings = this.#byKey.get(key) ?? []
     const latest = rings.at(-1)
-    if (latest === undefined || latest.isJoined) return latest
-    return rings.find((ring) => ring.isJoined) ?? latest
+    if (latest === undefined || latest.isJoiner) return latest
+    return rings.find((ring) => ring.isJoiner) ?? latest
   }
 }

@@ -28,6 +28,7 @@ import { invalidOptions } from '../errors.ts'
 import { warnOfInvalid } from '../lenient-checks.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/view-options.ts'
+import type { InstanceSlots } from '../node/instance-slots.ts'
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
 import type { AskInstance } from './ask-instance.ts'
@@ -142,12 +143,11 @@ export interface RingOptions extends RingViewOptions {
   readonly handles?: RingHandles | undefined
 }
 
-/** The `Ring` objects that a member has for one key. */
+/** @internal The `Ring` objects that a member has for one key. */
 export interface RingHandles {
   /** Whether the id of this object's instance was left to its default. */
   readonly hasDefaultId: boolean
-  /** Whether one of them has joined, with this instance id if it is given. */
-  hasJoined(instanceId?: string): boolean
+  readonly slots: InstanceSlots
 }
 
 const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
@@ -234,6 +234,8 @@ function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions):
   checkOptions(problems, Object.fromEntries(entries.filter(isKnown)), { ...ringChecks, instance: checkedLater })
 }
 
+/** The resolution of heartbeat timestamps. With a shorter timeout, instances would be healthy only intermittently. */
+const MIN_HEARTBEAT_TIMEOUT_MS = 1000
 /** The default heartbeat period, as in dskit. */
 const HEARTBEAT_PERIOD_MS = 15_000
 /** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
@@ -267,6 +269,11 @@ export function checkRingOptions(options: RingOptions): void {
     periodMs > 0 && periodMs <= heartbeatTimeoutMs,
     'heartbeatPeriodMs',
     `must be greater than 0 and at most the heartbeat timeout of ${heartbeatTimeoutMs} ms, not ${periodMs}`,
+  )
+  problems.require(
+    !(heartbeatTimeoutMs > 0 && heartbeatTimeoutMs < MIN_HEARTBEAT_TIMEOUT_MS),
+    'heartbeatTimeoutMs',
+    `must be at least ${MIN_HEARTBEAT_TIMEOUT_MS} milliseconds (one minute is 60000), not ${heartbeatTimeoutMs}`,
   )
   aboveZero(problems, autoForgetAfterMs, 'autoForgetAfterMs')
   throwIfAny(

@@ -9,7 +9,7 @@ import type { InstanceView } from '../lookup/instance-view.ts'
 import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation } from '../lookup/operations.ts'
 import type { ReplicationSet } from '../lookup/replicas.ts'
-import { type RingView, tokenOf, warnOfShardArguments } from '../lookup/ring-view.ts'
+import { type RingKey, type RingView, tokenOf, warnOfShardArguments } from '../lookup/ring-view.ts'
 import { GoRandom, RecentMap, shardSeed } from '../lookup/shuffle-shards.ts'
 import { serializeAs } from '../printing.ts'
 import type { BatchRing } from '../requests/batch.ts'
@@ -57,7 +57,6 @@ export class PartitionRingView {
    * owners.
    */
   readonly #owners: ReadonlyMap<number, readonly string[]> | undefined
-  readonly #onNumericKey: ((key: number) => void) | undefined
   #tokens: PartitionTokens | undefined
   #activeTokens: PartitionTokens | undefined
   /** The partitions' state change times, sorted. */
@@ -66,14 +65,8 @@ export class PartitionRingView {
 
   /**
    * Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged.
-   * `onNumericKey` is called for each lookup by number.
    */
-  constructor(
-    ring: PartitionRingDesc | readonly PartitionView[],
-    previous?: PartitionRingView,
-    onNumericKey?: (key: number) => void,
-  ) {
-    this.#onNumericKey = onNumericKey
+  constructor(ring: PartitionRingDesc | readonly PartitionView[], previous?: PartitionRingView) {
     const isDesc = ring instanceof PartitionRingDesc
     if (!isDesc) assertCompatible(ring, PartitionRingDesc.empty)
     this.#owners = isDesc ? ownersByPartition(ring) : undefined
@@ -97,19 +90,18 @@ export class PartitionRingView {
   }
 
   /** Returns the id of the Active partition for a key. Throws {@link RingError} NO_ACTIVE_PARTITION. */
-  activePartition(key: number | string): number {
+  activePartition(key: RingKey): number {
     const { owners, index } = this.#active
-    return this.partitions[owners[index.after(tokenOf(key, this.#onNumericKey))]!]!.id
+    return this.partitions[owners[index.after(tokenOf(key))]!]!.id
   }
 
   /**
    * Groups a batch of keys by Active partition, sorted by partition id. Throws {@link RingError} NO_ACTIVE_PARTITION if
    * no partition is Active, even for an empty batch.
    */
-  groupByActivePartition(keys: Uint32Array | readonly (number | string)[]): PartitionKeys[] {
+  groupByActivePartition(keys: Uint32Array | readonly RingKey[]): PartitionKeys[] {
     const { owners, index } = this.#active
-    const tokens =
-      keys instanceof Uint32Array ? keys : Uint32Array.from(keys, (key) => tokenOf(key, this.#onNumericKey))
+    const tokens = keys instanceof Uint32Array ? keys : Uint32Array.from(keys, (key) => tokenOf(key))
     const partitionOf = new Uint32Array(keys.length)
     const ends = new Uint32Array(this.partitions.length + 1)
     for (let at = 0; at < keys.length; at++) {
@@ -151,7 +143,6 @@ export class PartitionRingView {
       return new PartitionRingView(
         taken.map((position) => this.partitions[position]!),
         undefined,
-        this.#onNumericKey,
       )
     })
   }

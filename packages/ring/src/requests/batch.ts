@@ -2,21 +2,22 @@
 import { cancellable, guarded, warnOfCallback, warnOfIgnoredOptions, whenAborted } from '@hearsay/runtime/internal'
 import { emptyRing, RingError } from '../errors.ts'
 import { type Operation, operations } from '../lookup/operations.ts'
+import type { RingKey } from '../lookup/ring-view.ts'
 import type { Replicas } from './quorum.ts'
 
 /** Finds the replicas of keys: a `RingView`, or the result of `activePartitionBatchRing`. */
 export interface BatchRing<Instance> {
   readonly instances: readonly Instance[]
   /** Returns a key's replicas. An error fails the whole batch. */
-  get(key: number | string, operation: Operation): Replicas<Instance>
+  get(key: RingKey, operation: Operation): Replicas<Instance>
 }
 
 /** Options of {@link doBatch}. */
 export interface BatchOptions<Instance> {
   /** Finds the replicas of the keys. */
   readonly ring: BatchRing<Instance>
-  /** The keys: strings, which the ring hashes, or 32-bit hashes. Numbers are not hashed, so pass ids as strings. */
-  readonly keys: Uint32Array | readonly (number | string)[]
+  /** The keys, or a `Uint32Array` of their hashes. */
+  readonly keys: Uint32Array | readonly RingKey[]
   /**
    * Sends an instance its keys, given as ascending indexes into `keys`. Called once per address. An error counts as a
    * failure of that instance.
@@ -113,7 +114,8 @@ function callsOf<Instance extends { readonly address: string }>(
 ): Call<Instance>[] {
   const calls = new Map<string, Call<Instance>>()
   for (let index = 0; index < keys.length; index++) {
-    const { instances, maxErrors } = ring.get(keys[index]!, operation)
+    const key = keys instanceof Uint32Array ? { token: keys[index]! } : keys[index]!
+    const { instances, maxErrors } = ring.get(key, operation)
     if (instances.length === 0) throw new RingError('NOT_ENOUGH_REPLICAS', `key ${keys[index]} has no replica`)
     tracker.expect(index, instances.length, maxErrors)
     for (const instance of instances) {

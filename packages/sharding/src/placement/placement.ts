@@ -62,7 +62,7 @@ export class Placement {
   }
 
   owner(shard: number): string | undefined {
-    this.#owners[shard] ??= this.#ring.owner((shard + 0.5) * TOKENS_PER_SHARD)?.instance.id
+    this.#owners[shard] ??= this.#ring.owner({ token: (shard + 0.5) * TOKENS_PER_SHARD })?.instance.id
     return this.#owners[shard]
   }
 

@@ -105,7 +105,7 @@ function lookups(count: number): string {
   const started = process.cpuUsage()
   let found = 0
   for (let time = 0; time < count; time++)
-    for (let at = 0; at < keys.length; at++) found += view.get(keys[at]!).instances.length
+    for (let at = 0; at < keys.length; at++) found += view.get({ token: keys[at]! }).instances.length
   const spent = nanoseconds(process.cpuUsage(started))
   assert.equal(found, count * keys.length * lookupOptions.replicationFactor)
   return String(spent / count)
@@ -119,6 +119,6 @@ answerLines({
   leave: () => node.leave().then(() => 'left'),
   input: ([instances]) => input(Number(instances)),
   load,
-  replicas: () => Array.from(keys, (key) => view.get(key).instances.map(({ id }) => id)).join(),
+  replicas: () => Array.from(keys, (token) => view.get({ token }).instances.map(({ id }) => id)).join(),
   lookups: ([count]) => lookups(Number(count)),
 })

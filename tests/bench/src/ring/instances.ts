@@ -88,21 +88,21 @@ const idsOf = (instances: readonly { readonly id: string }[]): string => instanc
 function updating({ versions, options, view: first, keys }: Scene) {
   let view = first
   let turn = 0
-  let found = view.get(keys[0]!)
+  let found = view.get({ token: keys[0]! })
   const work = (): number => {
     view = new RingView(versions[++turn % versions.length]!, NOW_MS, options, view)
-    found = view.get(keys[0]!)
+    found = view.get({ token: keys[0]! })
     return found.instances.length
   }
   return { work, found: () => idsOf(found.instances) }
 }
 
 function lookingUp({ view, keys }: Scene) {
-  let found = view.get(keys[0]!)
+  let found = view.get({ token: keys[0]! })
   const work = (): number => {
     let sum = 0
     for (let at = 0; at < keys.length; at++) {
-      found = view.get(keys[at]!, operations.write)
+      found = view.get({ token: keys[at]! }, operations.write)
       sum += found.instances.length
     }
     return sum
@@ -134,9 +134,9 @@ function sharding({ view, keys, settings }: Scene) {
   let shard = view
   const work = (): number => {
     shard = view.shard(names[++turn % tenants]!, size)
-    return isLookedUp ? shard.get(keys[0]!).instances.length : 1
+    return isLookedUp ? shard.get({ token: keys[0]! }).instances.length : 1
   }
-  return { work, found: () => idsOf(isLookedUp ? shard.get(keys[0]!).instances : shard.instances) }
+  return { work, found: () => idsOf(isLookedUp ? shard.get({ token: keys[0]! }).instances : shard.instances) }
 }
 
 /** More tenants than the shard cache holds, so that every lookup misses. */

@@ -118,7 +118,7 @@ export const partitionItems = (): Item[] =>
       name: '1,000 keys, the partition of each of 100, 10 more inactive',
       size: [100, 10] as const,
       run: ({ view }: Scene, keys: Uint32Array) => {
-        for (let index = 0; index < BATCH; index++) found[index] = view.activePartition(keys[index]!)
+        for (let index = 0; index < BATCH; index++) found[index] = view.activePartition({ token: keys[index]! })
         return found
       },
     },
@@ -130,7 +130,7 @@ export const partitionItems = (): Item[] =>
         const ring = activePartitionBatchRing(view)
         let instances = 0
         for (let index = 0; index < BATCH; index++)
-          instances += ring.get(keys[index]!, operations['write-no-extend']).instances.length
+          instances += ring.get({ token: keys[index]! }, operations['write-no-extend']).instances.length
         return [instances]
       },
     },

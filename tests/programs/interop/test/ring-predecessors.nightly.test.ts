@@ -51,7 +51,7 @@ it('a killed process that restarts on its port leaves every shard an owner and e
   await waitFor('three working instances', () => ring.working().length === 3)
   for (const each of keys) {
     expect(ring.shard(`tenant-${each}`, 1).owner('job')).toBeDefined()
-    expect(ring.replicas(each).instances).toHaveLength(3)
+    expect(ring.replicas({ token: each }).instances).toHaveLength(3)
   }
 })
 
@@ -64,6 +64,6 @@ it('dskit keeps its own entry and picks the same replicas after a killed process
   await restartTwice(peer, { profile: 'mimir' })
   await peer.watch(key)
   expect(await peer.pick(keys, 'write')).toEqual(
-    keys.map((each) => ring.replicas(each).instances.map(({ address }) => address)),
+    keys.map((each) => ring.replicas({ token: each }).instances.map(({ address }) => address)),
   )
 })

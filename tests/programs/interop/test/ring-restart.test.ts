@@ -90,7 +90,7 @@ it('twelve Go and hearsay ingesters keep their tokens through a rolling restart,
   const keys = Array.from({ length: 300 }, (_, index) => Math.imul(index, 2654435761) >>> 0)
   for (const op of operations)
     expect(await watcher.pick(keys, op), op).toEqual(
-      keys.map((each) => ring.replicas(each, { op }).instances.map(({ address }) => address)),
+      keys.map((each) => ring.replicas({ token: each }, { op }).instances.map(({ address }) => address)),
     )
   const { shards } = await watcher.page()
   expect(shards.map(({ id, state }) => `${id} ${state}`)).toEqual(names.map((name) => `${name} ACTIVE`))
@@ -102,7 +102,7 @@ it('twelve Go and hearsay ingesters keep their tokens through a rolling restart,
     for (const op of operations) {
       asked++
       try {
-        ring.replicas(chance.below(2 ** 32), { op })
+        ring.replicas({ token: chance.below(2 ** 32) }, { op })
       } catch (error) {
         failures.push(`${op}: ${error}`)
       }

@@ -88,7 +88,7 @@ function ourAnswer(view: PartitionRingView, ring: RingView, question: PartitionQ
   switch (question.ask) {
     case 'keys':
       return view
-        .groupByActivePartition(question.keys)
+        .groupByActivePartition(question.keys.map((token) => ({ token })))
         .map(({ partition, indexes }) => ({ PartitionID: partition, Indexes: [...indexes] }))
     case 'shard': {
       const { identifier, size, lookbackMs, nowMs } = question

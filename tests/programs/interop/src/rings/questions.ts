@@ -50,7 +50,7 @@ export function randomQuestions(chance: Chance, { ring, options }: RandomRing, n
 export function ourAnswer(view: RingView, question: RingQuestion): RingAnswer {
   switch (question.ask) {
     case 'get':
-      return shown(() => view.get(question.key, question.operation, question), false)
+      return shown(() => view.get({ token: question.key }, question.operation, question), false)
     case 'all-healthy':
       return shown(() => view.allHealthy(question.operation))
     case 'replication-set':

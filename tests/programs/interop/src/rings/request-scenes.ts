@@ -156,13 +156,13 @@ const batch =
   ({ instances, keys, maxErrors }: Scene, answer: Answer) =>
   async ({ signal, tell }: Stage): Promise<string[]> => {
     const all = instances.map((instance) => ({ ...instance, address: instance.id }))
-    const replicas = (key: number | string) => keys![Number(key)]!.map((index) => all[index]!)
+    const replicas = (key: unknown) => keys![Number(key)]!.map((index) => all[index]!)
     await doBatch({
       ring: {
         instances: all,
         get: (key) => ({ instances: replicas(key), maxErrors: Math.min(maxErrors, replicas(key).length - 1) }),
       },
-      keys: [...keys!.keys()],
+      keys: [...keys!.keys()].map(String),
       send: (instance, indexes) => {
         tell(`[${indexes.join(' ')}]`, instance.id)
         return answer(instance)

@@ -86,4 +86,4 @@ const workerOf = ({ node }: Application, key: string) => node.ring('workers').ow
 
 /** Returns the name of the host to which a member's ring assigns a key of the sharded state. */
 export const roomOwner = ({ node }: Application, key: string): string | undefined =>
-  node.ring('sharding/rooms').owner(((shardOf(key) + 0.5) * 2 ** 32) / SHARD_COUNT)?.instance.id
+  node.ring('sharding/rooms').owner({ token: ((shardOf(key) + 0.5) * 2 ** 32) / SHARD_COUNT })?.instance.id

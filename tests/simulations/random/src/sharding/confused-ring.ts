@@ -11,7 +11,7 @@ const VIEWS = 3
 
 export function confusedRing(ring: Ring, system: HostSystem): Ring {
   let offset = 0
-  const owner = (token: number): unknown => ring.owner((token + offset) % 2 ** 32)
+  const owner = ({ token }: { readonly token: number }): unknown => ring.owner({ token: (token + offset) % 2 ** 32 })
   async function* changes(options: { readonly signal: AbortSignal }): AsyncGenerator<unknown> {
     for await (const change of ring.changes(options)) {
       for (let view = 0; view < VIEWS; view++) {

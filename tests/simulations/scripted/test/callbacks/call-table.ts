@@ -138,7 +138,7 @@ export async function virtualCalls(stage: Stage, signal: AbortSignal): Promise<C
     doUntilQuorum: () => doUntilQuorum({ replicas, call: slowly, signal }),
     doMultiUntilQuorum: () => doMultiUntilQuorum({ replicaSets: [replicas], call: slowly, signal }),
     doForReplicas: () => doForReplicas({ replicas, call: slowly, signal }),
-    doBatch: () => doBatch({ ring: { instances, get: () => replicas }, keys: [1], send: slowly, signal }),
+    doBatch: () => doBatch({ ring: { instances, get: () => replicas }, keys: ['key'], send: slowly, signal }),
     'pool.get': () => pool.get('x'),
     'leases.run': () => leases.run('lease', slowly, options),
     'leases.run that has to wait': () => leases.run('lease', slowly, options),

@@ -57,7 +57,7 @@ const settled = (...promises: Promise<unknown>[]) => Promise.allSettled(promises
 const asynchronous = (bad: () => never) => async () => bad()
 const instances = ['x', 'y', 'z'].map((address) => ({ address, zone: address }))
 const replicas = { instances, maxErrors: 1 }
-const batch = { ring: { instances, get: () => replicas }, keys: [1] }
+const batch = { ring: { instances, get: () => replicas }, keys: ['key'] }
 const loggerOf = (bad: () => never) => ({ debug: bad, info: bad, warn: bad, error: bad })
 
 const schemas: Readonly<Record<string, (bad: () => never) => StandardSchema>> = {

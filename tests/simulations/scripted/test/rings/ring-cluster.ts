@@ -68,9 +68,9 @@ export class RingCluster extends Simulation {
   /** Keys that do not have exactly one joined owner, or for which some member names another one. */
   misownedKeys(): number[] {
     return KEYS.filter((key) => {
-      const owners = this.running.filter(({ ring }) => ring.owns(key))
+      const owners = this.running.filter(({ ring }) => ring.owns({ token: key }))
       if (owners.length !== 1 || !owners[0]!.ring.isJoined) return true
-      return this.running.some(({ ring }) => ring.owner(key)?.instance.id !== owners[0]!.ring.instance.id)
+      return this.running.some(({ ring }) => ring.owner({ token: key })?.instance.id !== owners[0]!.ring.instance.id)
     })
   }
 

@@ -29,13 +29,13 @@ const namings: Record<string, (host: number, run: number) => WorkerOptions> = {
 }
 
 const keysOf = (cluster: RingCluster, host: number): number[] =>
-  KEYS.filter((key) => cluster.workers.get(host)!.ring.owns(key))
+  KEYS.filter((key) => cluster.workers.get(host)!.ring.owns({ token: key }))
 
 /** Resolves with the name of the member that answered, or with the code of the error. */
 const ask = (cluster: RingCluster, key: number, body: unknown): Promise<string> =>
   cluster.workers
     .get(0)!
-    .ring.request<string>(key, 'run', body)
+    .ring.request<string>({ token: key }, 'run', body)
     .catch((error: { code: string }) => error.code)
 
 /** Begins a request every 130 ms, and returns the pending outcomes. */
@@ -148,7 +148,7 @@ describe('a ring request', () => {
         ranAt.push(node.name)
         if (node.name === 'w2') cluster.crash(2)
       })
-    const asked = cluster.workers.get(0)!.ring.request(key, 'fatal')
+    const asked = cluster.workers.get(0)!.ring.request({ token: key }, 'fatal')
     await expect(cluster.finish(asked)).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
     await cluster.wait(30_000)
     expect(ranAt).toEqual(['w2'])
@@ -166,9 +166,11 @@ describe('with a member that joined too late to list the crashed owner', () => {
     await cluster.until(() => cluster.running.every(({ node }) => node.member('w2')?.status === 'suspect'), 10_000)
     const joiner = await cluster.start(3, { name: 'w3', works: false })
     expect(joiner.node.member('w2')).toBeUndefined()
-    const { node: next } = cluster.running.find(({ node }) => node.name === joiner.ring.owner(key)?.instance.id)!
+    const { node: next } = cluster.running.find(
+      ({ node }) => node.name === joiner.ring.owner({ token: key })?.instance.id,
+    )!
 
-    const answer = joiner.ring.request(key, 'run', 'body')
+    const answer = joiner.ring.request({ token: key }, 'run', 'body')
     await cluster.until(() => next.member('w2')?.status === 'dead', 30_000)
     expect(next.metrics().messaging.drops.get('not-owner')).toBeGreaterThan(0)
     expect(cluster.handled).toEqual([])
@@ -189,11 +191,11 @@ describe('with a member that joined too late to list the crashed owner', () => {
     await cluster.membershipSettled()
     const joiner = await cluster.start(3, { name: 'w3' })
     expect(joiner.node.member('w2')).toBeUndefined()
-    const key = KEYS.find((each) => joiner.ring.owner(each)?.instance.id === 'w2')!
-    await cluster.until(() => seed.ring.owner(key)?.instance.id === 'w3', 1000)
-    const { heartbeatAtMs } = joiner.ring.owner(key)!.instance
+    const key = KEYS.find((each) => joiner.ring.owner({ token: each })?.instance.id === 'w2')!
+    await cluster.until(() => seed.ring.owner({ token: key })?.instance.id === 'w3', 1000)
+    const { heartbeatAtMs } = joiner.ring.owner({ token: key })!.instance
 
-    const answer = cluster.workers.get(caller)!.ring.request(key, 'run', 'body')
+    const answer = cluster.workers.get(caller)!.ring.request({ token: key }, 'run', 'body')
     await cluster.wait(heartbeatAtMs + 4000 - 1 - joiner.process.options.system.wallNow())
     expect(cluster.handled).toEqual([])
     expect(await cluster.finish(answer, RETRY_MS)).toBe('w3')

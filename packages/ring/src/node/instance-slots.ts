@@ -1,0 +1,24 @@
+/** The registrations that a member's `Ring` objects for one key share. */
+import type { Registration } from '../lifecycler/registration.ts'
+import type { RingInstanceOptions } from '../options/ring-options.ts'
+
+/** The state of one instance id. Invariant: `instance` and `registration` are set together, by each join. */
+export interface InstanceSlot {
+  instance?: RingInstanceOptions
+  /** The latest registration, which may have ended. */
+  registration?: Registration
+  /** Number of calls to `leave`, used to cancel a join that is waiting. */
+  leaves: number
+}
+
+export class InstanceSlots {
+  readonly #byId = new Map<string, InstanceSlot>()
+  /** The slot of the latest join. */
+  latest: InstanceSlot | undefined
+
+  of(id: string): InstanceSlot {
+    const slot = this.#byId.get(id) ?? { leaves: 0 }
+    this.#byId.set(id, slot)
+    return slot
+  }
+}
