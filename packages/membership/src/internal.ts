@@ -34,8 +34,8 @@ export { MergeDecisions } from './io/merge-decisions.ts'
 export { checkMemberName, memberlistChecks } from './io/options.ts'
 export * from './machine/machine.ts'
 export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
+export { assertKnownOptions, assertNoMemberFilter, assertNoSurplus, invalidCall } from './node/arguments.ts'
 export { checkEncryptionKeys, encryptionOf } from './node/encryption-options.ts'
-export { warnOfMemberFilter } from './node/ignored-arguments.ts'
 export {
   checkTags,
   hasTags,

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import * as api from '../src/index.ts'
 import { rangesInclude } from '../src/lookup/key-ranges.ts'
 import { fnv1a32 } from '../src/lookup/ring-view.ts'
-import { Members } from './members.ts'
+import { listed, Members } from './members.ts'
 
 const untyped = (value: unknown) => value as never
 const jobs = Array.from({ length: 100 }, (_, id) => `job-${id}`)
@@ -55,48 +55,50 @@ describe('changes({ initial: true })', () => {
 
 it.each<[string, (world: World) => unknown]>([
   ['use for await (const change of ring.changes())', ({ ring }) => ring.changes(untyped(() => {}))],
-  ['use `{ signal }`', ({ ring }) => ring.changes(untyped(new AbortController().signal))],
+  ['got an AbortSignal', ({ ring }) => ring.changes(untyped(new AbortController().signal))],
   ['did you mean initial?', ({ ring }) => ring.changes(untyped({ inital: true }))],
   ['of partitionRing.changes())', ({ partitions }) => partitions.changes(untyped(() => {}))],
-  ['node.ring() ignores a number', ({ rings }) => rings.get('new', untyped(3))],
+  ['node.ring() got a number', ({ rings }) => rings.get('new', untyped(3))],
   ['zoneAwareness must be true or false', ({ rings }) => rings.get('new', untyped({ zoneAwareness: 'false' }))],
   ['excludedZones must be a list', ({ rings }) => rings.get('new', untyped({ excludedZones: 'a' }))],
   ['address must be a string', ({ rings }) => rings.get('new', untyped({ address: 8080 }))],
   ['lifecycler must be one of', ({ rings }) => rings.get('new').join(untyped({ lifecycler: 'clasic' }))],
   ['onDrain must be a function', ({ rings }) => rings.get('new').join(untyped({ onDrain: Promise.resolve() }))],
-  ['ignores state', ({ rings }) => rings.get('new').join({ lifecycler: 'classic', state: 'JOINING' })],
-  ['ignores joinAfterMs', ({ rings }) => rings.get('new').join({ joinAfterMs: 5 })],
-  ['ring.leave() ignores "keepOnLeave"', ({ ring }) => ring.leave(untyped({ keepOnLeave: true }))],
+  ['takes no state', ({ rings }) => rings.get('new').join({ lifecycler: 'classic', state: 'JOINING' })],
+  ['joinAfterMs only with', ({ rings }) => rings.get('new').join({ joinAfterMs: 5 })],
+  ['ring.leave() got "keepOnLeave"', ({ ring }) => ring.leave(untyped({ keepOnLeave: true }))],
   ['readOnly must be true or false', ({ ring }) => ring.setReadOnly(untyped('false'))],
-  ['ring.forget() ignores "force"', ({ ring }) => ring.forget('a', untyped({ force: true })).catch(() => {})],
-  ['ring.owner() ignores a number', ({ ring }) => ring.owner('job', untyped(3))],
-  ['ring.replicas() ignores "operation"', ({ ring }) => ring.replicas('job', untyped({ operation: 'read' }))],
-  ['ignores the op "Read"', ({ ring }) => ring.replicas('job', untyped({ op: 'Read' }))],
-  ['ring.shard() ignores a number', ({ ring }) => ring.shard('tenant', 1, untyped(5))],
-  ['ring.view() ignores "zone"', ({ ring }) => ring.view(untyped({ zone: 'a' }))],
+  ['ring.forget() got "force"', ({ ring }) => ring.forget('a', untyped({ force: true }))],
+  ['ring.owner() got a number', ({ ring }) => ring.owner('job', untyped(3))],
+  ['ring.replicas() got "operation"', ({ ring }) => ring.replicas('job', untyped({ operation: 'read' }))],
+  ['does not know the op "Read"', ({ ring }) => ring.replicas('job', untyped({ op: 'Read' }))],
+  ['ring.shard() got a number', ({ ring }) => ring.shard('tenant', 1, untyped(5))],
+  ['ring.view() got "zone"', ({ ring }) => ring.view(untyped({ zone: 'a' }))],
   ['size must be a number', ({ view }) => view.shard('tenant', untyped(undefined))],
   ['does not know the operation "Read"', ({ view }) => view.allHealthy(untyped('Read'))],
-  ['same hash for every value', () => fnv1a32(untyped(42))],
+  ['pass String(id)', () => fnv1a32(untyped(42))],
   ['does not hash a key', ({ view }) => rangesInclude(view.tokenRanges('a'), untyped('job'))],
-  ['whenInState() ignores "timeout"', ({ ring }) => api.whenInState(ring, 'a', 'ACTIVE', untyped({ timeout: 5 }))],
+  ['whenInState() got "timeout"', ({ ring }) => api.whenInState(ring, 'a', 'ACTIVE', untyped({ timeout: 5 }))],
   ['did you mean minReadyMs?', () => new api.Readiness(untyped({ minReady: 0 }))],
-  ['doBatch() ignores "op"', ({ view }) => api.doBatch(untyped({ ring: view, keys: [], send() {}, op: 'read' }))],
+  ['doBatch() got "op"', ({ view }) => api.doBatch(untyped({ ring: view, keys: [], send() {}, op: 'read' }))],
   [
-    'doUntilQuorum() ignores "timeoutMs"',
+    'doUntilQuorum() got "timeoutMs"',
     ({ view }) => api.doUntilQuorum(untyped({ replicas: view.get('job'), call() {}, timeoutMs: 5 })),
   ],
   [
     'did you mean minOwners?',
     ({ partitions }) => partitions.own(untyped({ partition: 1, instanceId: 'a', minOwner: 2 })).joined,
   ],
-  [
-    'isLocked must be true or false',
-    ({ partitions }) => partitions.editor.setStateChangeLock(1, untyped(undefined)).catch(() => {}),
-  ],
-])('warns: %s', async (message, call) => {
+  ['isLocked must be true or false', ({ partitions }) => partitions.editor.setStateChangeLock(1, untyped(undefined))],
+  ['did you mean replicationFactor?', ({ ring }) => ring.replicas('job', untyped({ op: 'read', replicationFactr: 2 }))],
+])('rejects an argument that the call does not take: %s', async (message, call) => {
   const world = await joined()
-  await world.members.finish(Promise.resolve(call(world)))
-  expect(world.warnings).toEqual([expect.stringContaining(message)])
+  const failure = (async () => call(world))().catch((error: unknown) => error)
+  expect(await world.members.finish(failure)).toMatchObject({
+    code: 'OPTION_INVALID',
+    message: expect.stringContaining(message),
+  })
+  expect(listed(world.ring)).toEqual(['a'])
 })
 
 it.each<[string, string, (world: World) => unknown]>([

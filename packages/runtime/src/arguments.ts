@@ -63,3 +63,18 @@ export function argumentChecks(toError: (message: string) => Error): ArgumentChe
     },
   }
 }
+
+/**
+ * Returns why a call of `definition.for()` would give two different ids the same name, or `undefined` if it would not.
+ *
+ * @param previousId The id from which the definition itself was derived, if any.
+ */
+export function idProblem(previousId: unknown, id: unknown, surplus: unknown, collection: unknown): string | undefined {
+  if (surplus !== undefined && !isIteration(id, surplus, collection)) return 'takes one id: use `.for(a).for(b)`'
+  // Otherwise `.for('a/b').for('c')` and `.for('a').for('b/c')` would be the same.
+  if (typeof previousId === 'string' && previousId.includes('/'))
+    return `cannot follow the id ${shown(previousId)}, because only the last id may contain a slash: use \`.for(encodeURIComponent(a)).for(b)\``
+  if (Number.isInteger(id) && !Number.isSafeInteger(id))
+    return `got the id ${id}, which may have been rounded: keep large ids as strings`
+  return undefined
+}

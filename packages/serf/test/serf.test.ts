@@ -240,6 +240,13 @@ describe('queries', () => {
 })
 
 describe('events', () => {
+  it('are rejected if their payload is text or an option is misspelt', () => {
+    const { serf, queued } = member('us')
+    expect(() => serf.event('deploy', 'v2' as never)).toThrow('pass Buffer.from(text)')
+    expect(() => serf.event('deploy', undefined, { coalese: false } as never)).toThrow('did you mean coalesce?')
+    expect(queued).toEqual([])
+  })
+
   it('are rejected if they exceed the size limit or have no name', () => {
     const { serf, queued } = member('us')
     for (const [name, size] of [

@@ -25,6 +25,12 @@ it('shardedState infers the argument and result types of methods', async () => {
   expect(rooms.metrics()).toEqual({ keys: 1, shards: 1024, unsavedKeys: 0, discardedKeys: 0 })
 })
 
+it('for() rejects a second id, and works as a callback of map', async () => {
+  const rooms = Object(await shardedState(node, 'rooms', options))
+  expect(() => rooms.for('tenant', 'ann')).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }))
+  expect(['a', 'b'].map(rooms.for)).toHaveLength(2)
+})
+
 it('the types of shardedState reject what fails at run time because it is not plain data', async () => {
   const load = () => ({ users: new Set<string>() })
   // @ts-expect-error: the state has a Set, and neither snapshot nor save

@@ -41,15 +41,15 @@ it.each(['hello', '12', 12, new DataView(new ArrayBuffer(4))])(
 )
 
 it.each<[string, (network: MemoryNetwork) => void]>([
-  ['network.cut() ignores a link', (network) => network.cut(untyped({}), untyped({}))],
-  ['network.cut() ignores its third', (network) => network.cut('a:1', 'b:1', untyped(true))],
-  ['network.heal() ignores a link', (network) => network.heal('a:1')],
-  ['network.link() ignores a link', (network) => network.link(untyped({}), 'b:1', { loss: 1 })],
-])('warns: %s', (message, call) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  ['network.cut() takes two addresses', (network) => network.cut(untyped({}), untyped({}))],
+  ["network.cut() takes 'one' or 'both'", (network) => network.cut('a:1', 'b:1', untyped(true))],
+  ['network.heal() takes two addresses', (network) => network.heal('a:1')],
+  ['network.link() takes two addresses', (network) => network.link(untyped({}), 'b:1', { loss: 1 })],
+])('throws: %s', (message, call) => {
   const network = memoryNetwork()
   network.cut('a:1', 'b:1', 'both')
   network.heal()
-  call(network)
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining(message)])
+  expect(() => call(network)).toThrow(
+    expect.objectContaining({ code: 'OPTION_INVALID', message: expect.stringContaining(message) }),
+  )
 })

@@ -1,4 +1,9 @@
 /** Checks of arguments that must be bytes. A typed array stores text as zeros, without an error. */
+import { argumentChecks } from '@hearsay/runtime/internal'
+
+const invalidArgument = (message: string): Error => Object.assign(new TypeError(message), { code: 'INVALID_ARGUMENT' })
+
+export const { invalidCall } = argumentChecks(invalidArgument)
 
 /** Names the kind of a value for an error message, without showing the value, which may be secret. */
 export function kindOf(value: unknown): string {
@@ -15,7 +20,7 @@ export const isArrayLike = (value: unknown): value is ArrayLike<unknown> =>
 export function assertBytes(value: unknown, name: string): void {
   if (value === undefined || value === null || isArrayLike(value)) return
   const message = `${name} must be a Uint8Array, not ${kindOf(value)}. Convert text or an ArrayBuffer with Buffer.from().`
-  throw Object.assign(new TypeError(message), { code: 'INVALID_ARGUMENT' })
+  throw invalidArgument(message)
 }
 
 /** Applies {@link assertBytes} to the byte fields of a message. */

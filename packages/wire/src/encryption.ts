@@ -5,8 +5,8 @@
 
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type DecipherGCM } from 'node:crypto'
 import { concatBytes, equalBytes } from '@hearsay/encoding/internal'
-import { brandError, brandValue, warnOfIgnored } from '@hearsay/runtime/internal'
-import { assertBytes, isArrayLike, kindOf } from './byte-arguments.ts'
+import { brandError, brandValue, isIteration } from '@hearsay/runtime/internal'
+import { assertBytes, invalidCall, isArrayLike, kindOf } from './byte-arguments.ts'
 import { labelBytes } from './label.ts'
 import { MAX_FRAME_BYTES, MAX_KEYS } from './limits.ts'
 import { MessageType, plainBytes } from './messages.ts'
@@ -44,10 +44,10 @@ export function sealing(encryption: Encryption | undefined): Sealing | undefined
   return { key, version, nonce: nonce() }
 }
 
-/** Warns of a keyring that was passed in the place of `encryption`, since the message is then sent as plaintext. */
-export function warnOfMisplacedKeyring(call: string, options: object): void {
+/** Throws for a keyring in the place of `encryption`, since the message would be sent as plaintext. */
+export function assertNoMisplacedKeyring(call: string, options: object): void {
   if ((options as Partial<Encryption>).keyring !== undefined)
-    warnOfIgnored(undefined, call, 'ignores keyring, and does not encrypt: pass { encryption: { keyring } }')
+    throw invalidCall(call, 'has no option keyring: pass { encryption: { keyring } }')
 }
 
 /** Returns whether unencrypted messages are rejected. */
@@ -72,7 +72,7 @@ export type KeyringErrorCode =
   | 'KEY_LENGTH'
   /** The key is not in the keyring. Fix: `add` it first. */
   | 'UNKNOWN_KEY'
-  /** The primary key cannot be removed. Fix: `use` another one first. */
+  /** The primary key cannot be removed, or replaced with nothing. Fix: `use` another one first. */
   | 'PRIMARY_KEY'
   /** The keyring is full. Fix: remove keys that are no longer in use. */
   | 'TOO_MANY_KEYS'
@@ -120,7 +120,8 @@ export class Keyring {
     })
   }
 
-  #keys: readonly Uint8Array[] = []
+  /** Frozen, because `keys()` returns it, and emptying it would turn encryption off. */
+  #keys: readonly Uint8Array[] = Object.freeze([])
 
   /** The first key is the primary key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`. */
   constructor(keys: readonly Uint8Array[] = []) {
@@ -152,36 +153,47 @@ export class Keyring {
    * Adds a copy of a key, unless it is already present. The first key added becomes the primary key. Throws the same
    * errors as the constructor.
    */
-  add(key: Uint8Array): void {
+  add(key: Uint8Array): void
+  add(key: Uint8Array, surplus?: unknown, collection?: unknown): void {
+    assertOneKey('keyring.add()', key, surplus, collection)
     key = keyBytes(key, 'KEY_LENGTH')
     checkKeyLength(key)
     if (this.#has(key)) return
     if (this.#keys.length >= MAX_KEYS)
       throw new KeyringError('TOO_MANY_KEYS', `a keyring holds at most ${MAX_KEYS} keys; remove one first`)
-    this.#keys = [...this.#keys, key]
+    this.#keys = Object.freeze([...this.#keys, key])
   }
 
   /** Makes an installed key the primary key. Throws `UNKNOWN_KEY`. */
   use(key: Uint8Array): void {
     key = keyBytes(key, 'UNKNOWN_KEY')
     if (!this.#has(key)) throw new KeyringError('UNKNOWN_KEY', 'the key is not in the keyring; add it first')
-    this.#keys = [...this.#keys.filter((each) => equalBytes(each, key)), ...this.#others(key)]
+    this.#keys = Object.freeze([...this.#keys.filter((each) => equalBytes(each, key)), ...this.#others(key)])
   }
 
   /** Removes a key if it is present. Throws `PRIMARY_KEY`, or `KEY_LENGTH` if it is not bytes. */
-  remove(key: Uint8Array): void {
+  remove(key: Uint8Array): void
+  remove(key: Uint8Array, surplus?: unknown, collection?: unknown): void {
+    assertOneKey('keyring.remove()', key, surplus, collection)
     key = keyBytes(key, 'KEY_LENGTH')
     const { primary } = this
     if (primary && equalBytes(primary, key))
       throw new KeyringError('PRIMARY_KEY', 'the primary key cannot be removed; use another key first')
-    this.#keys = this.#others(key)
+    this.#keys = Object.freeze(this.#others(key))
   }
 
-  /** Replaces all keys atomically. The first becomes the primary key. Throws the same errors as the constructor. */
+  /**
+   * Replaces all keys atomically. The first becomes the primary key. Throws the same errors as the constructor, and
+   * `PRIMARY_KEY` if that would remove the last key, and thereby turn encryption off.
+   */
   replace(keys: readonly Uint8Array[]): void {
-    if (keys === undefined && this.size > 0)
-      warnOfIgnored(undefined, 'keyring.replace()', 'was given no list, and turns encryption off: pass the keys, or []')
-    this.#keys = new Keyring(keys).#keys
+    const next = new Keyring(keys ?? []).#keys
+    if (next.length === 0 && this.size > 0)
+      throw new KeyringError(
+        'PRIMARY_KEY',
+        'keyring.replace() got no keys, which would turn encryption off: call replace([key]) with at least one',
+      )
+    this.#keys = next
   }
 
   #has(key: Uint8Array): boolean {
@@ -195,12 +207,16 @@ export class Keyring {
 
 /** Identifies a key without revealing it: the first 16 hex digits of its SHA-256 hash. */
 export function keyFingerprint(key: Uint8Array): string {
-  if (typeof key === 'string')
-    warnOfIgnored(undefined, 'keyFingerprint()', `hashes text without decoding it: pass ${DECODE}`)
+  if (typeof key === 'string') throw invalidCall('keyFingerprint()', `takes bytes, not text: pass ${DECODE}`)
   return createHash('sha256').update(key).digest('hex').slice(0, 16)
 }
 
 const DECODE = "Buffer.from(text, 'base64')"
+
+function assertOneKey(call: string, key: unknown, surplus: unknown, collection: unknown): void {
+  if (surplus !== undefined && !isIteration(key, surplus, collection))
+    throw invalidCall(call, 'takes one key: call it for each, or call replace(keys)')
+}
 
 /** Returns a copy of a key. Throws if the copy would lose information, as it would by turning letters into zeros. */
 function keyBytes(key: unknown, code: KeyringErrorCode): Uint8Array {

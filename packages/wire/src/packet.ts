@@ -9,6 +9,7 @@ import { assertByteFields, assertBytes } from './byte-arguments.ts'
 import { type Compression, compressMessage, expandMessage, looksRandom, worstExpansion } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
+  assertNoMisplacedKeyring,
   bodySize,
   ENCRYPTION_OVERHEAD_BYTES,
   type Encryption,
@@ -16,7 +17,6 @@ import {
   requiresEncryption,
   sealInto,
   sealing,
-  warnOfMisplacedKeyring,
 } from './encryption.ts'
 import { checkLabel, type LabelMode, labelBytes, labelHeader, readLabel } from './label.ts'
 import {
@@ -50,7 +50,7 @@ export interface Seal {
 /** Encrypts an encoded packet and prepends the label header, as configured. */
 export function sealPacket(payload: Uint8Array, options: Seal = {}): Uint8Array {
   const { label = '', encryption } = options
-  if (encryption === undefined) warnOfMisplacedKeyring('sealPacket()', options)
+  if (encryption === undefined) assertNoMisplacedKeyring('sealPacket()', options)
   const header = labelHeader(label)
   const seal = sealing(encryption)
   if (header.length === 0 && !seal) return payload

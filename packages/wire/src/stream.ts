@@ -9,6 +9,7 @@ import { assertByteFields } from './byte-arguments.ts'
 import { type Compression, compressLargeMessage, compressMessage, expandMessage, looksRandom } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
+  assertNoMisplacedKeyring,
   type Encryption,
   FRAME_HEADER_BYTES,
   frameBodyBytes,
@@ -16,7 +17,6 @@ import {
   requiresEncryption,
   sealFrame,
   sealing,
-  warnOfMisplacedKeyring,
 } from './encryption.ts'
 import { checkLabel, type LabelMode, readLabel } from './label.ts'
 import {
@@ -83,7 +83,7 @@ export interface StreamOptions {
  */
 export function encodeStreamMessage(message: StreamMessage, options: StreamOptions = {}): Uint8Array {
   assertByteFields(message)
-  if (options.encryption === undefined) warnOfMisplacedKeyring('encodeStreamMessage()', options)
+  if (options.encryption === undefined) assertNoMisplacedKeyring('encodeStreamMessage()', options)
   const compact = encodeCompact(message, options)
   const seal = sealing(options.encryption)
   return seal ? sealFrame(compact, options.label ?? '', seal) : compact

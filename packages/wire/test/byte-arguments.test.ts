@@ -93,15 +93,25 @@ describe('encoders', () => {
 })
 
 it.each<[string, () => unknown]>([
-  ['sealPacket() ignores keyring', () => sealPacket(key, untyped({ keyring: new Keyring([key]) }))],
+  ['sealPacket() has no option keyring', () => sealPacket(key, untyped({ keyring: new Keyring([key]) }))],
   [
-    'encodeStreamMessage() ignores keyring',
+    'encodeStreamMessage() has no option keyring',
     () => encodeStreamMessage({ type: 'user', payload: key }, untyped({ keyring: new Keyring([key]) })),
   ],
-  ['turns encryption off', () => new Keyring([key]).replace(untyped(undefined))],
-  ['hashes text without decoding it', () => keyFingerprint(untyped(base64))],
-])('warns: %s', (message, call) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  call()
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining(message)])
+  ['takes one key', () => Object(new Keyring()).add(key, key)],
+  ['takes bytes, not text', () => keyFingerprint(untyped(base64))],
+])('throws: %s', (message, call) => {
+  expect(call).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT', message: expect.stringContaining(message) }))
+})
+
+it.each([[undefined], [null], [[]], [new Set()]])('a keyring keeps its keys when they are replaced with %j', (keys) => {
+  const keyring = new Keyring([key])
+  expect(() => keyring.replace(untyped(keys))).toThrow(expect.objectContaining({ code: 'PRIMARY_KEY' }))
+  expect(keyring.size).toBe(1)
+})
+
+it('a keyring cannot be emptied through the list of its keys', () => {
+  const keyring = new Keyring([key])
+  expect(() => Object(keyring.keys()).pop()).toThrow(TypeError)
+  expect(keyring.size).toBe(1)
 })

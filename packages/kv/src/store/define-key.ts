@@ -2,7 +2,7 @@
 
 import { asReceived } from '@hearsay/encoding/internal'
 import type { PlainData } from '@hearsay/encoding/plain-data'
-import { isIteration, isStandardSchema, type StandardSchema, shown } from '@hearsay/runtime/internal'
+import { idProblem, isIteration, isStandardSchema, type StandardSchema, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall, valueTypeProblems } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
@@ -74,36 +74,26 @@ export function defineKey(
 
 type Family<Contents> = Contents & { readonly name: string; for(id: string | number): Family<Contents> }
 
-function family<Contents extends object>(name: string, contents: Contents, lastId = ''): Family<Contents> {
+function family<Contents extends object>(
+  name: string,
+  contents: Contents,
+  previousId?: string | number,
+): Family<Contents> {
   return Object.freeze({
     ...contents,
     name,
     for: (id: string | number, surplus?: unknown, collection?: unknown) => {
-      if (surplus !== undefined && !isIteration(id, surplus, collection))
-        throw invalidCall('definition.for()', 'takes one id: use `.for(a).for(b)`')
-      // Otherwise `.for('a/b').for('c')` and `.for('a').for('b/c')` would share a key.
-      if (lastId.includes('/'))
-        throw invalidCall(
-          'definition.for()',
-          `cannot follow the id ${shown(lastId)}, because only the last id may contain a slash: use \`.for(encodeURIComponent(a)).for(b)\``,
-        )
-      return family(memberKey(name, id), contents, typeof id === 'string' ? id : '')
+      const problem = idProblem(previousId, id, surplus, collection)
+      if (problem) throw invalidCall('definition.for()', problem)
+      return family(memberKey(name, id), contents, id)
     },
   })
 }
 
 function memberKey(name: string, id: string | number): string {
-  if (typeof id === 'string' && id !== '') {
-    if (asReceived(id) === id) return `${name}/${id}`
-    throw invalidCall(
-      'definition.for()',
-      'got an id with an unpaired surrogate, which is not unique once it is encoded: pass the whole text',
-    )
-  }
-  if (typeof id === 'number' && Number.isFinite(id)) {
-    if (Math.abs(id) <= Number.MAX_SAFE_INTEGER) return `${name}/${id}`
-    throw invalidCall('definition.for()', `got the id ${id}, which may have been rounded: keep large ids as strings`)
-  }
+  if (typeof id === 'string' && asReceived(id) !== id)
+    throw invalidCall('definition.for()', 'got an id with an unpaired surrogate: pass well-formed text')
+  if ((typeof id === 'string' && id !== '') || Number.isFinite(id)) return `${name}/${id}`
   throw new KvError(
     'KEY_EMPTY',
     `the id for the key ${shown(name)} must be a non-empty string or a finite number, not ${shown(id)}`,

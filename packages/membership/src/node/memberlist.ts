@@ -3,7 +3,7 @@
  */
 
 import { ThrottledLogger } from '@hearsay/runtime'
-import { droppable, pause, warnOfIgnored, warnOfIgnoredOptions } from '@hearsay/runtime/internal'
+import { droppable, pause } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
@@ -33,7 +33,14 @@ import { Machine } from '../machine/machine.ts'
 import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
-import { type Receiver, warnOfMemberFilter, warnOfMissingHooks } from './ignored-arguments.ts'
+import {
+  assertHooks,
+  assertKnownOptions,
+  assertNoMemberFilter,
+  assertNoSurplus,
+  invalidCall,
+  type Receiver,
+} from './arguments.ts'
 import { MemberProblems } from './member-problems.ts'
 import { warnOfFailedJoin } from './split-diagnostics.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
@@ -124,8 +131,8 @@ export class Memberlist {
   /** Adds a delegate. Throws `ALREADY_STARTED` after `start`. */
   use(delegate: Delegate): this {
     if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
-    this.#listeners.delegates.add(assertDelegate(delegate))
-    warnOfMissingHooks(this.#settings.logger, delegate)
+    assertHooks(assertDelegate(delegate))
+    this.#listeners.delegates.add(delegate)
     return this
   }
 
@@ -252,7 +259,7 @@ export class Memberlist {
   /** Returns a snapshot of every known member, including dead and left members until they are reaped. */
   members(): readonly Member[]
   members(filter?: unknown): readonly Member[] {
-    if (filter !== undefined) warnOfMemberFilter(this.#settings.logger, 'memberlist', filter)
+    if (filter !== undefined) assertNoMemberFilter('memberlist', filter)
     return this.#machine?.members() ?? []
   }
 
@@ -260,7 +267,7 @@ export class Memberlist {
   member(name: string): Member | undefined {
     if (typeof name === 'string') return this.#machine?.member(name)
     const advice = 'and other lookups take a name: pass member.name'
-    if (Object(name) === name) warnOfIgnored(this.#settings.logger, `${this.#receiver}.member()`, advice)
+    if (Object(name) === name) throw invalidCall(`${this.#receiver}.member()`, advice)
     return undefined
   }
 
@@ -322,7 +329,7 @@ export class Memberlist {
   ): Promise<JoinResult> {
     return this.#call(async () => {
       if (!INTERNAL_JOIN_OPTIONS.some((name) => name in Object(options)))
-        this.#warnOfOptions('join()', options, SIGNAL_OPTION)
+        this.#checked('join()', options, SIGNAL_OPTION)
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
       const joining = this.#seeds!.join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
@@ -387,8 +394,8 @@ export class Memberlist {
    * `LEFT` or `CLOSED`.
    */
   exchangeWith(name: string, options: SignalOption = {}): Promise<boolean> {
-    const { signal } = this.#warnOfOptions('exchangeWith()', options, SIGNAL_OPTION)
     return this.#call(async () => {
+      const { signal } = this.#checked('exchangeWith()', options, SIGNAL_OPTION)
       const member = this.member(name)
       const isLive = member?.status === 'alive' || member?.status === 'suspect'
       return isLive && (await this.#contact(member.address, signal)).ok
@@ -414,7 +421,7 @@ export class Memberlist {
   /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
   events(options: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
     const usage = `\`for await (const event of ${this.#receiver}.events())\` or \`${this.#receiver}.on('member', listener)\``
-    const { signal } = this.#warnOfOptions('events()', options, SIGNAL_OPTION, usage)
+    const { signal } = this.#checked('events()', options, SIGNAL_OPTION, usage)
     return this.#listeners.stream(signal)
   }
 
@@ -422,7 +429,7 @@ export class Memberlist {
   on(type: 'message', listener: (message: Message) => void): this
   on(type: 'member', listener: (event: MemberEvent) => void): this
   on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void, extra?: unknown): this {
-    if (extra !== undefined) this.#warnOfThirdArgument('on()', 'use off() to remove a listener')
+    assertNoSurplus('memberlist.on()', extra, 'use off() to remove a listener')
     this.#listeners.add(type, listener)
     return this
   }
@@ -431,6 +438,8 @@ export class Memberlist {
   off(type: 'message', listener: (message: Message) => void): this
   off(type: 'member', listener: (event: MemberEvent) => void): this
   off<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): this {
+    if (listener === undefined)
+      throw invalidCall('memberlist.off()', 'needs the listener: pass the function that on() got')
     this.#listeners.remove(type, listener)
     return this
   }
@@ -448,11 +457,10 @@ export class Memberlist {
       readonly reliable?: boolean | undefined
     } = {},
   ): Promise<void> {
-    // A node has validated the options already.
-    if (!this.#settings.isPartOfNode)
-      warnOfIgnoredOptions(this.#settings.logger, 'memberlist.send()', options, SEND_OPTIONS, '`{ reliable, signal }`')
-    const { reliable = true, signal } = options
     return this.#call(async () => {
+      // A node has validated the options already.
+      if (!this.#settings.isPartOfNode) assertKnownOptions('memberlist.send()', options, SEND_OPTIONS)
+      const { reliable = true, signal } = options
       const name = memberName(to)
       const own = bytes(payload, 'payload').slice()
       // Peers silently drop an empty or oversized stream message, so both are rejected here.
@@ -510,7 +518,7 @@ export class Memberlist {
     this.#running()
     if (typeof key !== 'string' && payload === undefined)
       throw new MemberlistError('INVALID_ARGUMENT', 'the payload is missing: call broadcast(key, payload)')
-    if (extra !== undefined) this.#warnOfThirdArgument('broadcast()', 'to reach every member, call send() for each')
+    assertNoSurplus('memberlist.broadcast()', extra, 'to reach every member, call send() for each')
     const own = payloadWithin(payload, MAX_STREAM_USER_BYTES).slice()
     this.#assertUnclaimed(own)
     const onFinished = (end: BroadcastEnd): void => {
@@ -525,8 +533,8 @@ export class Memberlist {
    * s). Rejects with `META_TOO_LONG`, `INCARNATION_EXHAUSTED`, `LEFT` or `ABORTED`.
    */
   updateMeta(meta?: Uint8Array, options: WaitOptions = {}): Promise<SpreadResult> {
-    const { timeoutMs = DEFAULT_META_TIMEOUT_MS, signal } = this.#warnOfOptions('updateMeta()', options, WAIT_OPTIONS)
     return this.#call(async (machine) => {
+      const { timeoutMs = DEFAULT_META_TIMEOUT_MS, signal } = this.#checked('updateMeta()', options, WAIT_OPTIONS)
       const next = meta === undefined ? (this.#listeners.delegates.meta() ?? machine.self.meta) : bytes(meta, 'meta')
       return (await this.#calls.ask({ kind: 'update-meta', meta: next, timeoutMs }, signal)).result
     })
@@ -537,8 +545,8 @@ export class Memberlist {
    * `NO_ANSWER`.
    */
   ping(name: string, options: SignalOption = {}): Promise<number> {
-    const { signal } = this.#warnOfOptions('ping()', options, SIGNAL_OPTION)
     return this.#call(async () => {
+      const { signal } = this.#checked('ping()', options, SIGNAL_OPTION)
       const address = this.member(name)?.address
       if (!address) throw new MemberlistError('UNKNOWN_MEMBER', `no member is named ${name}`)
       const { result, rttMs = 0 } = await this.#calls.ask({ kind: 'ping', node: name, address }, signal)
@@ -553,8 +561,10 @@ export class Memberlist {
    * `ABORTED`.
    */
   connect(name: string, hello: Uint8Array, options: SignalOption = {}): Promise<MemberConnection | undefined> {
-    const { signal } = this.#warnOfOptions('connect()', options, SIGNAL_OPTION)
-    return this.#call(() => this.#calls.during(this.#connections.open(name, hello, signal)))
+    return this.#call(() => {
+      const { signal } = this.#checked('connect()', options, SIGNAL_OPTION)
+      return this.#calls.during(this.#connections.open(name, hello, signal))
+    })
   }
 
   /** Starts accepting persistent streams from other members. */
@@ -622,8 +632,10 @@ export class Memberlist {
    * until `close`, and can return with `rejoin`.
    */
   leave(options: WaitOptions = {}): Promise<SpreadResult> {
-    const { timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal } = this.#warnOfOptions('leave()', options, WAIT_OPTIONS)
-    return this.#call(async () => (await this.#calls.ask({ kind: 'leave', timeoutMs }, signal)).result)
+    return this.#call(async () => {
+      const { timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal } = this.#checked('leave()', options, WAIT_OPTIONS)
+      return (await this.#calls.ask({ kind: 'leave', timeoutMs }, signal)).result
+    })
   }
 
   /**
@@ -631,8 +643,8 @@ export class Memberlist {
    * `NOT_LEFT` or `INCARNATION_EXHAUSTED`.
    */
   rejoin(options: SignalOption = {}): Promise<void> {
-    const { signal } = this.#warnOfOptions('rejoin()', options, SIGNAL_OPTION)
     return this.#call(async () => {
+      const { signal } = this.#checked('rejoin()', options, SIGNAL_OPTION)
       const { result } = await this.#calls.ask({ kind: 'rejoin' }, signal)
       if (result === 'not-left') throw new MemberlistError('NOT_LEFT', 'this member has not left')
     })
@@ -764,14 +776,10 @@ export class Memberlist {
     return this.#settings.isPartOfNode ? 'node' : 'memberlist'
   }
 
-  /** Warns of options that have no effect, and returns the options. */
-  #warnOfOptions<Options>(method: string, options: Options, known: readonly string[], usage?: string): Options {
-    warnOfIgnoredOptions(this.#settings.logger, `${this.#receiver}.${method}`, options, known, usage)
+  /** Returns the options, or throws if the call does not take them. */
+  #checked<Options>(method: string, options: Options, known: readonly string[], usage?: string): Options {
+    assertKnownOptions(`${this.#receiver}.${method}`, options, known, usage)
     return options
-  }
-
-  #warnOfThirdArgument(method: string, advice: string): void {
-    warnOfIgnored(this.#settings.logger, `memberlist.${method}`, `ignores a third argument: ${advice}`)
   }
 
   async #contact(address: string, signal?: AbortSignal, purpose?: JoinPurpose): Promise<SeedOutcome> {

@@ -1,8 +1,6 @@
 /** The listeners and message iterators of a node. */
 import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
 import { demandListener, type TaggedMemberEvent } from '@hearsay/membership/internal'
-import type { ProblemLogger } from '@hearsay/runtime'
-import { warnOfIgnored } from '@hearsay/runtime/internal'
 import type { NodeMessage } from '../calls/call-types.ts'
 import type { MessagingFacade } from './messaging-facade.ts'
 import type { DeliveryEvents } from './reports.ts'
@@ -15,7 +13,6 @@ interface NodeEvents extends DeliveryEvents {
 export interface ListenersOptions {
   withTags(event: MemberEvent): TaggedMemberEvent
   unknownEvent(message: string): Error
-  readonly logger?: ProblemLogger
 }
 
 type Type = keyof NodeEvents
@@ -46,13 +43,6 @@ export class NodeListeners {
    */
   add<T extends Type>(type: T, listener: Listener<T>, once = false): void {
     const added = this.#of(type)
-    // `once` and `on` of `node:events` add an error listener on their own, which is no mistake of the application.
-    if (!added && !new Error().stack?.includes('node:events'))
-      warnOfIgnored(
-        this.#options.logger,
-        "node.on('error')",
-        'has no effect, because a node emits no errors: use the logger option, or problems()',
-      )
     if (!added || added.has(listener)) return
     demandListener(listener, type, Object.keys(this.#added))
     const inner = (event: NodeEvents[T]): unknown => {

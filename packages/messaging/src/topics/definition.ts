@@ -3,6 +3,7 @@ import type { PlainData } from '@hearsay/encoding/plain-data'
 import {
   assertOptions,
   type Checks,
+  idProblem,
   isStandardSchema,
   must,
   type StandardSchema,
@@ -88,12 +89,14 @@ export function defineTopic(name: string, schemas?: { readonly body: StandardSch
   return definitionOf(name, schemas?.body)
 }
 
-function definitionOf(name: string, body: StandardSchema | undefined): TopicDefinition {
+function definitionOf(name: string, body: StandardSchema | undefined, previousId?: string | number): TopicDefinition {
   assertValidTopicName(name)
-  const forId = (id: string | number): TopicDefinition => {
+  const forId = (id: string | number, surplus?: unknown, collection?: unknown): TopicDefinition => {
+    const problem = idProblem(previousId, id, surplus, collection)
+    if (problem) throw invalidArgument(`definition.for() ${problem}`)
     if (typeof id === 'string' ? id === '' : !Number.isFinite(id))
       throw invalidArgument(`the id of a topic must be a non-empty string or a finite number, not ${shown(id)}`)
-    return definitionOf(`${name}/${id}`, body)
+    return definitionOf(`${name}/${id}`, body, id)
   }
   return { kind: 'topic', name, body, for: forId }
 }

@@ -61,7 +61,6 @@ export interface TopicReports {
   /** Called when a subscription without `onGap` may have lost messages. */
   topicMessagesLost(topic: string, from: string): void
   topicStalled(topic: string): void
-  bareSignal?(call: string, options: unknown): void
   /** Called when a `publish` call has timed out waiting for a paused topic. */
   topicWaitExpired(topic: string): void
 }

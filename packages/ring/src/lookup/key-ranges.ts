@@ -3,7 +3,7 @@
  * snapshots.
  */
 
-import { warnOfIgnored } from '@hearsay/runtime/internal'
+import { invalidCall } from '../arguments.ts'
 import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
 import type { InstanceView } from './instance-view.ts'
 import { takesWork } from './operations.ts'
@@ -111,7 +111,7 @@ function rangesFrom(
 
 /** Whether a key lies in one of the ranges. */
 export function rangesInclude(ranges: TokenRanges, key: number): boolean {
-  if (typeof key === 'string') warnOfIgnored(undefined, 'rangesInclude()', 'does not hash a key: pass fnv1a32(key)')
+  if (typeof key === 'string') throw invalidCall('rangesInclude()', 'does not hash a key: pass fnv1a32(key)')
   const count = ranges.length / 2
   const at = firstWhere(count, (range) => ranges[2 * range + 1]! >= key)
   return at < count && ranges[2 * at]! <= key

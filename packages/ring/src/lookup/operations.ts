@@ -1,5 +1,6 @@
 /** Operations: the instance states that serve a lookup, and those that extend its replica set. */
-import { shown, warnOfIgnored } from '@hearsay/runtime/internal'
+import { shown } from '@hearsay/runtime/internal'
+import { invalidCall } from '../arguments.ts'
 
 /**
  * The purpose of a lookup, as a 32-bit mask. Bit s (0-15) is set if an instance in state s can serve the operation. Bit
@@ -47,12 +48,11 @@ function maskOf(operation: Operation): Operation {
   if (typeof operation === 'number') return operation
   const named = operations[operation as OperationName]
   if (named === undefined)
-    warnOfIgnored(
-      undefined,
+    throw invalidCall(
       'A ring lookup',
       `does not know the operation ${shown(operation)}: use operations.read or another of ${OPERATION_NAMES}`,
     )
-  return named ?? operation
+  return named
 }
 
 /** Whether an instance in this state can serve; never in a state beyond 15. */

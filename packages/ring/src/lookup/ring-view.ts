@@ -2,10 +2,10 @@
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
-import { must, mustWithoutValue, required, shown, warnOfIgnored } from '@hearsay/runtime/internal'
+import { must, mustWithoutValue, required, shown } from '@hearsay/runtime/internal'
+import { assertValues, invalidCall } from '../arguments.ts'
 import { assertCompatible, emptyRing, RingError } from '../errors.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
-import { warnOfInvalid } from '../lenient-checks.ts'
 import { printAs } from '../printing.ts'
 import type { InstanceView } from './instance-view.ts'
 import { type OwnershipShare, ownershipShares, replicaRanges, type TokenRanges } from './key-ranges.ts'
@@ -180,7 +180,7 @@ export class RingView {
     const sinceS = since === undefined ? undefined : Math.floor(since / 1000)
     const window = sinceS === undefined ? -1 : this.#topology.changesSince(sinceS)
     return this.#shards.get(identifier, size, window, () => {
-      warnOfShardArguments(identifier, size, since)
+      assertShardArguments(identifier, size, since)
       const isZoneAware = this.#rules.zoneAwareness
       const shards = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
       const topology = shards.get(identifier, size, window, () => {
@@ -255,10 +255,10 @@ const shardChecks = {
   since: mustWithoutValue('a time in Unix milliseconds', (value) => !Number.isNaN(Number(value))),
 }
 
-/** Warns of arguments that select another shard than the caller means. */
-export function warnOfShardArguments(identifier: string, size: number, since: number | undefined): void {
+/** Throws for arguments that select another shard than the caller means. */
+export function assertShardArguments(identifier: string, size: number, since: number | undefined): void {
   if (typeof identifier !== 'string' || !Number.isInteger(size) || (since !== undefined && typeof since !== 'number'))
-    warnOfInvalid(undefined, 'shard()', { identifier, size, since }, shardChecks)
+    assertValues('shard()', { identifier, size, since }, shardChecks)
 }
 
 function invalidKey(key: unknown): RingError {
@@ -276,8 +276,7 @@ const PRIME = 0x01000193
 
 /** Hashes a key with 32-bit FNV-1a over UTF-8, as Mimir does. A lone surrogate is hashed as U+FFFD. */
 export function fnv1a32(text: string): number {
-  if (text.length === undefined)
-    warnOfIgnored(undefined, 'fnv1a32()', 'returns the same hash for every value that is not a string: pass String(id)')
+  if (text.length === undefined) throw invalidCall('fnv1a32()', 'takes a string: pass String(id)')
   let hash = OFFSET_BASIS
   for (let index = 0; index < text.length; index++) {
     const codeUnit = text.charCodeAt(index)

@@ -12,8 +12,8 @@ import {
   required,
   runsHearsay,
   type TimeLimit,
-  warnOfIgnored,
 } from '@hearsay/runtime/internal'
+import { assertOptionsObject } from '../arguments.ts'
 import { invalidOptions, RingError } from '../errors.ts'
 import { withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -22,7 +22,7 @@ import { withoutWildcard } from '../instances/wildcard.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
-import { type NodeRingOptions, type RingStore, ringLoggerOf } from '../options/ring-options.ts'
+import type { NodeRingOptions, RingStore } from '../options/ring-options.ts'
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
 import type { TokenStore } from '../tokens/tokens.ts'
@@ -99,7 +99,6 @@ const checks: Checks<MemberRingsOptions> = {
 export class MemberRings {
   readonly #options: MemberRingsOptions
   readonly #store: RingStore
-  readonly #logger: ReturnType<typeof ringLoggerOf>
   /** Whether the rings are in etcd or Consul instead of the member's own store. */
   readonly #isExternal: boolean
   readonly #writesMarks: boolean
@@ -119,7 +118,6 @@ export class MemberRings {
         'the memberlist has already been started. Create MemberRings before memberlist.start().',
       )
     this.#options = options
-    this.#logger = ringLoggerOf(options)
     this.#store = node?.ringStore ?? store
     this.#isExternal = this.#store !== store
     // Entries in an external store do not record their member: readers in other clusters would not know it, and treat
@@ -147,12 +145,7 @@ export class MemberRings {
    * determines the member's address.
    */
   get(key: string, options: Omit<NodeRingOptions, 'tokensFile'> = {}): Ring {
-    if (typeof options !== 'object')
-      warnOfIgnored(
-        this.#logger,
-        'node.ring()',
-        `ignores a ${typeof options} in the place of its options: pass an object`,
-      )
+    assertOptionsObject('node.ring()', options, 'an object, such as { replicationFactor }')
     return this.#rings.get(key, options, () => {
       const requestOwner = this.#requestOwner
       const ask: AskInstance | undefined =

@@ -21,11 +21,9 @@ import {
   oneOf,
   required,
   throwIfAny,
-  warnOfIgnored,
-  warnOfIgnoredOptions,
 } from '@hearsay/runtime/internal'
+import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { invalidOptions } from '../errors.ts'
-import { warnOfInvalid } from '../lenient-checks.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/view-options.ts'
 import type { InstanceSlots } from '../node/instance-slots.ts'
@@ -257,6 +255,8 @@ export function assertStore(options: { readonly store: RingStore }): void {
   throwIfAny(problems, invalidOptions())
 }
 
+const string = must('a string', (value) => typeof value === 'string')
+
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function checkRingOptions(options: RingOptions): void {
   assertStore(options)
@@ -280,15 +280,9 @@ export function checkRingOptions(options: RingOptions): void {
     problems,
     invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
   )
-}
-
-const string = must('a string', (value) => typeof value === 'string')
-
-/** Warns of values that {@link checkRingOptions} accepts, but that are converted or ignored. */
-export function warnOfRingOptions(logger: Pick<ProblemLogger, 'warn'>, options: RingOptions): void {
   const call = options.isPartOfNode ? 'node.ring()' : 'new Ring()'
-  warnOfInvalid(logger, call, options, { zoneAwareness: flag, excludedZones: must('a list of zones', Array.isArray) })
-  warnOfInvalid(logger, call, options.instance, { address: string, zone: string })
+  assertValues(call, options, { zoneAwareness: flag, excludedZones: must('a list of zones', Array.isArray) })
+  assertValues(call, options.instance, { address: string, zone: string })
 }
 
 /** Options of `Ring.join`. Times are in milliseconds. */
@@ -351,31 +345,24 @@ const joinChecks: Checks<JoinOptions> = {
 }
 
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
-export const checkJoinOptions = (options: JoinOptions, instanceId: string): void =>
+export function checkJoinOptions(options: JoinOptions, instanceId: string): void {
   assertOptions(options, joinChecks, invalidOptions(` (instance ${instanceId})`))
-
-/** Warns of values that {@link checkJoinOptions} accepts, but that are converted or ignored. */
-export function warnOfJoinOptions(logger: Pick<ProblemLogger, 'warn'>, options: JoinOptions): void {
-  warnOfInvalid(logger, 'ring.join()', options, {
+  assertValues('ring.join()', options, {
     lifecycler: oneOf('basic', 'classic'),
     keepOnLeave: flag,
     ...each(['onDrain', 'onLeaving', 'onFlush'], callable),
   })
   const { lifecycler, state = 'ACTIVE', joinAfterMs } = options
   if (lifecycler === 'classic' && state !== 'ACTIVE')
-    warnOfIgnored(
-      logger,
-      'ring.join()',
-      "ignores state with lifecycler: 'classic', which ends ACTIVE: remove one of them",
-    )
+    throw invalidCall('ring.join()', "takes no state with lifecycler: 'classic', which ends ACTIVE: remove one of them")
   if (lifecycler !== 'classic' && joinAfterMs)
-    warnOfIgnored(logger, 'ring.join()', "ignores joinAfterMs: add lifecycler: 'classic'")
+    throw invalidCall('ring.join()', "takes joinAfterMs only with lifecycler: 'classic'")
 }
 
-/** Warns of options of `Ring.leave` that are converted or ignored. */
-export function warnOfLeaveOptions(logger: Pick<ProblemLogger, 'warn'>, options: LeaveOptions): void {
-  warnOfIgnoredOptions(logger, 'ring.leave()', options, ['signal', 'keepEntry', 'forgetTokens'])
-  warnOfInvalid(logger, 'ring.leave()', options, { keepEntry: flag, forgetTokens: flag })
+/** Throws {@link RingError} OPTION_INVALID. */
+export function checkLeaveOptions(options: LeaveOptions): void {
+  assertKnownOptions('ring.leave()', options, ['signal', 'keepEntry', 'forgetTokens'])
+  assertValues('ring.leave()', options, { keepEntry: flag, forgetTokens: flag })
 }
 
 /** Options of `Ring.leave`. */

@@ -9,7 +9,7 @@ import type { InstanceView } from '../lookup/instance-view.ts'
 import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation } from '../lookup/operations.ts'
 import type { ReplicationSet } from '../lookup/replicas.ts'
-import { type RingKey, type RingView, tokenOf, warnOfShardArguments } from '../lookup/ring-view.ts'
+import { assertShardArguments, type RingKey, type RingView, tokenOf } from '../lookup/ring-view.ts'
 import { GoRandom, RecentMap, shardSeed } from '../lookup/shuffle-shards.ts'
 import { serializeAs } from '../printing.ts'
 import type { BatchRing } from '../requests/batch.ts'
@@ -138,7 +138,7 @@ export class PartitionRingView {
     const changed = since === undefined ? 0 : this.#changedSince(changedSinceMs)
     this.#shards ??= new RecentMap(MAX_PARTITION_SHARDS)
     return this.#shards.get(`${wanted} ${changed} ${identifier}`, () => {
-      warnOfShardArguments(identifier, size, since)
+      assertShardArguments(identifier, size, since)
       const taken = drawShard(this.partitions, this.#allTokens, { identifier, size: wanted, changedSinceMs })
       return new PartitionRingView(
         taken.map((position) => this.partitions[position]!),

@@ -1,5 +1,6 @@
 /** Sends each key of a batch to its replicas, with one call per instance. */
-import { cancellable, guarded, warnOfCallback, warnOfIgnoredOptions, whenAborted } from '@hearsay/runtime/internal'
+import { cancellable, guarded, warnOfCallback, whenAborted } from '@hearsay/runtime/internal'
+import { assertKnownOptions } from '../arguments.ts'
 import { emptyRing, RingError } from '../errors.ts'
 import { type Operation, operations } from '../lookup/operations.ts'
 import type { RingKey } from '../lookup/ring-view.ts'
@@ -48,7 +49,7 @@ const BATCH_OPTIONS = ['ring', 'keys', 'send', 'operation', 'signal', 'isClientE
  */
 export function doBatch<Instance extends { readonly address: string }>(options: BatchOptions<Instance>): Promise<void> {
   return cancellable(options?.signal, async () => {
-    warnOfIgnoredOptions(undefined, 'doBatch()', options, BATCH_OPTIONS)
+    assertKnownOptions('doBatch()', options, BATCH_OPTIONS)
     const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
     const cleanUp = (): void =>
       void guarded(

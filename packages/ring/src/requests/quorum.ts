@@ -1,12 +1,6 @@
 /** Calls the replicas of a key, or of all keys, until a quorum has responded. */
-import {
-  cancellable,
-  guarded,
-  inCurrentContext,
-  warnOfCallback,
-  warnOfIgnoredOptions,
-  whenAborted,
-} from '@hearsay/runtime/internal'
+import { cancellable, guarded, inCurrentContext, warnOfCallback, whenAborted } from '@hearsay/runtime/internal'
+import { assertKnownOptions } from '../arguments.ts'
 import { RingError } from '../errors.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 
@@ -92,7 +86,7 @@ export function doUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicas: Replicas<Instance> },
 ): Promise<Result[]> {
   return cancellable(options?.signal, async () => {
-    warnOfIgnoredOptions(undefined, 'doUntilQuorum()', options, QUORUM_OPTIONS)
+    assertKnownOptions('doUntilQuorum()', options, QUORUM_OPTIONS)
     return new QuorumRun(options.replicas, options).start()
   })
 }
@@ -106,7 +100,7 @@ export function doMultiUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicaSets: readonly Replicas<Instance>[] },
 ): Promise<Result[]> {
   return cancellable(options?.signal, async () => {
-    warnOfIgnoredOptions(undefined, 'doMultiUntilQuorum()', options, QUORUM_OPTIONS)
+    assertKnownOptions('doMultiUntilQuorum()', options, QUORUM_OPTIONS)
     const { replicaSets } = options
     if (replicaSets.length === 0) throw new RingError('OPTION_INVALID', 'replicaSets: must have at least one set')
     const runs = replicaSets.map((replicas) => new QuorumRun(replicas, options))
@@ -421,7 +415,7 @@ export function doForReplicas<Instance extends InZone, Result>(
   options: ReplicaCallOptions<Instance, Result>,
 ): Promise<Result[]> {
   return cancellable(options?.signal, async () => {
-    warnOfIgnoredOptions(undefined, 'doForReplicas()', options, REPLICA_CALL_OPTIONS)
+    assertKnownOptions('doForReplicas()', options, REPLICA_CALL_OPTIONS)
     const { replicas, call, spareForMs = 0, signal, system = nodeSystem } = options
     signal?.throwIfAborted()
     const isByZone = replicas.maxUnavailableZones !== undefined

@@ -1,9 +1,10 @@
-// Goal: an argument without effect causes one warning that shows the right call, and correct calls stay silent.
+// Goal: an argument that a call does not take causes an error that shows the right call, and correct calls stay silent.
 // Method: nodes and memberlists on a memory network, called without type checks.
 import { on, once } from 'node:events'
 import { inspect } from 'node:util'
 import { Memberlist } from '@hearsay/membership'
 import { defineRequest } from '@hearsay/messaging'
+import { defineTopic } from '@hearsay/messaging/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { HearsayNode } from '../src/node.ts'
@@ -11,7 +12,7 @@ import { cluster, soon, start, statuses } from './nodes.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: these are the calls of plain JavaScript
 type Untyped = any
-type Case = [call: (subject: Untyped) => unknown, warning: string]
+type Case = [call: (subject: Untyped) => unknown, remedy: string]
 
 const callback = () => {}
 const { signal } = new AbortController()
@@ -23,22 +24,25 @@ function recorder() {
   return { warnings, logger: { debug() {}, info() {}, warn, error: warn } }
 }
 
-function expectOne(warnings: readonly string[], text: string): void {
-  expect(warnings).toEqual([expect.stringContaining(text)])
-  expect(warnings[0]).toMatch(/^HEARSAY_ARGUMENT_IGNORED /)
-}
+const expectRejection = (call: () => unknown, text: string): Promise<void> =>
+  expect(async () => call()).rejects.toMatchObject({
+    code: expect.stringMatching(/^(INVALID_ARGUMENT|OPTION_INVALID|KEY_EMPTY)$/),
+    message: expect.stringContaining(text),
+  })
 
 describe('a node', () => {
   const cases: Case[] = [
     [(node) => node.events(callback), 'for await (const event of node.events())'],
-    [(node) => node.events(signal), 'node.events() ignores an AbortSignal'],
+    [(node) => node.events(signal), 'node.events() got an AbortSignal'],
     [(node) => node.events({ sigal: signal }), 'did you mean signal?'],
     [(node) => node.messages(callback), 'for await (const message of node.messages())'],
     [(node) => node.watchPublished('key', callback), 'for await (const values of node.watchPublished(key))'],
-    [(node) => node.watchPublished(callback), 'node.watchPublished() finds nothing'],
-    [(node) => node.published(), 'node.published() finds nothing'],
+    [(node) => node.watchPublished(callback), 'watchPublished() takes the string key'],
+    [(node) => node.published(), 'published() takes the string key'],
     [(node) => node.publish('key', 1, { ttlMs: 5 }), 'the value lasts until unpublish()'],
-    [(node) => node.on('error', callback), 'a node emits no errors'],
+    [(node) => node.once('member', callback, { signal }), 'use off()'],
+    [() => Object(defineTopic('chat')).for('tenant', 'ann'), '.for(a).for(b)'],
+    [() => defineTopic('chat').for('a/b').for('c'), 'encodeURIComponent'],
     [(node) => node.on('member', callback, { signal }), 'use once() or off()'],
     [(node) => node.off('member'), 'pass the function that on() got'],
     [(node) => node.close({ graceful: true }), 'use leave()'],
@@ -47,30 +51,27 @@ describe('a node', () => {
     [(node) => node.members({ status: 'alive' }), 'use members().filter'],
     [(node) => node.member(node.members()[0]), 'pass member.name'],
     [(node) => node.broadcast(bytes, 'all'), "use `{ to: 'all' }`"],
-    [(node) => node.broadcast(bytes, { too: 'all' }), 'node.broadcast() ignores "too"'],
-    [(node) => node.handle('job', callback, { signal })(), 'node.handle() ignores a third argument'],
+    [(node) => node.broadcast(bytes, { too: 'all' }), 'node.broadcast() got "too"'],
+    [(node) => node.handle('job', callback, { signal })(), 'node.handle() got an argument'],
     [(node) => node.rpc(defineRequest('job'), callback), 'call handle() or request()'],
     [(node) => node.topic('news', callback), 'call subscribe() or publish()'],
-    [(node) => node.topic('news').subscribe(callback, signal), 'topic.subscribe() ignores an AbortSignal'],
-    [(node) => node.topic('news').publish(1, signal), 'topic.publish() ignores an AbortSignal'],
+    [(node) => node.topic('news').subscribe(callback, signal), 'such as { signal }'],
+    [(node) => node.topic('news').publish(1, signal), 'such as { signal }'],
     [(node) => node.presence('room', callback), 'call track() or watch()'],
     [(node) => node.presence('room').track('user', {}, { ttlMs: 5 }), 'an entry lasts until untrack()'],
-    [(node) => node.presence('room').watch(signal), 'presence.watch() ignores an AbortSignal'],
-    [(node) => node.send('a', 1, signal), 'send() ignores an AbortSignal'],
-    [(node) => node.request('a', 'echo', 1, signal), 'request() ignores an AbortSignal'],
-    [(node) => node.notify('a', 'echo', 1, signal), 'notify() ignores an AbortSignal'],
-    [(node) => node.announce(signal), 'announce() ignores an AbortSignal'],
-    [(node) => node.join([], { timeoutMs: 5 }), 'node.join() ignores "timeoutMs"'],
-    [(node) => node.updateMeta(bytes, 5), 'node.updateMeta() ignores a number'],
+    [(node) => node.presence('room').watch(signal), 'such as { signal }'],
+    [(node) => node.send('a', 1, signal), 'such as { signal }'],
+    [(node) => node.request('a', 'echo', 1, signal), 'such as { signal }'],
+    [(node) => node.notify('a', 'echo', 1, signal), 'such as { signal }'],
+    [(node) => node.announce(signal), 'such as { signal }'],
+    [(node) => node.join([], { timeoutMs: 5 }), 'node.join() got "timeoutMs"'],
+    [(node) => node.updateMeta(bytes, 5), 'node.updateMeta() got a number'],
   ]
 
-  it.each(cases)('warns once of %s', async (call, text) => {
-    const { warnings, logger } = recorder()
-    const node = await start({ name: 'a', transport: memoryNetwork(), logger })
+  it.each(cases)('rejects %s', async (call, text) => {
+    const node = await start({ name: 'a', transport: memoryNetwork() })
     node.handle('echo', callback)
-    await call(node)
-    await call(node)
-    expectOne(warnings, text)
+    await expectRejection(() => call(node), text)
   })
 
   it('is silent for correct calls, also through node:events and array methods', async () => {
@@ -134,37 +135,35 @@ describe('a node', () => {
 
 describe('a memberlist', () => {
   function create() {
-    const { warnings, logger } = recorder()
-    const memberlist: Untyped = new Memberlist({ name: 'a', transport: memoryNetwork(), logger })
+    const memberlist: Untyped = new Memberlist({ name: 'a', transport: memoryNetwork() })
     onTestFinished(() => memberlist.close())
-    return { memberlist, warnings }
+    return { memberlist }
   }
   const cases: Case[] = [
     [(list) => list.events(callback), 'for await (const event of memberlist.events())'],
     [(list) => list.on('member', callback, { once: true }), 'use off()'],
+    [(list) => list.off('member'), 'pass the function that on() got'],
     [(list) => list.members('alive'), 'use members().filter'],
     [(list) => list.exchangeWith(list.self), 'pass member.name'],
-    [(list) => list.exchangeWith('b', signal), 'memberlist.exchangeWith() ignores an AbortSignal'],
-    [(list) => list.ping('b', { timeoutMs: 5 }).catch(callback), 'memberlist.ping() ignores "timeoutMs"'],
-    [(list) => list.connect('b', bytes, signal).catch(callback), 'memberlist.connect() ignores an AbortSignal'],
-    [(list) => list.send('b', bytes, { relaible: false }).catch(callback), 'did you mean reliable?'],
+    [(list) => list.exchangeWith('b', signal), 'memberlist.exchangeWith() got an AbortSignal'],
+    [(list) => list.ping('b', { timeoutMs: 5 }), 'memberlist.ping() got "timeoutMs"'],
+    [(list) => list.connect('b', bytes, signal), 'memberlist.connect() got an AbortSignal'],
+    [(list) => list.send('b', bytes, { relaible: false }), 'did you mean reliable?'],
     [(list) => list.broadcast('key', bytes, { to: 'all' }), 'call send() for each'],
     [(list) => list.leave({ timeout: 5 }), 'did you mean timeoutMs?'],
-    [(list) => list.rejoin(signal).catch(callback), 'memberlist.rejoin() ignores an AbortSignal'],
+    [(list) => list.rejoin(signal), 'memberlist.rejoin() got an AbortSignal'],
   ]
 
-  it.each(cases)('warns once of %s', async (call, text) => {
-    const { memberlist, warnings } = create()
+  it.each(cases)('rejects %s', async (call, text) => {
+    const { memberlist } = create()
     await memberlist.start()
-    await call(memberlist)
-    await call(memberlist)
-    expectOne(warnings, text)
+    await expectRejection(() => call(memberlist), text)
   })
 
-  it('warns of a delegate without hooks, but not of helper methods', () => {
-    const { memberlist, warnings } = create()
-    memberlist.use({ onMessage: callback, helper: callback }).use({ notifyMsg: callback })
-    expect(warnings).toEqual([expect.stringContaining('ignores notifyMsg: the hooks are attach, onMessage')])
+  it('rejects a delegate without hooks, but accepts helper methods', () => {
+    const { memberlist } = create()
+    memberlist.use({ onMessage: callback, helper: callback })
+    expect(() => memberlist.use({ notifyMsg: callback })).toThrow('notifyMsg: the hooks are attach, onMessage')
   })
 
   it('shows the call for a broadcast without a key, and prints its members', async () => {
