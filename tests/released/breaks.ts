@@ -28,5 +28,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'ring-keys' },
   { changeset: 'ring-objects-share-the-registration' },
   { changeset: 'ring-settings-that-cannot-work' },
+  { changeset: 'failed-ring-hooks-reject' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

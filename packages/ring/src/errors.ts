@@ -37,6 +37,11 @@ export type RingErrorCode =
    */
   | 'LEAVE_FAILED'
   /**
+   * The instance has left the ring, but `onDrain` or `onFlush` threw, or `onLeaving` did and there is no `onFlush`. Its
+   * work or data may be lost. Fix: see `cause`, which is the hook's error.
+   */
+  | 'HOOK_FAILED'
+  /**
    * The classic lifecycler does not allow this state transition; the message names both states. Fix: go through the
    * intermediate states.
    */

@@ -65,6 +65,21 @@ describe('MemberRings', () => {
     expect([joiner.isJoined, joiner.instances(), members.warnings]).toEqual([false, [], []])
   })
 
+  it.each([['onDrain'], ['onLeaving'], ['onFlush'], ['onLeaving', 'onFlush']])(
+    'leaves, and then rejects with the error of a failed %s hook',
+    async (...hooks) => {
+      const members = new Members()
+      const ring = (await members.start('a')).rings.get('jobs')
+      const failing = hooks.map((hook) => [hook, () => Promise.reject(new Error(hook))])
+      await members.finish(ring.join(Object.fromEntries(failing)))
+      const error = await members.finish(ring.leave().catch((error: unknown) => error))
+      expect(error).toMatchObject({ code: 'HOOK_FAILED', cause: { message: hooks.at(-1) } })
+      expect(ring.instances()).toEqual([])
+      await members.finish(ring.join())
+      await members.finish(ring.leave())
+    },
+  )
+
   it('keeps the registrations of different instance ids apart, and closes only that of the joiner', async () => {
     const members = new Members()
     const { rings } = await members.start('a')

@@ -32,13 +32,13 @@ it("a pool's warnings name each unhealthy server", async () => {
 })
 
 it.each([
-  [undefined, ['HEARSAY_DRAIN_HOOK_FAILED']],
+  [undefined, ['HEARSAY_LEAVING_HOOK_FAILED']],
   [false as const, []],
 ])('a ring with the logger %s emits process warnings only if logging is enabled', async (logger, expected) => {
   const spy = warned()
   const instance = { id: 'a', address: '10.0.0.1:1' }
   await using ring = new Ring({ key: 'workers', store: new KvStore(), instance, logger })
-  await ring.join({ onDrain: fail })
+  await ring.join({ onLeaving: fail, onFlush() {} })
   await ring.leave()
   expect(codes(spy)).toEqual(expected)
 })
@@ -101,7 +101,7 @@ it('no process warning is emitted when a custom system is given', async () => {
   const spy = warned()
   const instance = { id: 'a', address: '10.0.0.1:1' }
   const ring = new Ring({ key: 'workers', store: new KvStore(), instance, system: nodeSystem })
-  await ring.join({ onDrain: fail })
+  await ring.join({ onLeaving: fail, onFlush() {} })
   await ring.leave()
   expect(spy).not.toHaveBeenCalled()
 })

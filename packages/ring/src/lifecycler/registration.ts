@@ -63,7 +63,7 @@ export interface ShutdownStep {
   readonly seconds: number
 }
 
-type Hook = (signal: AbortSignal) => Promise<void> | void
+type HookName = 'onDrain' | 'onLeaving' | 'onFlush'
 
 /** Runs one instance's lifecycler and shutdown hooks, from join to leave. */
 export class Registration {
@@ -92,6 +92,8 @@ export class Registration {
   #entry: InstanceDesc | undefined
   /** The id conflict that rejected the latest edit. Kept here because stores wrap errors thrown by an edit. */
   #idConflict: RingError | undefined
+  /** The first failure of a shutdown hook that no other hook has made up for. */
+  #hookFailure: RingError | undefined
   #isLeaving = false
   /** The error that later calls reject with, once the registration has ended. */
   #ended: RingError | undefined
@@ -135,7 +137,7 @@ export class Registration {
     }
   }
 
-  /** Resolves when the entry is removed, or LEAVING if it is kept. */
+  /** Resolves when the entry is removed, or LEAVING if it is kept. Rejects at that point if a hook has failed. */
   async leave({ signal, keepEntry, forgetTokens }: LeaveOptions): Promise<void> {
     const outOfTime = () => detached(() => this.#outOfTime.abort())
     if (signal?.aborted) outOfTime()
@@ -143,6 +145,7 @@ export class Registration {
     if (!this.#isLeaving) void this.#leave(keepEntry)
     await this.#leaving.promise.finally(stopListening)
     if (forgetTokens) await this.#options.tokenStore?.remove()
+    if (this.#hookFailure) throw this.#hookFailure
   }
 
   /** Submits a change of the entry to the lifecycler. Resolves when the ring contains the change. */
@@ -237,38 +240,32 @@ export class Registration {
     const hadJoined = this.#joining.isSettled
     this.#isLeaving = true
     this.#joining.reject(new RingError('NOT_JOINED', `${instance.id} left ${key} before its join completed`))
-    if (hadJoined) await this.#run(this.#join.onDrain, 'onDrain failed', 'HEARSAY_DRAIN_HOOK_FAILED')
+    if (hadJoined) await this.#run('onDrain')
     this.#driver?.input(keepEntry === undefined ? { kind: 'leave' } : { kind: 'leave', keepEntry })
   }
 
   /** Runs the transfer hook once other instances own the keys, and falls back to the flush hook. */
   async #handOver(): Promise<void> {
-    const { onLeaving, onFlush } = this.#join
-    const isHandedOver = await this.#measure('transfer', onLeaving, 'onLeaving failed', 'HEARSAY_LEAVING_HOOK_FAILED')
-    if (!isHandedOver && !this.#outOfTime.signal.aborted)
-      await this.#measure('flush', onFlush, 'onFlush failed', 'HEARSAY_FLUSH_HOOK_FAILED')
+    const isHandedOver = await this.#measure('transfer', 'onLeaving')
+    if (!isHandedOver && !this.#outOfTime.signal.aborted) await this.#measure('flush', 'onFlush')
     this.#driver?.input({ kind: 'handed-over' })
   }
 
-  async #measure(
-    op: ShutdownStep['op'],
-    hook: Hook | undefined,
-    warning: string,
-    code: ProblemFields['code'],
-  ): Promise<boolean> {
-    if (hook === undefined) return false
+  async #measure(op: ShutdownStep['op'], name: HookName): Promise<boolean> {
+    if (this.#join[name] === undefined) return false
     const { system = nodeSystem } = this.#options
     const since = system.now()
-    const isDone = await this.#run(hook, warning, code)
+    const isDone = await this.#run(name)
     this.shutdown.push({ op, status: isDone ? 'success' : 'fail', seconds: (system.now() - since) / 1000 })
     return isDone
   }
 
   /**
-   * Runs a hook until it settles or time runs out, and returns whether it succeeded. An error is logged, and the leave
-   * continues.
+   * Runs a hook until it settles or time runs out, and returns whether it succeeded. The leave continues after an
+   * error.
    */
-  async #run(hook: Hook | undefined, warning: string, code: ProblemFields['code']): Promise<boolean> {
+  async #run(name: HookName): Promise<boolean> {
+    const hook = this.#join[name]
     if (hook === undefined) return true
     const { signal } = this.#outOfTime
     const outOfTime = new Promise<false>((resolve) => {
@@ -278,7 +275,16 @@ export class Registration {
     try {
       return await Promise.race([detached(async () => hook(signal)).then(() => true), outOfTime])
     } catch (error) {
-      this.#warn(warning, { error: stringOf(error), code })
+      const { instance, key } = this.#options
+      const reason = stringOf(error)
+      if (name === 'onLeaving' && this.#join.onFlush && !signal.aborted)
+        this.#warn('onLeaving failed', { error: reason, code: 'HEARSAY_LEAVING_HOOK_FAILED' })
+      else
+        this.#hookFailure ??= new RingError(
+          'HOOK_FAILED',
+          `${instance.id} left ${key}, but ${name} failed: ${reason}`,
+          { cause: error },
+        )
       return false
     }
   }
