@@ -29,5 +29,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'ring-objects-share-the-registration' },
   { changeset: 'ring-settings-that-cannot-work' },
   { changeset: 'failed-ring-hooks-reject' },
+  { changeset: 'member-settings-that-cannot-work' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

@@ -262,10 +262,7 @@ it('a dataDir that is a file fails with an error that explains the fix', async (
   expect(message).toContain('use a directory that this process can write to')
 })
 
-it('intervals that look like seconds cause a warning about milliseconds', async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  await start({ transport, tuning: { probe: { intervalMs: 5, timeoutMs: 3 } }, logger: undefined })
-  expect(warned.mock.calls).toEqual([
-    [expect.stringContaining('milliseconds'), expect.objectContaining({ code: 'HEARSAY_PROBE_INTERVAL_SHORT' })],
-  ])
+it('a probe interval in seconds fails with an error about milliseconds', async () => {
+  const { message } = await failure({ transport, tuning: { probe: { intervalMs: 5, timeoutMs: 3 } } })
+  expect(message).toContain('at least 10 milliseconds')
 })

@@ -81,13 +81,21 @@ describe('the first incarnation', () => {
   })
 
   it.each([-1, 1.5, Number.NaN, MAX_INCARNATION + 1, 'many' as never])(
-    'ignores an invalid saved value of %s and logs a warning',
+    'fails the start, and is not overwritten, if the saved value is %s',
     async (saved) => {
-      const { member, logged } = await started(new MemoryStore(saved))
-      expect(member.self.incarnation).toBe(clock)
-      expect(logged).toContainEqual(expect.stringContaining('saved incarnation'))
+      const store = new MemoryStore(saved)
+      await expect(started(store)).rejects.toMatchObject({
+        code: 'INCARNATION_STORE',
+        message: expect.stringContaining('load() must return undefined or an integer'),
+      })
+      expect(store.saves).toEqual([])
     },
   )
+
+  it('comes from the clock when the store returns null', async () => {
+    const { member } = await started(new MemoryStore(null as never))
+    expect(member.self.incarnation).toBe(clock)
+  })
 
   it('is logged as an error when the incarnations are exhausted', async () => {
     const { logged } = await started(new MemoryStore(MAX_INCARNATION))

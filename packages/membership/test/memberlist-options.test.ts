@@ -7,7 +7,6 @@ import { lan, local, mimir, type Tuning, wan } from '../src/contract/tuning.ts'
 import { checkOptions, MemberlistConfigError, type MemberlistOptions } from '../src/io/options.ts'
 import { nodeSystem } from '../src/io/system.ts'
 import { Memberlist } from '../src/node/memberlist.ts'
-import { World } from './virtual-world.ts'
 
 const NOT_NUMBERS = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, '5', null, {}, true]
 const NOT_COUNTS = [...NOT_NUMBERS, 1.5]
@@ -213,21 +212,10 @@ describe('valid options', () => {
     expect(problemsOf({ ...sound, name: 'ü'.repeat(127), label: 'l'.repeat(255) })).toEqual([])
   })
 
-  it('that are unlikely to work well cause one warning at startup', async () => {
-    const tight = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 455 } }
-    const fine = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 454 } }
-    expect(checkOptions({ ...sound, tuning: tight, policy: faithful }).warnings).toHaveLength(1)
-    expect(checkOptions({ ...sound, tuning: fine, policy: faithful }).warnings).toEqual([])
-    // With `earlyNacks`, nacks are sent and counted in time, so there is no warning.
-    expect(checkOptions({ ...sound, tuning: tight }).warnings).toEqual([])
-    const world = new World()
-    const warned: string[] = []
-    const ignore = (): void => {}
-    const logger = { debug: ignore, info: ignore, error: ignore, warn: (message: string) => void warned.push(message) }
-    const member = world.member('a', world.network(), { tuning: tight, policy: faithful, logger })
-    expect(warned).toEqual([])
-    await world.finish(member.start())
-    expect(warned).toEqual([expect.stringContaining('tuning.probe.timeoutMs (455)')])
-    await world.finish(member.close())
+  it('include a probe interval of at least 10 ms, or 0', () => {
+    const check = (intervalMs: number) => () =>
+      checkOptions({ ...sound, tuning: { ...lan, probe: { ...lan.probe, intervalMs, timeoutMs: 3 } } })
+    expect(check(9)).toThrow('tuning.probe.intervalMs: must be 0 or at least 10 milliseconds')
+    for (const intervalMs of [0, 10]) expect(check(intervalMs)).not.toThrow()
   })
 })

@@ -3,16 +3,14 @@
  * fixed ones.
  */
 
-import type { ProblemFields } from '@hearsay/runtime'
 import type { OptionProblems } from '@hearsay/runtime/internal'
 import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
-import type { Policy } from './policy.ts'
 
 /** Protocol settings. Times are in milliseconds. */
 export interface Tuning {
   /** Failure detector. */
   readonly probe: {
-    /** Time between probes. 0 disables probing. */
+    /** Time between probes, at least 10. 0 disables probing. */
     readonly intervalMs: number
     /** Timeout for the ack of a ping. Must be below `intervalMs`. */
     readonly timeoutMs: number
@@ -155,8 +153,16 @@ const gossipChecks = complete<Tuning['gossip']>({
 })
 const rejoinChecks = complete<Tuning['rejoin']>({ intervalMs: number(0), forgetAfterMs: number(0) })
 
+/** Shortest probe interval. With less, ordinary pauses of the event loop would get healthy members declared dead. */
+const MIN_PROBE_INTERVAL_MS = 10
+
 const checks = complete<Tuning>({
   probe: group(probeChecks, (problems, { intervalMs = 0, timeoutMs = 0 }, path) => {
+    problems.require(
+      intervalMs === 0 || intervalMs >= MIN_PROBE_INTERVAL_MS,
+      `${path}.intervalMs`,
+      `must be 0 or at least ${MIN_PROBE_INTERVAL_MS} milliseconds (one second is 1000), not ${intervalMs}`,
+    )
     // The timeout must be below the interval, or a probe would end before its indirect pings are sent.
     const wanted = `must be below probe.intervalMs (${intervalMs}), not ${timeoutMs}`
     problems.require(intervalMs === 0 || timeoutMs < intervalMs, `${path}.timeoutMs`, wanted)
@@ -177,30 +183,6 @@ const checks = complete<Tuning>({
 export function checkTuning(tuning: unknown, problems: OptionProblems): void {
   checkOptions(problems, tuning, checks, 'tuning')
 }
-
-/** Probe intervals below this threshold cause a warning, because they were most likely meant as seconds. */
-const SHORT_INTERVAL_MS = 10
-
-/** Warnings about settings that are valid but do not work well, with their codes. */
-export function tuningWarnings({ probe }: Tuning, { earlyNacks }: Pick<Policy, 'earlyNacks'>): readonly Warning[] {
-  const { intervalMs, timeoutMs } = probe
-  const found: Warning[] = []
-  if (intervalMs === 0) return found
-  if (intervalMs < SHORT_INTERVAL_MS)
-    found.push([
-      `tuning.probe.intervalMs is only ${intervalMs} milliseconds: for one second, use 1000`,
-      'HEARSAY_PROBE_INTERVAL_SHORT',
-    ])
-  if (!earlyNacks && 2.2 * timeoutMs > intervalMs)
-    found.push([
-      `tuning.probe.timeoutMs (${timeoutMs}) is more than intervalMs (${intervalMs}) / 2.2: nacks from relays arrive after ` +
-        "the probe ends, so every failed probe worsens this member's health score",
-      'HEARSAY_PROBE_TIMEOUT_LONG',
-    ])
-  return found
-}
-
-type Warning = readonly [message: string, code: ProblemFields['code']]
 
 /** Maximum length of a member name, in bytes. */
 export const MAX_NAME_BYTES = 255

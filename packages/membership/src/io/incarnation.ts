@@ -1,6 +1,6 @@
 /** Chooses a member's initial incarnation and persists it across restarts. */
 
-import { messageOf, stringOf, TimeLimit } from '@hearsay/runtime/internal'
+import { messageOf, shown, stringOf, TimeLimit } from '@hearsay/runtime/internal'
 import type { IncarnationStore } from '../contract/incarnation-store.ts'
 import { MAX_INCARNATION } from '../contract/tuning.ts'
 import { MemberlistError } from '../errors.ts'
@@ -40,18 +40,19 @@ export class IncarnationKeeper {
 
   /**
    * Chooses the first incarnation, above the saved one and at least `floor`, and saves it before announcing it.
-   * Rejects with `INCARNATION_STORE` when the store can be neither read nor written.
+   * Rejects with `INCARNATION_STORE` if the store fails, or returns something other than an incarnation.
    */
   async first(floor: number): Promise<number> {
     const { logger } = this.#settings
-    const saved = await this.#attempt('read', () => this.#store.load())
-    const usable = saved !== undefined && Number.isSafeInteger(saved) && saved >= 0 && saved <= MAX_INCARNATION
-    if (saved !== undefined && !usable)
-      logger?.warn('ignoring the saved incarnation: it is not an integer', {
-        saved,
-        code: 'HEARSAY_INCARNATION_INVALID',
-      })
-    const first = Math.min(MAX_INCARNATION, usable ? Math.max(saved + 1, floor) : floor)
+    const saved = await this.#attempt('read', async () => {
+      // Most databases return `null` for a missing value.
+      const loaded = (await this.#store.load()) ?? undefined
+      if (loaded === undefined || (Number.isInteger(loaded) && loaded >= 0 && loaded <= MAX_INCARNATION)) return loaded
+      throw new TypeError(
+        `load() must return undefined or an integer from 0 to ${MAX_INCARNATION}, not ${shown(loaded)}`,
+      )
+    })
+    const first = Math.min(MAX_INCARNATION, saved === undefined ? floor : Math.max(saved + 1, floor))
     if (first === MAX_INCARNATION)
       logger?.error(
         'the incarnation numbers for this name are exhausted, so peers will ignore its updates; choose another name',

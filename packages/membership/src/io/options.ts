@@ -36,7 +36,6 @@ import {
   MAX_PACKET_SIZE_BYTES,
   MIN_PACKET_BUDGET_BYTES,
   type Tuning,
-  tuningWarnings,
 } from '../contract/tuning.ts'
 import { completeTuning, type WithTuningOverrides } from '../contract/tuning-overrides.ts'
 import type { Routing } from '../dissemination/peer-selection.ts'
@@ -297,7 +296,5 @@ export function checkOptions(init: MemberlistInit) {
     seedPort: options.seedPort,
     packetSizeBytes: packetSizeOf(options),
     waitingPackets: options.waitingPackets ?? WAITING_PACKETS_LIMIT,
-    /** Warnings about tuning values that are valid but unlikely to work as intended. */
-    warnings: tuningWarnings(tuning, policy),
   }
 }

@@ -667,9 +667,8 @@ export class Memberlist {
   }
 
   async #start(): Promise<void> {
-    const { system, transport, logger, tuning, policy, waitingPackets, warnings, initialIncarnation } = this.#settings
+    const { system, transport, tuning, policy, waitingPackets, initialIncarnation } = this.#settings
     const network = this.#network
-    for (const [message, code] of warnings) logger?.warn(message, { code })
     this.#listeners.delegates.attach({
       ...delegateHost(() => this.#machine, this.#input, this.name),
       isReceivingState: () => network.streams.isReceivingState,
