@@ -30,5 +30,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'ring-settings-that-cannot-work' },
   { changeset: 'failed-ring-hooks-reject' },
   { changeset: 'member-settings-that-cannot-work' },
+  { changeset: 'unknown-primary-store' },
+  { changeset: 'prefix-watchers-miss-nothing' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

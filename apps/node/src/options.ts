@@ -90,14 +90,7 @@ export interface NodeOptions
       MemberlistOptions,
       'label' | 'labelMode' | 'protocolVersion' | 'allowedCidrs' | 'compression' | 'waitingPackets' | 'logger'
     >,
-    Pick<
-      KvStoreOptions,
-      | 'leftIngestersTimeoutMs'
-      | 'notifyIntervalMs'
-      | 'inboxPairsPerKey'
-      | 'watchPrefixBufferSize'
-      | 'messageHistoryBytes'
-    > {
+    Pick<KvStoreOptions, 'leftIngestersTimeoutMs' | 'notifyIntervalMs' | 'inboxPairsPerKey' | 'messageHistoryBytes'> {
   /**
    * The member name, 1 to 255 bytes. Must be unique in the cluster. Default: the host name plus eight random hex
    * digits, prefixed with `~hearsay-` under `alertmanager`.
@@ -373,7 +366,6 @@ const checks: Checks<NodeOptions> = {
   goodbyeTimeoutMs: milliseconds,
   notifyIntervalMs: milliseconds,
   inboxPairsPerKey: count(1),
-  watchPrefixBufferSize: count(1),
   messageHistoryBytes: count(0),
   logger: checkedLater,
 }

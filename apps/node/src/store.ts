@@ -26,7 +26,6 @@ export function createStore(settings: Settings, bootId: string, maySend: (codecI
       'obsoleteEntriesTimeoutMs',
       'notifyIntervalMs',
       'inboxPairsPerKey',
-      'watchPrefixBufferSize',
       'messageHistoryBytes',
     ),
   })

@@ -106,7 +106,6 @@ describe('options shared with createNode are accepted by', () => {
       obsoleteEntriesTimeoutMs: 0,
       notifyIntervalMs: 0,
       inboxPairsPerKey: 1,
-      watchPrefixBufferSize: 1,
       messageHistoryBytes: 0,
     }
     await expectBothAccept(options, (each) => new KvStore(each).close())

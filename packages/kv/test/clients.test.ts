@@ -161,14 +161,14 @@ describe('MultiClient', () => {
     expect(lines).toEqual(['failed to mirror a write'])
   })
 
-  it('does not mirror a write that the primary rejects, and ignores a switch to an unknown store', async () => {
+  it('does not mirror a write that the primary rejects, and refuses a switch to an unknown store', async () => {
     const { client, memberlist, lines } = two()
     await expect(client.update('', lastWriterMap, (map) => map)).rejects.toMatchObject({ code: 'KEY_EMPTY' })
     expect(memberlist.keys()).toEqual([])
-    client.configure({ primary: 'etcd' })
+    expect(() => client.configure({ primary: 'etcd', mirror: false })).toThrow(/primary: .*consul.*etcd/)
     client.configure({ primary: '' })
-    expect(client.metrics().primary).toBe('consul')
-    expect(lines).toEqual(['cannot switch the primary store: no store has this name'])
+    expect(client.metrics()).toMatchObject({ primary: 'consul', isMirroring: true })
+    expect(lines).toEqual([])
   })
 
   it('rejects invalid options with one error that lists all of them', () => {

@@ -14,11 +14,11 @@ const note = (key: string, version: number): ChangeNote => ({
 })
 
 describe('pending changes', () => {
-  it("are coalesced per key, limited in number, and dequeued in the order of each key's first change", () => {
+  it("are coalesced per key, and dequeued in the order of each key's first change", () => {
     const step = fc.constantFrom('a', 'b', 'c', 'd', 'take')
     fc.assert(
-      fc.property(fc.integer({ min: 1, max: 3 }), fc.array(step, { maxLength: 40 }), (maxKeys, steps) => {
-        const pending = new PendingChanges(maxKeys)
+      fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
+        const pending = new PendingChanges()
         const expected = new Map<string, number[]>()
         for (const [version, key] of steps.entries()) {
           if (key === 'take') {
@@ -30,10 +30,8 @@ describe('pending changes', () => {
             if (first) expected.delete(first[0])
             continue
           }
-          const versions = expected.get(key)
-          const hasRoom = versions !== undefined || expected.size < maxKeys
-          expect(pending.add(note(key, version), asUnixMs(1000))).toBe(hasRoom)
-          if (hasRoom) expected.set(key, [...(versions ?? []), version])
+          pending.add(note(key, version), asUnixMs(1000))
+          expected.set(key, [...(expected.get(key) ?? []), version])
         }
       }),
     )

@@ -729,14 +729,6 @@ it('keeps a saved value whose merge with that of a peer cannot be encoded, also 
   expect(repaired.get('k')).toEqual(['a', 'b'])
 })
 
-it('warns when a prefix watcher misses a change', async () => {
-  const { codes, logger } = warnings()
-  const store = new Stores().start('a', { watchPrefixBufferSize: 1, logger })
-  store.watch('')
-  for (const key of ['a', 'b']) await store.update(key, register, (state) => state.set(1))
-  expect(codes).toEqual(['HEARSAY_CHANGES_DROPPED'])
-})
-
 it('notifies of a removal by an old tombstone that arrives together with a new entry', async () => {
   const stores = new Stores()
   const [a, b] = [stores.start('a'), stores.start('b', { obsoleteEntriesTimeoutMs: 0 })]

@@ -1,8 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
+import { register } from '../src/index.ts'
 import { encodePair } from '../src/replication/codec.ts'
 import { joinChanges } from '../src/replication/pending-changes.ts'
 import type { KvChange } from '../src/store/subscribers.ts'
+import { MAX_UNREAD_PURGED_KEYS, Subscribers } from '../src/store/subscribers.ts'
 import { contents, GONE, mapType, stateOf, stickyType } from './machine-peer.ts'
 import { StorePeer } from './store-peer.ts'
 
@@ -109,17 +111,22 @@ describe('watching a key', () => {
 })
 
 describe('watching a prefix', () => {
-  it('buffers changes up to its key limit, and counts the dropped ones', async () => {
-    const peer = new StorePeer({ watchPrefixBufferSize: 2 })
-    const watch = peer.store.watch('ha/')
-    const first = watch.next()
-    await set(peer, 'ha/0', 'a', 0)
-    expect((await first).value?.key).toBe('ha/0')
-    // The reader is still handling the first change.
-    for (let i = 1; i <= 5; i++) await set(peer, `ha/${i}`, 'a', 0)
-    expect([(await watch.next()).value?.key, (await watch.next()).value?.key]).toEqual(['ha/1', 'ha/2'])
-    expect(await pending(watch.next())).toBe('waiting')
-    expect(peer.store.metrics().watchPrefixDroppedNotifications).toEqual(new Map([['ha/', 3]]))
+  it('keeps a change of every key in the store, and fails loudly once too many are of purged keys', async () => {
+    const machine = { size: 10, entry: () => undefined, read: () => undefined }
+    const subscribers = new Subscribers(machine as never, { wallNow: () => 0 as never })
+    const [read, unread] = [subscribers.watch('ha/', true), subscribers.watch('ha/', true)]
+    const change = (key: string): void => {
+      const note = { key, type: register, change: undefined, version: 1, deleted: true, origin: 'remote' } as const
+      subscribers.note({ kind: 'notify', note })
+      subscribers.flush()
+    }
+    const capacity = machine.size + MAX_UNREAD_PURGED_KEYS
+    for (let i = 0; i < capacity; i++) change(`ha/${i}`)
+    expect((await read.next()).value?.key).toBe('ha/0')
+    change('ha/last')
+    await expect(unread.next()).rejects.toMatchObject({ code: 'WATCH_OVERFLOW' })
+    expect((await read.next()).value?.key).toBe('ha/1')
+    expect([subscribers.watcherCount, subscribers.dropped]).toEqual([1, new Map([['ha/', capacity + 1]])])
   })
 
   it('misses no key of a full state', async () => {

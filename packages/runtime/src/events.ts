@@ -44,6 +44,7 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
   readonly #waiting: WaitingCall<T>[] = []
   readonly #stopListening: readonly (() => void)[] = []
   #ended = false
+  #failure: Error | undefined
   #lostCount = 0
 
   constructor(options: EventStreamOptions<T, Pushed> = {}) {
@@ -80,6 +81,12 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
     this.#options.onEnd?.()
   }
 
+  /** @internal Ends a stream whose reader has fallen behind. The next call of `next` rejects with `error`. */
+  fail(error: Error): void {
+    if (!this.#ended) this.#failure = error
+    this.end()
+  }
+
   /**
    * Returns the iterator to give to the consumer. The stream ends when this iterator is garbage-collected, so the
    * producer must not hold a reference to it.
@@ -92,6 +99,9 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
 
   /** Returns the next event. `reader` is kept from being garbage-collected until the promise settles. */
   next(reader?: unknown): Promise<IteratorResult<T>> {
+    const failure = this.#failure
+    this.#failure = undefined
+    if (failure) return Promise.reject(failure)
     const event = this.#ended && this.#options.keepsWaiting === false ? undefined : this.#buffer.shift()
     if (event !== undefined) return Promise.resolve({ value: event, done: false })
     if (this.#ended) return Promise.resolve({ value: undefined, done: true })

@@ -492,9 +492,9 @@ const store = flagGroup('Key-value store', {
   },
   'memberlist.watch-prefix-buffer-size': {
     kind: integer(1, MAX_COUNT),
-    option: 'watchPrefixBufferSize',
     default: 128,
-    help: 'Maximum number of keys queued for one prefix watcher',
+    help: 'Has no effect: a prefix watcher keeps the latest change of every key',
+    isIgnored: true,
   },
   'memberlist.message-history-buffer-bytes': {
     kind: integer(0, 2 ** 30),

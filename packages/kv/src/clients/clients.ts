@@ -99,7 +99,7 @@ export interface MultiClientOptions {
   /** Timeout for a mirrored write; 0 disables it. Default {@link DEFAULT_MIRROR_TIMEOUT_MS}. */
   readonly mirrorTimeoutMs?: number | undefined
   /**
-   * Receives warnings about failed mirror writes and unknown store names. `false` disables them. Default: process
+   * Receives warnings about failed mirror writes. `false` disables them. Default: process
    * warnings.
    */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
@@ -152,7 +152,7 @@ export class MultiClient implements KvClient {
 
   /**
    * Switches the primary store, or turns mirroring on or off. Watches move to the new store; calls in flight complete
-   * on the old one. An unknown store name is logged and ignored.
+   * on the old one. For an unknown store name, it throws OPTION_INVALID and changes nothing.
    */
   configure(options: {
     /** The name of the store to switch to. Default: unchanged. */
@@ -162,16 +162,11 @@ export class MultiClient implements KvClient {
   }): void {
     assertMultiOptions('configure()', options, ['primary', 'mirror'])
     const { primary, mirror } = options
+    const problems = new OptionProblems()
+    if (primary !== undefined && primary !== '') problems.choice(primary, 'primary', Object.keys(this.#options.stores))
+    throwIfAny(problems, invalidOptions)
     if (mirror !== undefined) this.#mirror = mirror
     if (primary === undefined || primary === '' || primary === this.#primary) return
-    if (!Object.hasOwn(this.#options.stores, primary)) {
-      this.#logger.warn('cannot switch the primary store: no store has this name', {
-        primary,
-        stores: Object.keys(this.#options.stores).join(' '),
-        code: 'HEARSAY_STORE_UNKNOWN',
-      })
-      return
-    }
     this.#primary = primary
     const before = this.#switching
     this.#switching = new AbortController()

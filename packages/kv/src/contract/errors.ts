@@ -9,6 +9,11 @@ export type KvErrorCode =
   /** The key does not exist. Fix: check the key, and check that this member has joined the cluster. */
   | 'KEY_UNKNOWN'
   /**
+   * A prefix watch was not read while more than 262,144 of its keys were changed and purged. Fix: watch again and
+   * reread the keys. Close watches that are no longer read.
+   */
+  | 'WATCH_OVERFLOW'
+  /**
    * The key was recently deleted, and its type rejects writes until the key is purged
    * (`refusesDeletedKeys`), or a value of a custom type has entries from before a deletion. Fix: retry later, use
    * another key, or write the entries anew.

@@ -58,11 +58,6 @@ export interface KvStoreOptions extends KvMachineOptions {
    */
   readonly inboxPairsPerKey?: number | undefined
   /**
-   * Maximum number of keys with pending changes per prefix watcher. Changes to additional keys are dropped and counted.
-   * Default 262,144.
-   */
-  readonly watchPrefixBufferSize?: number | undefined
-  /**
    * Milliseconds spent merging before yielding to the event loop. The slice grows up to tenfold while the event loop is
    * busy with other work. Default 4.
    */
@@ -94,7 +89,6 @@ const storeChecks: Checks<KvStoreOptions> = {
   maxStateBytes: number(1),
   hintGraceMs: number(0),
   inboxPairsPerKey: number(1),
-  watchPrefixBufferSize: number(1),
   mergeSliceMs: number(0),
   messageHistoryBytes: number(0),
   maxGossipedBytes: number(1),

@@ -20,29 +20,18 @@ export interface ChangeNote {
 
 /** A queue of undelivered changes, coalesced into one per key and ordered by each key's first change. */
 export class PendingChanges {
-  readonly #maxKeys: number
   readonly #keys = new Fifo<string>()
   readonly #notes = new Map<string, ChangeNote>()
-
-  constructor(maxKeys: number) {
-    this.#maxKeys = maxKeys
-  }
 
   get size(): number {
     return this.#notes.size
   }
 
-  /**
-   * Adds a change, or coalesces it with the pending change to its key. Returns false if the key limit has been reached.
-   */
-  add(note: ChangeNote, wallNow: UnixMs): boolean {
+  /** Adds a change, or coalesces it with the pending change to its key. */
+  add(note: ChangeNote, wallNow: UnixMs): void {
     const older = this.#notes.get(note.key)
-    if (older === undefined) {
-      if (this.#notes.size >= this.#maxKeys) return false
-      this.#keys.push(note.key)
-    }
+    if (older === undefined) this.#keys.push(note.key)
     this.#notes.set(note.key, older === undefined ? note : joinChanges(older, note, wallNow))
-    return true
   }
 
   shift(): ChangeNote | undefined {

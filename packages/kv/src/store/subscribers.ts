@@ -17,10 +17,10 @@ import { rulesOf } from '../rules/resolve.ts'
 import { WatcherIndex } from './watcher-index.ts'
 
 /**
- * Default number of keys with pending changes buffered for a prefix watcher. It equals the store's default key limit:
- * with dskit's 128, even a fast reader would miss most changes from one full state.
+ * Unread changes that a watcher may hold beyond one for each key in the store. Only changes of purged keys can exceed
+ * that number, and the watch then fails with WATCH_OVERFLOW.
  */
-export const DEFAULT_WATCH_PREFIX_BUFFER_SIZE = 262_144
+export const MAX_UNREAD_PURGED_KEYS = 262_144
 
 /** A change as delivered to watchers and listeners. */
 export interface KvChange<State = unknown> {
@@ -105,7 +105,7 @@ export type ChangeFilter = (change: Pick<ChangeNote, 'key' | 'type'>) => boolean
 
 /** The watchers and listeners of a store. */
 export class Subscribers {
-  readonly #machine: Pick<KvMachine, 'entry' | 'read'>
+  readonly #machine: Pick<KvMachine, 'entry' | 'read' | 'size'>
   readonly #system: Pick<KvSystem, 'wallNow'>
   readonly #watchers = new WatcherIndex<EventStream<KvChange, ChangeNote>>()
   readonly #listeners = new EventEmitter<KvStoreEvents>()
@@ -114,9 +114,8 @@ export class Subscribers {
   /** Pending notifications, in the order in which their events occurred. */
   readonly #waiting = new Fifo<() => void>()
   #isFlushing = false
-  /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
+  /** Changes that were discarded because their watch overflowed, by prefix. */
   readonly dropped = new Map<string, number>()
-  onDropped: ((prefix: string) => void) | undefined
   /** Receives the errors that no `fault` listener has handled. */
   onUnhandledFault: ((error: unknown) => void) | undefined
   /** Called for each change. Unlike a listener, it runs in the current async context, which is cheaper. */
@@ -124,7 +123,7 @@ export class Subscribers {
   listenerErrors = 0
   typeErrors = 0
 
-  constructor(machine: Pick<KvMachine, 'entry' | 'read'>, system: Pick<KvSystem, 'wallNow'>) {
+  constructor(machine: Pick<KvMachine, 'entry' | 'read' | 'size'>, system: Pick<KvSystem, 'wallNow'>) {
     this.#machine = machine
     this.#system = system
   }
@@ -134,14 +133,22 @@ export class Subscribers {
   }
 
   /** Watches a key, or all keys with a prefix. For a slow reader, changes are coalesced into one per key. */
-  watch(name: string, prefix: boolean, maxKeys: number, signal?: AbortSignal): AsyncIterableIterator<KvChange> {
+  watch(name: string, prefix: boolean, signal?: AbortSignal): AsyncIterableIterator<KvChange> {
     let remove: (() => void) | undefined
-    const pending = new PendingChanges(maxKeys)
-    const stream = new EventStream<KvChange, ChangeNote>({
+    let pending = new PendingChanges()
+    const stream: EventStream<KvChange, ChangeNote> = new EventStream({
       signal,
       keepsWaiting: false,
       buffer: {
-        push: (note) => pending.add(note, this.#system.wallNow()),
+        push: (note) => {
+          pending.add(note, this.#system.wallNow())
+          if (pending.size <= this.#machine.size + MAX_UNREAD_PURGED_KEYS) return true
+          this.dropped.set(name, (this.dropped.get(name) ?? 0) + pending.size)
+          pending = new PendingChanges()
+          const message = `the watch of ${shown(name)} has more than ${MAX_UNREAD_PURGED_KEYS} unread changes of purged keys. Watch again, and reread the keys.`
+          stream.fail(new KvError('WATCH_OVERFLOW', message))
+          return false
+        },
         shift: () => {
           for (let note = pending.shift(); note !== undefined; note = pending.shift()) {
             const change = this.#read(note)
@@ -149,10 +156,6 @@ export class Subscribers {
           }
           return undefined
         },
-      },
-      onLost: () => {
-        this.dropped.set(name, (this.dropped.get(name) ?? 0) + 1)
-        guarded(() => this.onDropped?.(name), this.#listenerFailed)
       },
       onEnd: () => remove?.(),
     })

@@ -51,7 +51,7 @@ export interface KvMetrics {
   readonly valueTombstones: ReadonlyMap<string, KeyTombstones>
   /** Total size in bytes of values with undeclared types. */
   readonly foreignBytes: number
-  /** Changes dropped because a prefix watcher's buffer was full, by prefix. */
+  /** Unread changes of watches that failed with WATCH_OVERFLOW, by prefix. */
   readonly watchPrefixDroppedNotifications: ReadonlyMap<string, number>
   readonly pendingKeyNotifications: number
   readonly watchers: number
