@@ -20,6 +20,7 @@ export interface Break {
 }
 
 export const BREAKS: readonly Break[] = [
+  { changeset: 'deleted-keys-reject-writes' },
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
   { changeset: 'http-refuses-unknown-parameters' },
@@ -32,5 +33,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'member-settings-that-cannot-work' },
   { changeset: 'unknown-primary-store' },
   { changeset: 'prefix-watchers-miss-nothing' },
+  { changeset: 'sorted-keys-without-tombstones' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

@@ -43,9 +43,13 @@ describe('anti-entropy', () => {
 
   it('stops retrying keys on which two stores cannot converge, and counts them as disagreements', async () => {
     const network = new PeerNetwork()
-    const [odd, even] = [lastWriterMap<number>(), { ...mapType, codecId: 'even' }]
-    const [a, b] = [network.add('a', { types: [even] }), network.add('b', { types: [even] })]
-    // Create two disagreements: a type that one member lacks, and keys with conflicting types.
+    const [odd, even] = [
+      { ...mapType, codecId: 'ringDesc' },
+      { ...mapType, codecId: 'partitionRingDesc' },
+    ]
+    const [a, b] = [network.add('a', { types: [odd, even] }), network.add('b', { types: [odd, even] })]
+    // Create two disagreements: a type that one member lacks, and keys with two of dskit's types, of which neither
+    // wins.
     const c = network.add('c')
     network.cut('a', 'b')
     const text = 'x'.repeat(1000)

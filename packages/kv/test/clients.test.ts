@@ -120,7 +120,7 @@ describe('MultiClient', () => {
     expect(seen).toEqual(['k', 'k', 'k', 'k'])
     expect([names(client, 'k'), client.keys()]).toEqual([
       ['b', 'c'],
-      ['k', 'gone'],
+      ['gone', 'k'],
     ])
     expect(names(consul, 'k')).not.toContain('c')
     expect(client.metrics()).toEqual({

@@ -75,7 +75,7 @@ describe('clear() concurrent with add(100)', () => {
   })
 })
 
-it('kv.delete of a counter removes a concurrent increment only if its member had incremented before the deletion', async () => {
+it('kv.delete of a counter keeps the concurrent increments of old and new writers', async () => {
   const stores = new Stores()
   const [a, b, c] = [stores.start('a'), stores.start('b'), stores.start('c')]
   await add(b, 5)
@@ -85,7 +85,7 @@ it('kv.delete of a counter removes a concurrent increment only if its member had
   await add(b, 100)
   await add(c, 1)
   await stores.exchange(a, b, c)
-  expect(values(a, b, c)).toEqual([1, 1, 1])
+  expect(values(a, b, c)).toEqual([101, 101, 101])
 })
 
 describe('a counter with a fixed window', () => {

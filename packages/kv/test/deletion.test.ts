@@ -185,7 +185,7 @@ describe('deleting a key', () => {
 
   it('changes nothing when the key is deleted already, or unknown', () => {
     const peer = peerOf()
-    expect(peer.delete('k')).toBe('unchanged')
+    expect(peer.delete('unknown')).toBe('unchanged')
     peer.write('k', stateOf({ a: 0 }))
     expect(peer.delete('k')).toBe('stored')
     expect(peer.delete('k')).toBe('unchanged')

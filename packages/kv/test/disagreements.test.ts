@@ -153,11 +153,11 @@ describe.each([4, 25, 55])('with clocks %i minutes apart', (minutes) => {
     expect(counts()).toEqual([0, 0])
   })
 
-  it('expiring values of two types are a disagreement', async () => {
+  it('expiring values of two types converge, and are no disagreement', async () => {
     const { system, a, b, counts } = pair(minutes * MINUTE)
     const ttlMs = 120 * MINUTE
     await Promise.all([set(a, 'key', 1, ttlMs), b.update('key', counter, (count) => count.add(1, { ttlMs }))])
     await system.advance(5 * MINUTE)
-    expect(counts()).toEqual([1, 1])
+    expect([counts(), a.get('key', counter)?.value]).toEqual([[0, 0], 1])
   })
 })

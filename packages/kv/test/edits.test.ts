@@ -213,9 +213,9 @@ describe('update', () => {
     expect(store.get('k', register)?.value).toBe(1)
   })
 
-  it('is rejected for a deleted key if the type sets refusesDeletedKeys', async () => {
+  it('is rejected for a deleted key of a custom type without writtenAfter', async () => {
     const { store } = new StorePeer()
-    const type = { ...stickyType, codecId: 'careful', refusesDeletedKeys: true } as const
+    const type = { ...stickyType, codecId: 'careful' }
     store.declare(type)
     await store.update('k', type, (state) => state.set('a', 1))
     await store.delete('k')
@@ -227,7 +227,7 @@ describe('update', () => {
 
   it('writes to a deleted key of a dskit type, which stays deleted', async () => {
     const { store, queued } = new StorePeer()
-    const type = { ...stickyType, codecId: 'as in dskit' }
+    const type = { ...stickyType, codecId: 'ringDesc' }
     store.declare(type)
     await store.update('k', type, (state) => state.set('a', 1))
     await store.delete('k')

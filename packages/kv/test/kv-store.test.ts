@@ -151,7 +151,7 @@ describe('a received pair', () => {
       await Promise.resolve()
     }
     expect(peer.store.metrics().inboxPairs).toBeGreaterThan(0)
-    expect(peer.store.keys('k')).toEqual(keys)
+    expect(peer.store.keys('k')).toEqual(keys.toSorted())
   })
 
   it('is not decoded if it equals the stored value', async () => {
@@ -228,7 +228,7 @@ describe('reading a store', () => {
     await peer.store.update('flags/b', register<string>(), (state) => state.set('on'))
     await peer.store.update('other', mapType, (state) => state.set('x', 1))
     await peer.store.delete('other')
-    expect(peer.store.keys()).toEqual(['flags/a', 'flags/b', 'other'])
+    expect(peer.store.keys()).toEqual(['flags/a', 'flags/b'])
     expect(peer.store.keys('flags/')).toEqual(['flags/a', 'flags/b'])
     expect(peer.store.entries()).toMatchObject([
       {
@@ -240,8 +240,8 @@ describe('reading a store', () => {
         updatedAt: START,
       },
       { key: 'flags/b', codecId: 'hearsay.register', version: 1, deleted: false, updatedAt: START + 10 },
-      { key: 'other', version: 2, deleted: true, deletedAt: START + 10 },
     ])
+    expect(peer.store.tombstones()).toMatchObject([{ key: 'other', version: 2, deleted: true, deletedAt: START + 10 }])
     const encoded = mapType.encode(peer.store.entry('flags/a')!.state as never)
     expect(peer.store.entry('flags/a')).toMatchObject({ sizeBytes: encoded.length, type: mapType })
     expect(peer.store.entry('nothing')).toBeUndefined()
@@ -264,7 +264,7 @@ describe('closing a store', () => {
     peer.delegate.mergeRemoteState(encodeFullState([broadcast('later')]), false, source)
     await peer.system.advance(10_000)
     expect(peer.system.armedTimers).toBe(0)
-    expect(peer.store.keys()).toEqual(['k'])
+    expect([peer.store.keys(), peer.store.tombstones()]).toMatchObject([[], [{ key: 'k' }]])
     expect(peer.delegate.localState(false)).toHaveLength(0)
   })
 })

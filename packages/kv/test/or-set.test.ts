@@ -57,7 +57,7 @@ const both = (a: OrSet<string>, b: OrSet<string>, ms = 0) => words.merge(a, b, a
 describe('a set', () => {
   it('supports the read methods of a Set', () => {
     const set = orSet.empty().add('b').add('a').add('b').add(7).add({ x: 1 }).delete('a').delete('nothing')
-    expect([...set]).toEqual(['b', 7, { x: 1 }])
+    expect([...set]).toEqual([7, { x: 1 }, 'b'])
     expect([set.size, set.has('b'), set.has('a'), set.has(7), set.has('7'), set.has({ x: 1 })]).toEqual([
       3,
       true,

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { KvStore, register } from '../src/index.ts'
 import { PrefixIndex } from '../src/replication/prefix-index.ts'
 
-it('the prefix index finds the same keys, in the same order, as a scan of a Set', () => {
+it('the prefix index finds the same keys, sorted, as a scan of a Set', () => {
   const prefixes = ['', 'a', 'a/', 'a/1', 'a/12', 'b', 'b/999', 'c', '\uffff']
   const range = fc.record({ folder: fc.constantFrom('a/', 'b/', 'a', '\uffff'), from: fc.nat(900), count: fc.nat(700) })
   fc.assert(
@@ -19,7 +19,12 @@ it('the prefix index finds the same keys, in the same order, as a scan of a Set'
         }
       }
       for (const prefix of prefixes)
-        expect(index.find(prefix).join()).toBe([...model].filter((key) => key.startsWith(prefix)).join())
+        expect(index.find(prefix).join()).toBe(
+          [...model]
+            .filter((key) => key.startsWith(prefix))
+            .sort()
+            .join(),
+        )
     }),
   )
 })
@@ -35,12 +40,12 @@ it('ringKeys() keeps hash rings, partition rings and other values apart', async 
   store.close()
 })
 
-it('keys(prefix) lists the keys from before and after its first call, in the order of their creation', async () => {
+it('keys(prefix) lists the keys from before and after its first call, sorted', async () => {
   const store = new KvStore()
   const write = (key: string) => store.update(key, register, (state) => state.set(1))
   for (const key of ['a/3', 'b/1', 'a/2']) await write(key)
-  expect(store.keys('a/')).toEqual(['a/3', 'a/2'])
+  expect(store.keys('a/')).toEqual(['a/2', 'a/3'])
   await write('a/1')
-  expect(store.keys('a/')).toEqual(['a/3', 'a/2', 'a/1'])
+  expect(store.keys('a/')).toEqual(['a/1', 'a/2', 'a/3'])
   store.close()
 })

@@ -600,16 +600,6 @@ describe('an old snapshot of a custom type', () => {
   })
 })
 
-it('warns of a write that will be purged with its deleted key', async () => {
-  const { codes, logger } = warnings()
-  const store = new Stores().start('a', { types: [growOnlySet], logger })
-  await store.mergeIn('k', growOnlySet, ['a'])
-  await store.delete('k')
-  expect(codes).toEqual([])
-  await store.mergeIn('k', growOnlySet, ['b'])
-  expect(codes).toEqual(['HEARSAY_WRITE_TO_DELETED_KEY'])
-})
-
 describe('a deleted key of a type without writtenAfter', () => {
   const types = [growOnlySet]
 
@@ -632,9 +622,9 @@ describe('a deleted key of a type without writtenAfter', () => {
     const writer = { deleter: early, peer: late, joiner: start('joiner') }[who]
     await stores.exchange(late, writer)
     await stores.system.advance(MINUTE_MS - 1)
-    expect([early.keys(), late.keys()]).toEqual([['k'], ['k']])
+    expect([early, late].map((store) => store.tombstones().length)).toEqual([1, 1])
     await stores.system.advance(1)
-    expect([early.keys(), late.keys()]).toEqual([[], []])
+    expect([early.tombstones(), late.tombstones()]).toEqual([[], []])
     await writer.mergeIn('k', growOnlySet, ['new'])
     await stores.exchange(early, late, writer)
     await stores.system.advance(10 * MINUTE_MS)
@@ -668,7 +658,7 @@ describe('a deleted key of a type without writtenAfter', () => {
     await early.mergeIn('k', growOnlySet, ['new'])
     early.delegate().mergeRemoteState(delayed, false, { from: 'late', channel: 'stream' })
     await stores.system.advance(MINUTE_MS)
-    expect([early.entry('k')!.deleted, codes]).toEqual([isRemoved, isRemoved ? ['HEARSAY_WRITE_TO_DELETED_KEY'] : []])
+    expect([early.entry('k')!.deleted, codes]).toEqual([isRemoved, []])
   })
 
   it('is deleted by a deletion that is new to a member, however old it looks', async () => {
@@ -680,21 +670,20 @@ describe('a deleted key of a type without writtenAfter', () => {
     expect(cutOff.entry('k')!.deleted).toBe(true)
   })
 
-  it('removes a later write of a member that was cut off, and warns only that member', async () => {
+  it('removes a concurrent write of a member that was cut off', async () => {
     const { stores, codes, early, late, cutOff } = await deleted()
     await cutOff.mergeIn('k', growOnlySet, ['new'])
     for (const peer of [early, late]) await stores.send(cutOff, peer)
     expect(codes).toEqual([])
     await stores.send(early, cutOff)
-    expect([cutOff.entry('k')!.deleted, codes]).toEqual([true, ['HEARSAY_WRITE_TO_DELETED_KEY']])
+    expect([cutOff.entry('k')!.deleted, codes]).toEqual([true, []])
   })
 
-  it('warns a member that has joined since, and writes it before the purge', async () => {
-    const { stores, codes, start, late } = await deleted()
+  it('rejects the write of a member that has joined since', async () => {
+    const { stores, start, late } = await deleted()
     const joiner = start('joiner')
     await stores.send(late, joiner)
-    await joiner.mergeIn('k', growOnlySet, ['new'])
-    expect(codes).toEqual(['HEARSAY_WRITE_TO_DELETED_KEY'])
+    await expect(joiner.mergeIn('k', growOnlySet, ['new'])).rejects.toMatchObject({ code: 'KEY_DELETED' })
   })
 
   it('is empty for a typed key and its watcher', async () => {

@@ -201,8 +201,8 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     const [hint] = back.hints()
     expect(hint).toMatchObject({ key: 'k', codecId: 'hearsay.lastWriterMap', ageMs: TOMBSTONES_MS + 1 })
     expect([...(hint!.value as ReturnType<typeof lastWriterMap.empty>)].map(([name]) => name)).toEqual([
-      'stays',
       'goes',
+      'stays',
     ])
     const other = make()
     await tell(back, other)
@@ -217,7 +217,7 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     expect(next.keys()).toEqual(['other'])
     expect(next.hints()).toMatchObject([{ key: 'k', ageMs: TOMBSTONES_MS + 1 }])
     await system.advance(GRACE_MS)
-    expect(names(next)).toEqual(['stays', 'goes'])
+    expect(names(next)).toEqual(['goes', 'stays'])
   })
 
   it('does not resurrect an entry whose tombstone a peer still has', async () => {
@@ -225,7 +225,7 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     await tell(b, back)
     expect(back.hints()).toEqual([])
     await system.advance(GRACE_MS)
-    expect(names(back)).toEqual(['stays', 'new'])
+    expect(names(back)).toEqual(['new', 'stays'])
   })
 
   it('is withheld with a warning if it has an entry whose tombstone a peer may have purged', async () => {
@@ -260,14 +260,14 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     await system.advance(GRACE_MS - 1)
     expect(back.keys()).toEqual([])
     await system.advance(1)
-    expect(names(back)).toEqual(['stays', 'goes'])
+    expect(names(back)).toEqual(['goes', 'stays'])
     expect(back.hints()).toEqual([])
   })
 
   it('is merged for a key that is written locally', async () => {
     const { back } = await old()
     await set(back, 'more')
-    expect(names(back)).toEqual(['stays', 'goes', 'more'])
+    expect(names(back)).toEqual(['goes', 'more', 'stays'])
   })
 
   it('does not resurrect a key that is deleted locally first', async () => {

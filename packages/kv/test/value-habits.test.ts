@@ -30,7 +30,7 @@ describe.each<[string, AnyValueType, Edit, printed: string, json: string, text?:
     '{"a":"1152921504606846976"}',
   ],
   ['an empty map', lastWriterMap, (m) => m, 'LastWriterMap(0) {}', '{}'],
-  ['a set', orSet, (s) => s.add('a').add([1]), "OrSet(2) { 'a', [ 1 ] }", '["a",[1]]'],
+  ['a set', orSet, (s) => s.add('a').add([1]), "OrSet(2) { [ 1 ], 'a' }", '[[1],"a"]'],
   ['a counter', counter, (c) => c.add(7).add(-1), 'Counter { value: 6 }', '6'],
 ])('%s', (_, type, edit, printed, json, text = json) => {
   it('prints and serializes its contents, as an edit and as a stored value', async () => {

@@ -147,8 +147,8 @@ describe('a last-writer map', () => {
   it('supports the read methods of a Map', () => {
     const edited = map.empty().set('b', 1).set('a', { x: 1 }).set('c', 3).delete('c').delete('nothing')
     expect([...edited]).toEqual([
-      ['b', 1],
       ['a', { x: 1 }],
+      ['b', 1],
     ])
     expect([edited.size, edited.has('a'), edited.has('c'), edited.get('c')]).toEqual([2, true, false, undefined])
     expect(edited.set('b', 1)).toBe(edited)

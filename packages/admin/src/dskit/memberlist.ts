@@ -18,7 +18,7 @@ const stateNumbers = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
  * Returns the alive and suspect members, and the store's keys without values. Sizes are those of the cached encodings.
  */
 export function memberlistJson(node: AdminNode, wallNowMs: number) {
-  const entries = [...node.kv.entries()].sort((left, right) => (left.key < right.key ? -1 : 1))
+  const entries = [...node.kv.entries(), ...node.kv.tombstones()].sort((left, right) => (left.key < right.key ? -1 : 1))
   return {
     Now: new Date(wallNowMs).toISOString(),
     Memberlist: {},
@@ -89,7 +89,7 @@ function memberJson(member: Member) {
 /** Renders the page with the store's keys and all members, including dead and left ones. */
 export function memberlistPage(node: AdminNode, wallNowMs: number): Response {
   const members = sortedByName(node.members())
-  const entries = [...node.kv.entries()].sort((left, right) => (left.key < right.key ? -1 : 1))
+  const entries = [...node.kv.entries(), ...node.kv.tombstones()].sort((left, right) => (left.key < right.key ? -1 : 1))
   const { membership } = node.metrics()
   return page({
     title: `memberlist: ${node.name}`,

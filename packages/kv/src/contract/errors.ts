@@ -14,9 +14,8 @@ export type KvErrorCode =
    */
   | 'WATCH_OVERFLOW'
   /**
-   * The key was recently deleted, and its type rejects writes until the key is purged
-   * (`refusesDeletedKeys`), or a value of a custom type has entries from before a deletion. Fix: retry later, use
-   * another key, or write the entries anew.
+   * The key was recently deleted and its custom type has no `writtenAfter`, or a value of a custom type has entries
+   * from before a deletion. Fix: retry after the purge, use another key, or write the entries anew.
    */
   | 'KEY_DELETED'
   /** The value type was not declared. Fix: add it to `types` of a `KvStore`, or to `values` of `createNode`. */

@@ -104,7 +104,8 @@ export class EntryTable {
   }
 
   /**
-   * Returns the keys with a prefix. The first call builds the index, so that other stores do not pay to maintain it.
+   * Returns the sorted keys with a prefix. The first call builds the index, so that other stores do not pay to maintain
+   * it.
    */
   keysWith(prefix: string): string[] {
     if (this.#byPrefix === undefined) {

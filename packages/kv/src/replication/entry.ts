@@ -4,7 +4,7 @@ import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { hasOnlyTombstones } from '../rules/states.ts'
-import type { TypeRules } from '../rules/type-rules.ts'
+import { CLEARED, type TypeRules } from '../rules/type-rules.ts'
 import {
   borrowValue,
   type EncodedPair,
@@ -345,8 +345,12 @@ export interface KvEntry extends KvEntryInfo {
   readonly state: unknown
 }
 
+/** Returns {@link KvEntryInfo.deletedAt}. A counter carries no deletion time, so its last change stands in. */
+export const shownDeletionTime = ({ deleted, deletedAt, updatedAt }: Entry): UnixMs | undefined =>
+  deleted ? (deletedAt === CLEARED ? updatedAt : deletedAt) : undefined
+
 export function entryInfo(entry: Entry): KvEntryInfo {
-  const { key, version, deleted, deletedAt, updatedAt } = entry
+  const { key, version, deleted, updatedAt } = entry
   const facts = { key, codecId: entry.type.codecId, version, deleted, updatedAt }
   let sizeBytes = 0
   try {
@@ -354,7 +358,7 @@ export function entryInfo(entry: Entry): KvEntryInfo {
   } catch {
     // A value that cannot be encoded must not make a listing of all keys fail.
   }
-  return { ...facts, sizeBytes, deletedAt: deleted ? deletedAt : undefined }
+  return { ...facts, sizeBytes, deletedAt: shownDeletionTime(entry) }
 }
 
 /**

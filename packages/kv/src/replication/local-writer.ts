@@ -1,8 +1,10 @@
 /** Turns local edits and deletions into merges, under this store's writer name. */
 
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { ImplausibleEntry } from '../contract/value-type.ts'
 import { type Known, NEVER, type TypeRules } from '../rules/type-rules.ts'
 import { writerName } from '../values/common.ts'
+import type { Entry } from './entry.ts'
 import type { KvInput, Result } from './inputs-effects.ts'
 import type { Replica } from './replica.ts'
 
@@ -29,18 +31,29 @@ export class LocalWriter {
     if (key === '') return { outcome: 'empty-key' }
     if (rules === undefined) return { outcome: 'unknown-codec' }
     if (expectedVersion > 0 && expectedVersion !== replica.entry(key)?.version) return { outcome: 'version-mismatch' }
+    if (rules.guardsRecreatedKeys && replica.pendingDeletionOf(key) !== undefined) return { outcome: 'awaits-purge' }
     const cause = this.#timeProblem(key, rules, state)
     if (cause) return { outcome: 'implausible', cause }
     const { type, traits } = rules
     const writer = traits.inheritsExpiry ? this.#nameSinceSetBack : this.#name
     const known = this.#knownOf(key, rules)
-    return replica.merge(key, { type, state, mode, writer, deleted: false, deletedAt: NEVER, known }, 'local')
+    const entry = replica.entry(key)
+    // A new type carries the time at which the old value was emptied, or a delayed copy of that value could outrank it.
+    const deletedAt = entry && entry.type !== type ? lastRemovalOf(entry) : NEVER
+    return replica.merge(key, { type, state, mode, writer, deleted: false, deletedAt, known }, 'local')
   }
 
   delete(key: string): Result {
     const replica = this.#replica
     const entry = replica.entry(key)
-    if (entry === undefined || entry.deleted) return { outcome: 'unchanged' }
+    const { orderNow, plausibleNow } = replica.clock.times
+    const now = asUnixMs(Math.floor(orderNow))
+    if (entry === undefined) {
+      if (replica.staleData.keyDeletedAt(key, plausibleNow) < now) replica.deleteUnknown(key, now)
+      return { outcome: 'unchanged' }
+    }
+    // A deletion is repeated for the writes that have not arrived, but never so that its time runs ahead of the clock.
+    if (entry.deleted && (entry.rules.isDeletionSticky || entry.deletedAt >= now)) return { outcome: 'unchanged' }
     const { rules } = entry
     const deletion = rules.deletion(entry, this.#name, rules.timesOf(replica.clock.times), this.#knownOf(key, rules))
     // Sent as a relayed change, so that a shutdown does not wait for it.
@@ -71,6 +84,14 @@ export class LocalWriter {
     )
     return found && new Error(futureProblem(found))
   }
+}
+
+/** Returns the time of the latest removal of a part of a value, or {@link NEVER}. */
+function lastRemovalOf({ type, rules, state }: Entry): UnixMs {
+  let latestMs = 0
+  if (rules.logs === 'parts')
+    for (const { atMs } of type.removals!(state, type.empty())) latestMs = Math.max(latestMs, atMs)
+  return asUnixMs(latestMs)
 }
 
 function futureProblem({ name, timestampMs }: ImplausibleEntry): string {

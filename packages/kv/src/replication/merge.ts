@@ -19,11 +19,13 @@ export interface Merge {
   readonly names: readonly string[]
   /**
    * The delta for watchers, which also has tombstones for the parts that a key deletion removed. It is `undefined` if
-   * the merge only renewed timestamps.
+   * the merge changed nothing that readers see.
    */
   readonly watcherChange: unknown
   /** The number of tombstones that the merge kept in the value, and the number that it dropped. */
   readonly tombstones: Trimmed<unknown> | undefined
+  /** Whether the entry takes the place of a visible value of another type. */
+  readonly isDisplacing: boolean
 }
 
 /**
@@ -40,7 +42,7 @@ export function mergeEntry(
   const { wallNow } = times
   const joined = rulesOf(incoming.type).join(current, incoming, times)
   if (typeof joined === 'string') return joined
-  const { type, removed, deleted, deletedAt, isDeletionNew } = joined
+  const { type, removed, deleted, deletedAt, isDeletionNew, isDisplacing } = joined
   const changed = joined.change === undefined ? [] : type.names(joined.change)
   if (changed.length === 0 && !isDeletionNew) return 'unchanged'
 
@@ -52,7 +54,7 @@ export function mergeEntry(
   const recentNames = changed.length === 0 ? [] : recent === joined.change ? changed : type.names(recent)
 
   // Watchers must learn of a removal even if its tombstone is too old to be kept or replicated.
-  const isShrunk = recent !== joined.change && current !== undefined && hides(type, current, joined.change)
+  const isShrunk = recent !== joined.change && current?.type === type && hides(type, current, joined.change)
   if (recentNames.length === 0 && !isDeletionNew && !isShrunk) return 'unchanged'
   // When only the deletion is new, other members need the whole value with it.
   const isWhole = recentNames.length === 0 && isDeletionNew
@@ -61,8 +63,11 @@ export function mergeEntry(
   const full =
     removed === undefined ? delta : isWhole && !isShrunk ? removed : mergeAt(type, removed, delta, times).state
   const names = removed === undefined && !isWhole ? recentNames : type.names(full)
-  const withoutRewrites = !isDeletionNew && current?.type === type && current.rules.traits.withoutRewrites
-  const watcherChange = withoutRewrites ? withoutRewrites(full, current.state) : full // mutant: silent-rewrite
+  const { traits, isDeletionSticky, changesInPlace } = rulesOf(type)
+  const isDeletedAgain = deleted && current?.deleted && !isDeletionSticky && !changesInPlace
+  const withoutRewrites = isDeletedAgain ? () => undefined : !isDeletionNew && traits.withoutRewrites
+  const before = current?.type === type ? current.state : type.empty()
+  const watcherChange = withoutRewrites ? withoutRewrites(full, before) : full // mutant: silent-rewrite
 
   const raised = (current?.version ?? 0) + 1 // mutant: raise-version
   const { version, updatedAt } =
@@ -71,8 +76,8 @@ export function mergeEntry(
   const isExpired = current?.isExpired ?? !deleted
   const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt, isExpired })
   return recentNames.length > 0 || isWhole
-    ? { outcome: 'stored', entry, change, names, watcherChange, tombstones }
-    : { outcome: 'shrunk', entry, change: delta, names: changed, watcherChange, tombstones }
+    ? { outcome: 'stored', entry, change, names, watcherChange, tombstones, isDisplacing }
+    : { outcome: 'shrunk', entry, change: delta, names: changed, watcherChange, tombstones, isDisplacing }
 }
 
 /** Returns the time before which tombstones are dropped, or `undefined` if they are kept forever. */

@@ -3,58 +3,43 @@
 /** Number of keys at which a chunk is split. It bounds the elements that an insertion or removal has to move. */
 const CHUNK_KEYS = 256
 
-/** Consecutive keys in sorted order, and the sequence number of each key's insertion. */
-interface Chunk {
-  readonly keys: string[]
-  readonly sequences: number[]
-}
-
 export class PrefixIndex {
   /** The sorted keys, in non-empty chunks. */
-  readonly #chunks: Chunk[] = []
-  #nextSequence = 0
+  readonly #chunks: string[][] = []
 
   /** Adds a key that is not in the index. */
   add(key: string): void {
     const index = this.#chunkIndexOf(key)
-    this.#chunks[index] ??= { keys: [], sequences: [] }
-    const { keys, sequences } = this.#chunks[index]
-    const at = countBefore(keys, key)
-    keys.splice(at, 0, key)
-    sequences.splice(at, 0, this.#nextSequence++)
-    if (keys.length < CHUNK_KEYS) return
-    this.#chunks.splice(index + 1, 0, {
-      keys: keys.splice(CHUNK_KEYS / 2),
-      sequences: sequences.splice(CHUNK_KEYS / 2),
-    })
+    this.#chunks[index] ??= []
+    const keys = this.#chunks[index]
+    keys.splice(countBefore(keys, key), 0, key)
+    if (keys.length >= CHUNK_KEYS) this.#chunks.splice(index + 1, 0, keys.splice(CHUNK_KEYS / 2))
   }
 
   /** Removes a key that is in the index. */
   delete(key: string): void {
     const index = this.#chunkIndexOf(key)
-    const { keys, sequences } = this.#chunks[index]!
-    const at = countBefore(keys, key)
-    keys.splice(at, 1)
-    sequences.splice(at, 1)
+    const keys = this.#chunks[index]!
+    keys.splice(countBefore(keys, key), 1)
     if (keys.length === 0) this.#chunks.splice(index, 1)
   }
 
-  /** Returns the keys that start with `prefix`, in the order in which they were added. */
+  /** Returns the keys that start with `prefix`, sorted. */
   find(prefix: string): string[] {
-    const found: { readonly key: string; readonly sequence: number }[] = []
+    const found: string[] = []
     for (let index = this.#chunkIndexOf(prefix); index < this.#chunks.length; index++) {
-      const { keys, sequences } = this.#chunks[index]!
+      const keys = this.#chunks[index]!
       let at = countBefore(keys, prefix)
-      for (; keys[at]?.startsWith(prefix); at++) found.push({ key: keys[at]!, sequence: sequences[at]! })
+      for (; keys[at]?.startsWith(prefix); at++) found.push(keys[at]!)
       if (at < keys.length) break
     }
-    return found.sort((a, b) => a.sequence - b.sequence).map(({ key }) => key)
+    return found
   }
 
   /** Returns the index of the last chunk that starts at or before `key`, or 0 if there is none. */
   #chunkIndexOf(key: string): number {
     const chunks = this.#chunks
-    return Math.max(0, countLeading(chunks.length, (index) => chunks[index]!.keys[0]! <= key) - 1)
+    return Math.max(0, countLeading(chunks.length, (index) => chunks[index]![0]! <= key) - 1)
   }
 }
 

@@ -1,7 +1,8 @@
 /** Deletions of keys that the store does not have yet, or has purged. */
 
 import { isPlausible, type UnixMs } from '../contract/system.ts'
-import { type Incoming, NEVER } from '../rules/type-rules.ts'
+import { asIncoming, type Incoming, NEVER } from '../rules/type-rules.ts'
+import { register } from '../values/register.ts'
 import { Entry } from './entry.ts'
 import type { Merge } from './merge.ts'
 import { GRACE_FRACTION } from './purge-schedule.ts'
@@ -14,6 +15,11 @@ export interface Absence {
   /** The start time that it announces now. */
   readonly newStartMs?: number
 }
+
+/**
+ * The deletion of a key whose type is unknown. Every member knows registers, and applies it to any type but dskit's.
+ */
+export const untypedDeletion = (deletedAt: UnixMs): Incoming => asIncoming(register, register.empty(), true, deletedAt)
 
 export const asDeleted = (merged: Merge, deletedAt: UnixMs, updatedAt: UnixMs = merged.entry.updatedAt): Merge => ({
   ...merged,
@@ -52,8 +58,14 @@ export class Deletions {
     this.#deletedAt.set(key, deletedAt)
     if (this.#deletedAt.size < this.#trimAtSize) return
     for (const [oldest, at] of this.#deletedAt)
-      if (!this.#isRecent(at, wallNow, 2) || this.#deletedAt.size > 0.75 * MAX_DELETIONS) this.#deletedAt.delete(oldest)
+      if (!this.isRecent(at, wallNow, 2) || this.#deletedAt.size > 0.75 * MAX_DELETIONS) this.#deletedAt.delete(oldest)
     this.#trimAtSize = Math.min(MAX_DELETIONS, 2 * this.#deletedAt.size + 1024)
+  }
+
+  /** Returns the time of a key's deletion, if it is recent enough to apply. */
+  timeOf(key: string, wallNow: UnixMs): UnixMs | undefined {
+    const deletedAt = this.#deletedAt.get(key)
+    return deletedAt !== undefined && this.isRecent(deletedAt, wallNow) ? deletedAt : undefined
   }
 
   has(key: string, deletedAt: UnixMs): boolean {
@@ -83,7 +95,7 @@ export class Deletions {
   /** Adds a remembered deletion to an incoming state before its merge. Sticky deletions need {@link applyAfter}. */
   applyBefore(key: string, incoming: Incoming, wallNow: UnixMs): Incoming {
     const deletedAt = this.#deletedAt.get(key) ?? NEVER
-    const isNewer = deletedAt > incoming.deletedAt && this.#isRecent(deletedAt, wallNow)
+    const isNewer = deletedAt > incoming.deletedAt && this.isRecent(deletedAt, wallNow)
     return isNewer ? { ...incoming, deletedAt } : incoming
   }
 
@@ -94,23 +106,22 @@ export class Deletions {
   applyAfter(merged: Merge, wallNow: UnixMs): Merge {
     const { key, deletedAt: known } = merged.entry
     const deletedAt = this.#deletedAt.get(key)
-    if (deletedAt === undefined || !this.#isRecent(deletedAt, wallNow)) return merged
+    if (deletedAt === undefined || !this.isRecent(deletedAt, wallNow)) return merged
     this.#deletedAt.delete(key)
     return deletedAt > known ? asDeleted(merged, deletedAt) : merged
   }
 
-  /** Marks a new entry as deleted if {@link reinstate} has returned a deletion of its key. */
-  applyReinstated(merged: Merge, wallNow: UnixMs): Merge {
-    const { key, rules } = merged.entry
-    const deletedAt = rules.guardsRecreatedKeys ? this.#deletedAt.get(key) : undefined
-    return deletedAt !== undefined && this.#isReinstated(deletedAt, wallNow) ? asDeleted(merged, deletedAt) : merged
+  /** Returns the time of a key's deletion, if {@link reinstate} has returned it. */
+  reinstatedTimeOf(key: string, wallNow: UnixMs): UnixMs | undefined {
+    const deletedAt = this.#deletedAt.get(key)
+    return deletedAt !== undefined && this.#isReinstated(deletedAt, wallNow) ? deletedAt : undefined
   }
 
   #isReinstated(deletedAt: UnixMs, wallNow: UnixMs): boolean {
-    return deletedAt >= this.#missed.from && deletedAt <= this.#missed.to && this.#isRecent(deletedAt, wallNow, 2)
+    return deletedAt >= this.#missed.from && deletedAt <= this.#missed.to && this.isRecent(deletedAt, wallNow, 2)
   }
 
-  #isRecent(deletedAt: UnixMs, wallNow: UnixMs, timeouts = 1): boolean {
+  isRecent(deletedAt: UnixMs, wallNow: UnixMs, timeouts = 1): boolean {
     return this.#timeoutMs === 0 || wallNow - deletedAt < timeouts * this.#timeoutMs
   }
 }

@@ -5,10 +5,8 @@ import { builtInTraits } from '../values/built-in-types.ts'
 import type { BuiltIn } from '../values/traits.ts'
 import { sticky } from './sticky.ts'
 import { timestamped } from './timestamped.ts'
+import { SOFT_STATE_CODECS } from './type-precedence.ts'
 import type { TypeRules } from './type-rules.ts'
-
-/** The codecs of dskit and Mimir, whose entries are heartbeats. */
-const SOFT_STATE_CODECS: readonly string[] = ['ringDesc', 'partitionRingDesc', 'replicaDesc', 'propagationDelayTracker']
 
 const resolved = new WeakMap<AnyValueType, TypeRules>()
 
@@ -41,6 +39,7 @@ function resolve(type: AnyValueType): TypeRules {
     logs: !type.writtenAfter ? 'nothing' : logsParts ? 'parts' : 'keys',
     usesMergeContext: origin('merge', 'replace') !== undefined,
     changesInPlace: type.changesInPlace === true,
+    isClearedByDeletion: type.changesInPlace === true && origin('merge', 'replace') !== undefined,
     isPackable,
     isSoftState,
     guardsRecreatedKeys: !type.writtenAfter && !isSoftState,

@@ -4,6 +4,8 @@
  */
 
 import { asUnixMs } from '../contract/system.ts'
+import { hasVisible } from './states.ts'
+import { outranks } from './type-precedence.ts'
 import type { Incoming, Joined, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'
 import { asIncoming, NEVER, timesAt } from './type-rules.ts'
 
@@ -21,10 +23,14 @@ export const sticky: OrderingRules = {
   coalescible: () => undefined,
 }
 
-function join(current: StoredValue | undefined, incoming: Incoming, { wallNow }: Times): Joined | NoMerge {
+function join(stored: StoredValue | undefined, incoming: Incoming, { wallNow }: Times): Joined | NoMerge {
+  const isOtherType = stored !== undefined && stored.type.codecId !== incoming.type.codecId
+  const isConflict = isOtherType && (stored.rules.isDeletionSticky || hasVisible(stored.type, stored.state))
+  if (isConflict && (incoming.deleted || incoming.writer !== undefined || !outranks(incoming.type, stored.type)))
+    return 'type-mismatch'
+  const current = isOtherType ? undefined : stored
   // Ignore the deletion of an unknown key, which would otherwise recreate a key that has been purged.
   if (current === undefined && incoming.deleted) return 'unchanged'
-  if (current !== undefined && current.type.codecId !== incoming.type.codecId) return 'type-mismatch'
   const type = current?.type ?? incoming.type
   const mode = current !== undefined && incoming.mode === 'replace' ? 'replace' : 'merge'
   const { state, change } = type[mode](current?.state ?? type.empty(), incoming.state, wallNow, incoming.writer)
@@ -33,5 +39,15 @@ function join(current: StoredValue | undefined, incoming: Incoming, { wallNow }:
   const isDeletion = incoming.deleted && incoming.deletedAt > before
   const deleted = isDeletion || wasDeleted // mutant: stays-deleted
   const deletedAt = isDeletion ? incoming.deletedAt : before
-  return { type, state, change, removed: undefined, deleted, deletedAt, isDeletionNew: deleted !== wasDeleted }
+  const isDisplacing = isConflict && !stored.deleted
+  return {
+    type,
+    state,
+    change,
+    removed: undefined,
+    deleted,
+    deletedAt,
+    isDeletionNew: deleted !== wasDeleted,
+    isDisplacing,
+  }
 }

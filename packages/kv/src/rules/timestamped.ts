@@ -7,8 +7,9 @@ import type { UnixMs } from '../contract/system.ts'
 import { asUnixMs, isPlausible } from '../contract/system.ts'
 import type { AnyValueType, MergeContext, Merged } from '../contract/value-type.ts'
 import { hasVisible, isEmpty, mergeAt } from './states.ts'
+import { outranks } from './type-precedence.ts'
 import type { Incoming, Joined, Known, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'
-import { DEFAULT_TOMBSTONE_TIMEOUT_MS, END_OF_TIME, NEVER } from './type-rules.ts'
+import { CLEARED, DEFAULT_TOMBSTONE_TIMEOUT_MS, END_OF_TIME, NEVER } from './type-rules.ts'
 
 export const timestamped: OrderingRules = {
   isDeletionSticky: false,
@@ -32,8 +33,8 @@ function join(current: StoredValue | undefined, incoming: Incoming, times: Times
   const applied = plausibleTime(current?.deletedAt ?? NEVER, plausibleNow)
   const deletedAt = asUnixMs(Math.max(applied, plausibleTime(incoming.deletedAt, plausibleNow)))
   const sides = sidesOfOneType(current, incoming, deletedAt, times)
-  if (sides === undefined) return 'type-mismatch'
-  const { type, before } = sides
+  if (typeof sides === 'string') return sides
+  const { type, before, isDisplacing = false } = sides
   const base = deletedAt > applied ? remaining(type, before, deletedAt, plausibleNow) : before
   // Keep future timestamps if the type has `withoutImplausible`: peer input has been filtered already, so they come
   // from a snapshot.
@@ -55,6 +56,7 @@ function join(current: StoredValue | undefined, incoming: Incoming, times: Times
     deleted,
     deletedAt,
     isDeletionNew: deletedAt !== (current?.deletedAt ?? NEVER) || deleted !== (current?.deleted ?? false),
+    isDisplacing,
   }
 }
 
@@ -83,22 +85,39 @@ function applyEdit(
 const visibleCount = (type: AnyValueType, state: unknown): number =>
   type.names(type.dropTombstones(state, undefined).state).length
 
+/** The stored and the incoming state, as values of one type. */
+interface Sides {
+  readonly type: AnyValueType
+  readonly before: unknown
+  readonly incoming: unknown
+  readonly isDisplacing?: boolean
+}
+
 /**
- * Resolves the type of the stored and the incoming state. A state without visible data adopts the other's type. Returns
- * `undefined` if the types conflict.
+ * Resolves the type of the stored and the incoming state. A state without visible data adopts the other's type. If both
+ * have some, a local edit is refused, and a peer's value wins if its type {@link outranks} the stored one.
  */
-function sidesOfOneType(current: StoredValue | undefined, incoming: Incoming, deletedAt: UnixMs, times: Times) {
+function sidesOfOneType(
+  current: StoredValue | undefined,
+  incoming: Incoming,
+  deletedAt: UnixMs,
+  times: Times,
+): Sides | NoMerge {
   const { type, state } = incoming
   if (current === undefined) return { type, before: type.empty(), incoming: state }
   if (current.type.codecId === type.codecId) return { type: current.type, before: current.state, incoming: state }
-  if (current.rules.isDeletionSticky) return undefined
-  const hasRest = (of: AnyValueType, value: unknown) =>
+  const isLocal = incoming.writer !== undefined
+  const { isDeletionSticky } = current.rules
+  const hasRest = (of: AnyValueType, value: unknown): boolean =>
     hasVisible(of, remaining(of, value, deletedAt, times.plausibleNow))
   // Check the incoming side first. If both sides are empty, two members would otherwise swap types forever.
-  const live = incoming.writer === undefined ? (type.expire?.(state, times.wallNow).state ?? state) : state
-  const isSpent = incoming.writer === undefined && !hasRest(type, live)
-  if (isSpent) return { type: current.type, before: current.state, incoming: current.type.empty() }
-  return hasRest(current.type, current.state) ? undefined : { type, before: type.empty(), incoming: state }
+  if (!isLocal && !hasRest(type, type.expire?.(state, times.wallNow).state ?? state))
+    return isDeletionSticky
+      ? 'unchanged'
+      : { type: current.type, before: current.state, incoming: current.type.empty() }
+  const isConflict = isDeletionSticky || hasRest(current.type, current.state)
+  if (isConflict && (isLocal || !outranks(type, current.type))) return 'type-mismatch'
+  return { type, before: type.empty(), incoming: state, isDisplacing: isConflict && !current.deleted }
 }
 
 /** Returns the parts of a state that survive a deletion at `deletedAt`. */
@@ -110,10 +129,11 @@ const plausibleTime = (deletedAt: UnixMs, wallNow: UnixMs): UnixMs =>
   isPlausible(deletedAt, wallNow) ? deletedAt : NEVER
 
 /** Removes all parts, including those from faster clocks. */
-function deletion({ type, deletedAt }: StoredValue, writer: string, times: Times, known?: Known): Incoming {
+function deletion({ type, rules, deletedAt }: StoredValue, writer: string, times: Times, known?: Known): Incoming {
+  const edit = { type, state: type.empty(), mode: 'replace', writer, deleted: true } as const
+  if (rules.isClearedByDeletion) return { ...edit, deletedAt: CLEARED, known }
   const lastMs = Math.max(plausibleTime(deletedAt, times.plausibleNow), known?.keyDeletedAt ?? 0, known?.afterMs ?? 0)
-  const later = asUnixMs(Math.max(Math.floor(times.orderNow), Math.floor(lastMs) + 1))
-  return { type, state: type.empty(), mode: 'replace', writer, deleted: true, deletedAt: later }
+  return { ...edit, deletedAt: asUnixMs(Math.max(Math.floor(times.orderNow), Math.floor(lastMs) + 1)) }
 }
 
 /** A `leftIngestersMs` above its default counts too, because programs raise it to have deletions remembered longer. */

@@ -10,6 +10,12 @@ import type { MergeTraits } from '../values/traits.ts'
 /** The deletion time of an entry that was never deleted. */
 export const NEVER: UnixMs = asUnixMs(0)
 
+/**
+ * The deletion time of a counter. It marks the key as deleted, but precedes every write: a real time would remove whole
+ * counts, with their concurrent increments. The tombstones that accompany it remove what the deleting member had seen.
+ */
+export const CLEARED: UnixMs = asUnixMs(1)
+
 /** A `wallNow` for `writtenAfter` that keeps parts with future timestamps, because the local clock may be behind. */
 export const END_OF_TIME: UnixMs = asUnixMs(MAX_TIMESTAMP_MS)
 
@@ -54,6 +60,8 @@ export interface TypeRules extends OrderingRules {
   readonly usesMergeContext: boolean
   /** Whether a part can change without a newer timestamp, so that a deletion must spare concurrent changes. */
   readonly changesInPlace: boolean
+  /** Whether deleting the key removes only what the member has seen; see {@link CLEARED}. */
+  readonly isClearedByDeletion: boolean
   /** Whether decoding is known to be fast and lossless, so that a state can be dropped in favor of its encoding. */
   readonly isPackable: boolean
   /** Whether the entries are heartbeats, as in a ring, so that a stale copy has nothing worth restoring. */
@@ -134,4 +142,6 @@ export interface Joined {
   readonly deleted: boolean
   readonly deletedAt: UnixMs
   readonly isDeletionNew: boolean
+  /** Whether the result takes the place of a visible value of another type. */
+  readonly isDisplacing: boolean
 }

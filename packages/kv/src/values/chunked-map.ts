@@ -3,6 +3,7 @@
  * the map. Entries are kept in chunks, which are the leaves of a radix tree over their slots. A write copies one path
  * of the tree.
  */
+import { SortedSlots, type SortKey } from './sorted-slots.ts'
 
 /** Base-2 logarithm of the number of entries per chunk, and of children per inner node. */
 const BITS = 5
@@ -12,6 +13,7 @@ const CHUNK_SIZE = 1 << BITS
 interface NameIndex {
   readonly slots: Map<string, number>
   readonly names: string[]
+  sorted?: SortedSlots
 }
 
 /**
@@ -86,6 +88,17 @@ export class ChunkedMap<V extends object> {
   *#entriesByChunk(): IterableIterator<[string, V]> {
     for (let first = 0; first < this.#slotCount; first += CHUNK_SIZE)
       yield* this.#entriesOf(this.#chunkOf(first), first)
+  }
+
+  /** Returns the entries sorted by name, or by `keyOf`, which must be the same function for all versions of a map. */
+  *sorted(keyOf?: (name: string) => SortKey): IterableIterator<[string, V]> {
+    if (this.size === 0) return
+    const index = this.#index
+    index.sorted ??= new SortedSlots()
+    for (const slot of index.sorted.of(index.names, keyOf)) {
+      const item = this.#chunkOf(slot).items[slot % CHUNK_SIZE]
+      if (item !== undefined) yield [index.names[slot]!, item as V]
+    }
   }
 
   /** Returns the entries that have an expiry at or before `wallNow`. */

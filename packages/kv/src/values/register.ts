@@ -4,7 +4,7 @@ import { assertOptionsObject, invalidCall } from '../contract/options.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import { callable, type WriteOptions } from './common.ts'
-import { isRewriteOf, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
+import { isInvisibleOver, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { printAs } from './printing.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
@@ -60,7 +60,7 @@ export class Register<T> {
   clear(): Register<T> {
     // biome-ignore lint/complexity/noArguments: a further parameter would be part of the public signature
     if (arguments.length > 0) throw invalidCall('clear()', 'removes the whole value, and takes no argument')
-    return this.written === undefined ? this : editResult(this, new Register<T>())
+    return editResult(this, new Register<T>(this.written?.isStamped ? undefined : Written.removal()))
   }
 }
 
@@ -157,7 +157,7 @@ export const register = callable<RegisterType<PlainValue>, <T>() => RegisterType
 export const registerTraits: BuiltIn<Any> = {
   type,
   stateClass: Register,
-  withoutRewrites: (change, before) => (isRewriteOf(change.written, before.written) ? undefined : change),
+  withoutRewrites: (change, before) => (isInvisibleOver(change.written, before.written) ? undefined : change),
   // A value from another copy of this package may lack the method.
   anchor: (state) => state.written?.keepAlive?.(state),
 }

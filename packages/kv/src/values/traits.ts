@@ -11,7 +11,7 @@ export interface MergeTraits<State> {
   replacementsFor?(visible: State, tombstones: State): State
   /** Omits the tombstones of re-added parts that `stored` has yet to receive. Returns `undefined` if none is left. */
   withoutPremature?(tombstones: State, stored: State, find: FindRemoval): State | undefined
-  /** Returns a change without the parts that only renew a timestamp, or `undefined` if it has no others. */
+  /** Returns a change without the parts that readers cannot notice, or `undefined` if it has no others. */
   withoutRewrites?(change: State, before: State): State | undefined
   /** Identifies the visible parts of `current` that replacing it with `next` removes, as its edits identify them. */
   removedBy?(current: State, next: State): readonly string[]

@@ -427,7 +427,6 @@ describe('custom types', () => {
 
 describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without writtenAfter (seed %i)', (seed) => {
   const keyOf = (node: HearsayNode) => node.kv.key(defineKey('tags', { type: growOnlySet }))
-  const lostWrites = ({ warnings }: Replicas) => warnings.filter((code) => code === 'HEARSAY_WRITE_TO_DELETED_KEY')
 
   async function written({ hasDataDir = false, crashes = 0, isGossip = false } = {}): Promise<Replicas> {
     const cluster = new Replicas(seed, isGossip ? { replication: 'gossip' } : {})
@@ -459,7 +458,6 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
       await cluster.finish(keyOf(cluster.node(4)).update(() => ['new']))
       await cluster.wait(1000)
       expect(keys.map((key) => key.get())).toEqual(Array(4).fill(['new']))
-      expect(lostWrites(cluster)).toHaveLength(isWritten ? 1 : 0)
     },
   )
 
@@ -481,7 +479,7 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
     await cluster.start([3], [1], hasDataDir)
     const keys = cluster.nodes.map(keyOf)
     await cluster.wait(2 * MINUTE_MS)
-    expect([keys.map((key) => key.get()), lostWrites(cluster)]).toEqual([Array(3).fill(isRecreated ? ['new'] : []), []])
+    expect(keys.map((key) => key.get())).toEqual(Array(3).fill(isRecreated ? ['new'] : []))
   })
 
   it.each([{ isGossip: true }, { hasDataDir: true, crashes: 2 }, { hasDataDir: true, isDeployed: true }])(
@@ -513,10 +511,7 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
     await cluster.wait(5 * MINUTE_MS)
     await cluster.finish(keyOf(cluster.node(4)).update(() => ['new']))
     await cluster.wait(6 * MINUTE_MS)
-    expect([[1, 2, 4].map((id) => keyOf(cluster.node(id)).get()), lostWrites(cluster)]).toEqual([
-      Array(3).fill(['new']),
-      [],
-    ])
+    expect([1, 2, 4].map((id) => keyOf(cluster.node(id)).get())).toEqual(Array(3).fill(['new']))
   })
 
   it('can be recreated after five minutes in a connected cluster', async () => {
@@ -525,6 +520,6 @@ describe.each([1, ...nightlyOnly(2, 3)])('a deleted key of a custom type without
     await cluster.wait(5 * MINUTE_MS)
     await cluster.finish(keyOf(cluster.node(2)).update(() => ['new']))
     await cluster.wait(1000)
-    expect([cluster.nodes.map((node) => keyOf(node).get()), lostWrites(cluster)]).toEqual([Array(3).fill(['new']), []])
+    expect(cluster.nodes.map((node) => keyOf(node).get())).toEqual(Array(3).fill(['new']))
   })
 })
