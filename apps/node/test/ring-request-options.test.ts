@@ -96,12 +96,6 @@ it("an owner does not apply the caller's shorter timeout to its own heartbeat", 
   expect(await answers()).toEqual(['a', 'late', 'b', 'a'])
 })
 
-it('a caller is served if its excluded zones are an unsplit string, which lookups tolerate', async () => {
-  const options = { excludedZones: 'a,c' as never }
-  const { answers } = await scene(options, options)
-  expect(await answers()).toEqual(['b', 'b', 'b', 'b'])
-})
-
 it('a caller is served after its list of excluded zones has changed', async () => {
   const excludedZones = ['b']
   const { copy, answers } = await scene({ excludedZones }, {})

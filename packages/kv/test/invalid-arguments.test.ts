@@ -78,6 +78,7 @@ it.each<[Call, string]>([
   [({ map: { delete: remove } }) => remove('ann'), 'map.delete(name)'],
   [({ kv }) => kv.delete('m', undefined), 'map.delete(name)'],
   [({ kv }) => kv.delete('m', 'ann', {}), 'map.delete(name)'],
+  [({ map }) => map.get().get('eve', 0), '?? fallback'],
   [({ kv }) => kv.off('change'), 'a function'],
   [({ app }) => app.keys({}), "kv.keys('users/')"],
   [({ defineKey }) => defineKey('user').for('tenant', 'ann', {}), '.for(a).for(b)'],

@@ -22,7 +22,10 @@ const states: Record<string, (store: KvStore) => Promise<unknown>> = {
   'an expiring object': (store) =>
     plain(store).set({ a: [5n, -0, new Date(1), Buffer.of(1)], 2: '\ud83d' }, { ttlMs: TTL_MS }),
   expired: (store) => plain(store).set(1, { ttlMs: 5 }),
-  deleted: (store) => plain(store).set(1).then(plain(store).delete),
+  deleted: (store) =>
+    plain(store)
+      .set(1)
+      .then(() => plain(store).delete()),
   cleared: (store) =>
     plain(store)
       .set(1)

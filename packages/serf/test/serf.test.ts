@@ -201,9 +201,9 @@ describe('queries', () => {
       name: 'us',
       send: (_to, payload) => sent.push(payload),
       onQuery: ({ respond }) => {
-        for (const size of sizes)
+        for (const payload of [...sizes.map((size) => new Uint8Array(size)), 'text' as never])
           try {
-            respond(new Uint8Array(size))
+            respond(payload)
           } catch (error) {
             codes.push((error as SerfError).code)
           }
@@ -211,7 +211,7 @@ describe('queries', () => {
     })
     serf.delegate().attach({ broadcast: () => {}, memberNames: () => [] })
     serf.delegate().onMessage(recorded('query/uptime').bytes)
-    expect([sent.length, codes]).toEqual([2, ['RESPONSE_TOO_LARGE']])
+    expect([sent.length, codes]).toEqual([2, ['RESPONSE_TOO_LARGE', 'EVENT_INVALID']])
   })
 
   // The message text matches that of a Serf agent, which displays it next to the keys.
