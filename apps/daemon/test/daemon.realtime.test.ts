@@ -70,7 +70,7 @@ describe('a daemon', () => {
     for (const [codec, value] of Object.entries(values)) {
       io.out = ''
       await command(['kv', 'put', codec, JSON.stringify(value), '--codec', codec, '--http', ready.http], io)
-      expect(io.out).toContain('version 1')
+      expect(io.out).toMatch(/: version \d+/)
       if (io.out.includes('not replicated')) told.push(codec)
     }
     expect(told).toEqual(staying)

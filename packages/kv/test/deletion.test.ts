@@ -156,7 +156,7 @@ describe('deleting a key', () => {
     expect(peer.machine.entry('k')?.deleted).toBe(false)
   })
 
-  it('leaves no trace after the purge: a later write recreates the key as version 1', () => {
+  it('is forgotten after the purge: a later write recreates the key under a new version', () => {
     const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     peer.write('k', stateOf({ a: 0 }))
     peer.delete('k')
@@ -164,7 +164,7 @@ describe('deleting a key', () => {
     expect(peer.machine.size).toBe(0)
     expect(peer.receive(deletedPair(START + 1))).toBe('unchanged')
     expect(peer.receive(livePair(stateOf({ a: 1 })))).toBe('stored')
-    expect(peer.machine.entry('k')).toMatchObject({ version: 1, deleted: false, deletedAt: 0 })
+    expect(peer.machine.entry('k')).toMatchObject({ version: 3, deleted: false, deletedAt: 0 })
   })
 
   it('is ignored if the deletion is dated in the far future', () => {

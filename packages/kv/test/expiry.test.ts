@@ -12,7 +12,7 @@ import { VirtualSystem } from './virtual-system.ts'
 /** Two stores with one clock, and a function that sends the state of one to the other. */
 function two() {
   const system = new VirtualSystem()
-  const [a, b] = [new KvStore({ system }), new KvStore({ system })]
+  const [a, b] = [new KvStore({ system, versionBase: 0 }), new KvStore({ system, versionBase: 0 })]
   const tell = async (from: KvStore, to: KvStore) => {
     to.delegate().mergeRemoteState(from.delegate().localState(false), false, { from: 'x', channel: 'stream' })
     await system.settle()

@@ -33,7 +33,9 @@ function cluster() {
   const system = new JumpingSystem()
   const rejected: string[] = []
   const start = (options: KvStoreOptions = {}) =>
-    new KvStore({ system, types: [ringLike], ...options }).on('rejected', ({ key }) => rejected.push(key))
+    new KvStore({ system, versionBase: 0, types: [ringLike], ...options }).on('rejected', ({ key }) =>
+      rejected.push(key),
+    )
   const receive = async (to: KvStore, state: Uint8Array) => {
     to.delegate().mergeRemoteState(state, false, { from: 'x', channel: 'stream' })
     await system.settle()

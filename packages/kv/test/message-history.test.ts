@@ -8,7 +8,8 @@ import { VirtualSystem } from './virtual-system.ts'
 function two(messageHistoryBytes: number) {
   const system = new VirtualSystem()
   const queue: QueuedBroadcast[] = []
-  const [a, b] = [new KvStore({ system, messageHistoryBytes }), new KvStore({ system, messageHistoryBytes })]
+  const options = { system, messageHistoryBytes, versionBase: 0 }
+  const [a, b] = [new KvStore(options), new KvStore(options)]
   a.delegate().attach({ broadcast: (item) => queue.push(item), memberCount: () => 2 })
   b.delegate().attach({ broadcast: () => {}, memberCount: () => 2 })
   const gossip = async () => {

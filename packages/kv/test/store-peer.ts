@@ -12,7 +12,7 @@ export class StorePeer {
   readonly pushPullRequests: number[] = []
 
   constructor(options: KvStoreOptions = {}) {
-    this.store = new KvStore({ types: [mapType], system: this.system, ...options })
+    this.store = new KvStore({ types: [mapType], system: this.system, versionBase: 0, ...options })
     this.delegate.attach({
       broadcast: (item) => this.queued.push(item),
       memberCount: () => 3,

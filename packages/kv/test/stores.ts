@@ -8,7 +8,7 @@ export class Stores {
   readonly system = new VirtualSystem()
 
   start(writer: string, options: KvStoreOptions = {}): KvStore {
-    return new KvStore({ system: this.system, writer, ...options })
+    return new KvStore({ system: this.system, writer, versionBase: 0, ...options })
   }
 
   async send(from: KvStore, to: KvStore): Promise<void> {

@@ -45,6 +45,8 @@ export interface KvMachineOptions {
   readonly hintGraceMs?: number | undefined
   /** The writer name stamped on local edits. It must be unique across stores and across restarts. Default: random. */
   readonly writer?: string | undefined
+  /** @internal The number after which versions start. A store derives it from `writer`. */
+  readonly versionBase?: number | undefined
   /** Decides which codecs this node may send, by gossip or in a full state. Default: all. */
   readonly maySend?: ((codecId: string) => boolean) | undefined
 }
@@ -94,6 +96,7 @@ const storeChecks: Checks<KvStoreOptions> = {
   maxGossipedBytes: number(1),
   logger: loggerWith('warn'),
   isPartOfNode: internal(flag),
+  versionBase: internal(checkedLater),
   ...each(['writer', 'maySend', 'types', 'system'], checkedLater),
 }
 

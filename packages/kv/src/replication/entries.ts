@@ -75,6 +75,8 @@ export class EntryTable {
   totalBytes = 0
   /** A counter that increases whenever an entry is stored or purged. */
   revision = 0
+  /** The highest version of any removed key. New keys start above it, so that no key has the same version twice. */
+  retiredVersion = 0
   /** Called with the key of each entry that is stored or purged. */
   readonly keyListeners = new Set<(key: string) => void>()
   /** Monotonic time of the next {@link purge}. */
@@ -326,6 +328,7 @@ export class EntryTable {
   remove(key: string): void {
     const entry = this.byKey.get(key)!
     this.revision++
+    this.retiredVersion = Math.max(this.retiredVersion, entry.highestVersion)
     this.byKey.delete(key)
     this.#byPrefix?.delete(key)
     for (const listener of this.keyListeners) listener(key)

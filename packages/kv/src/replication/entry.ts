@@ -101,6 +101,11 @@ export class Entry implements EntryFields {
     this.expiresAt = fields.type.nextExpiry?.(fields.state)
   }
 
+  /** The highest version that a reader may have seen of this entry, since {@link at} numbers its results too. */
+  get highestVersion(): number {
+    return this.expiresAt === undefined ? this.version : (expiredVersions.get(this) ?? this).version
+  }
+
   get rules(): TypeRules {
     return this.#rules
   }
@@ -328,7 +333,10 @@ export const pairOf = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Arr
 export interface KvEntryInfo {
   readonly key: string
   readonly codecId: string
-  /** A local version number. It is not comparable with versions from other stores. */
+  /**
+   * Identifies this value of the key in this store. It starts anywhere and only increases, even if the key is purged
+   * and created again.
+   */
   readonly version: number
   /** Size of the encoded value in bytes; 0 if its type cannot encode it. */
   readonly sizeBytes: number
@@ -369,5 +377,9 @@ export function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entr
   const { key, type, deletedAt } = entry
   const deleted = entry.rules.isDeletedAfterExpiry(entry, state)
   const isExpired = entry.isExpired || !entry.deleted
-  return new Entry({ key, type, state, version: entry.version + 1, deleted, deletedAt, updatedAt: wallNow, isExpired })
+  // A reader may already have seen this very expiry, whose version must stay valid.
+  const seen = expiredVersions.get(entry)
+  const isSeen = seen !== undefined && seen.updatedAt <= wallNow && wallNow < (seen.expiresAt ?? NONE)
+  const version = entry.highestVersion + (isSeen ? 0 : 1)
+  return new Entry({ key, type, state, version, deleted, deletedAt, updatedAt: wallNow, isExpired })
 }

@@ -29,8 +29,8 @@ export interface Merge {
 }
 
 /**
- * Merges a state into an entry. A `tombstoneTimeoutMs` of 0 keeps tombstones forever. Propagates errors from the value
- * type.
+ * Merges a state into an entry. A `tombstoneTimeoutMs` of 0 keeps tombstones forever. The versions of a new key start
+ * above `retiredVersion`. Propagates errors from the value type.
  */
 export function mergeEntry(
   key: string,
@@ -38,6 +38,7 @@ export function mergeEntry(
   incoming: Incoming,
   times: Times,
   tombstoneTimeoutMs: number,
+  retiredVersion = 0,
 ): Merge | NoMerge {
   const { wallNow } = times
   const joined = rulesOf(incoming.type).join(current, incoming, times)
@@ -69,7 +70,7 @@ export function mergeEntry(
   const before = current?.type === type ? current.state : type.empty()
   const watcherChange = withoutRewrites ? withoutRewrites(full, before) : full // mutant: silent-rewrite
 
-  const raised = (current?.version ?? 0) + 1 // mutant: raise-version
+  const raised = (current?.highestVersion ?? retiredVersion) + 1 // mutant: raise-version
   const { version, updatedAt } =
     current && watcherChange === undefined ? current : { version: raised, updatedAt: wallNow }
   // A new key starts as expired, so that it stays hidden if it has only tombstones.
