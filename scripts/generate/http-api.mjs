@@ -33,11 +33,16 @@ ${routes().join('\n')}
 A request with an unknown or ambiguous parameter, or with a field that a built-in codec does not have, is refused with 400.
 Only reads of the probes, the metrics and the HTML pages accept any parameter.
 
-The result of \`GET\` can be edited and sent back with \`PUT\`. An edited entry of a register, a map or a ring is a new write, and so is an entry without \`timestampMs\`, even with the stored value.
-A counter's \`value\` cannot be edited: \`{"add": N}\` adds N, and with \`If-Match\` it sets the counter to N.
+A \`PUT\` stores its whole body, or stores nothing and fails. The result of \`GET\` can be edited and sent back. An entry without \`timestampMs\` is a new write, even with the stored value.
+A counter's \`value\` cannot be edited: \`{"add": N}\` adds N, and with \`If-Match\` it sets the counter to N. A number that would be rounded, or a field that occurs twice, is refused with 400.
 
-- **With \`If-Match\`**, the body replaces the value, even if it is an older copy. If a part of it cannot be stored, such as a lower count, nothing is written, and the status is 409.
-- **Without \`If-Match\`**, the body is merged: entries that it omits stay, and so do entries that were written after it was read. \`warnings\` in the response names them.
+- **With \`If-Match\`**, the body replaces the value, even if it is an older copy. \`If-Match: *\` replaces any version.
+- **Without \`If-Match\`**, the body is merged, and the entries that it omits stay. A copy of the value is refused with 409 if it lacks a stored entry, or if one of its entries has been written since.
+
+An ETag belongs to one value of a key in one process. It matches nothing on another member or after a restart, so send a read and its conditional write to the same member.
+A watch that resumes after its key has expired or was purged begins with a \`value\` event whose \`deleted\` is true.
+
+See [backup and restore](../../apps/daemon/README.md#backup-and-restore) for what \`/api/v1/backup\` and \`/api/v1/restore\` cover.
 
 The HTML pages are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`. The last two match dskit's, and with \`Accept: application/json\` they return dskit's JSON.
 As on dskit's page, a \`POST\` of \`forget=ID\` to \`/rings/{key}\` removes any instance. With \`force=false\`, which the page's own form sends, it refuses a running one with 409.

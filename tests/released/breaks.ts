@@ -21,10 +21,13 @@ export interface Break {
 
 export const BREAKS: readonly Break[] = [
   { changeset: 'deleted-keys-reject-writes' },
+  { changeset: 'commands-refuse-surplus-arguments' },
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
   { changeset: 'http-refuses-unknown-parameters' },
   { changeset: 'incompatible-members' },
+  { changeset: 'kv-put-takes-plain-json' },
+  { changeset: 'put-stores-all-or-nothing' },
   { changeset: 'invalid-arguments-throw' },
   { changeset: 'ring-keys' },
   { changeset: 'ring-objects-share-the-registration' },

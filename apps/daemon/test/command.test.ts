@@ -269,19 +269,22 @@ describe('hearsay kv', () => {
   })
 
   it('put prints no ETag when the merged value differs from the one sent', async () => {
-    answers['PUT /api/v1/kv/k'] = { body: '{"version":2,"changed":true}' }
+    answers['PUT /api/v1/kv/k?codec=hearsay.register'] = { body: '{"version":2,"changed":true}' }
     expect((await run(['kv', 'put', 'k', '{}', '--http', url])).out).toBe('k: version 2\n')
   })
 
   it('put reads standard input, and sends If-Match as a quoted tag', async () => {
-    answers['PUT /api/v1/kv/k'] = { body: '{"version":1,"changed":false}' }
+    answers['PUT /api/v1/kv/k?codec=hearsay.register'] = { body: '{"version":1,"changed":false}' }
     const { out } = await run(['kv', 'put', 'k', '--if-match', 'b-1', '--http', url], '[1]')
     expect(out).toBe('k: no change, still version 1\n')
-    expect(requests[0]).toMatchObject({ body: '[1]', headers: { 'if-match': '"b-1"' } })
+    expect(requests[0]).toMatchObject({ body: '{"value":[1]}', headers: { 'if-match': '"b-1"' } })
   })
 
   it('put exits with status 4 when the value has changed', async () => {
-    answers['PUT /api/v1/kv/k'] = { status: 412, body: JSON.stringify({ detail: 'it is now "b-2"' }) }
+    answers['PUT /api/v1/kv/k?codec=hearsay.register'] = {
+      status: 412,
+      body: JSON.stringify({ detail: 'it is now "b-2"' }),
+    }
     expect(await run(['kv', 'put', 'k', '{}', '--if-match', '"b-1"', '--http', url])).toMatchObject({
       status: 4,
       err: 'hearsay: it is now "b-2"\n',
@@ -398,16 +401,25 @@ describe('a stream', () => {
 })
 
 it.each([
-  [['kv', 'delete', 'k', 'other'], 'the last argument is ignored; usage: hearsay kv delete [options] <key>'],
-  [
-    ['kv', 'put', 'k', '1', '2', '3'],
-    'the last 2 arguments are ignored; usage: hearsay kv put [options] <key> [value]',
-  ],
-  [['events', 'typo'], 'the daemon has no past events of typo; hearsay members lists the names'],
-])('hearsay %j succeeds with a warning', async (argv, warning) => {
-  answers['GET /api/v1/overview'] = answers['DELETE /api/v1/kv/k'] = { body: '{"events":[]}' }
-  answers['PUT /api/v1/kv/k'] = { body: '{"version":1,"changed":true}' }
-  expect(await run([...argv, '--http', url])).toMatchObject({ status: 0, err: `hearsay: warning: ${warning}\n` })
+  [['kv', 'delete', 'm', 's3cret'], 'hearsay kv delete [options] <key>. It deletes one whole key'],
+  [['kv', 'put', 'k', '1', 's3cret'], 'hearsay kv put [options] <key> [value]'],
+  [['kv', 'get', 'k', 's3cret'], 'hearsay kv get [options] <key>'],
+  [['kv', 'list', 's3cret'], 'hearsay kv list [options]'],
+  [['kv', 'backup', 's3cret'], 'hearsay kv backup [options] > FILE'],
+  [['members', 's3cret'], 'hearsay members [options]'],
+  [['keys', 'add', 'a', 's3cret'], 'hearsay keys [options] [action] [secret]'],
+])('hearsay %j sends no request, and shows the right call', async (argv, call) => {
+  const { status, err } = await run([...argv, '--http', url])
+  expect([status, err, requests]).toEqual([2, expect.stringContaining(`usage: ${call}`), []])
+  expect(err).not.toContain('s3cret')
+})
+
+it('hearsay events warns of a member without events', async () => {
+  answers['GET /api/v1/overview'] = { body: '{"events":[]}' }
+  expect(await run(['events', 'typo', '--http', url])).toMatchObject({
+    status: 0,
+    err: 'hearsay: warning: the daemon has no past events of typo; hearsay members lists the names\n',
+  })
 })
 
 it('hearsay run warns that it does not use --http', async () => {
@@ -431,7 +443,10 @@ describe('a CLI error', () => {
   })
 
   it('reports an incomplete response', async () => {
-    answers['PUT /api/v1/kv/k'] = { headers: { 'content-length': '99', connection: 'close' }, body: '{' }
+    answers['PUT /api/v1/kv/k?codec=hearsay.register'] = {
+      headers: { 'content-length': '99', connection: 'close' },
+      body: '{',
+    }
     expect(await run(['kv', 'put', 'k', '1', '--http', url])).toMatchObject({
       status: 1,
       err: expect.stringContaining('its response is incomplete'),

@@ -30,7 +30,7 @@ const offered = async (line: string, shell = 'fish') => {
 describe('completion', () => {
   it.each([
     ['hearsay ke', ['keys', 'keygen']],
-    ['hearsay kv ', ['list', 'get', 'put', 'delete', 'watch', 'help']],
+    ['hearsay kv ', ['list', 'get', 'put', 'delete', 'watch', 'backup', 'restore', 'help']],
     ['/usr/bin/hearsay --json kv l', ['list']],
     ['hearsay keys ', ['list', 'add', 'use', 'remove']],
     ['hearsay keys add ', []],

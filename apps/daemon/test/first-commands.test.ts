@@ -1,7 +1,10 @@
 // Tests the commands that a new user types first, against a daemon in this process.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { parseConfig } from '@hearsay/config'
-import { createNode, defineKey, lastWriterMap, type NodeOptions, register } from '@hearsay/node'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { createNode, defineKey, type NodeOptions, register } from '@hearsay/node'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { command } from '../src/command.ts'
 import { type Daemon, runDaemon } from '../src/daemon.ts'
 import { FakeIo } from './fake-io.ts'
@@ -32,7 +35,7 @@ const read = (key: string) => daemon.node.kv.key(defineKey(key, { type: register
 /** Runs the last command that a message suggests. */
 function runSuggested(message: string) {
   const words = /.*run: hearsay (.*)\n$/.exec(message)![1]!.match(/'[^']*'|\S+/g)!
-  return hearsay(...words.map((word) => word.replace(/^'|'$/g, '')))
+  return hearsay(...words.map((word) => word.replaceAll("'", '')))
 }
 
 describe('hearsay kv put', () => {
@@ -46,6 +49,11 @@ describe('hearsay kv put', () => {
     '[1,2]',
     '[]',
     '{"entries":3}',
+    '{"value":21}',
+    '{"value":21,"timestampMs":1700000000000}',
+    '{"deleted":true}',
+    '{"ttlMs":5000}',
+    '{}',
     '{"name":"ann","deleted":false}',
   ])('stores %s in a new key, and over another value', async (json) => {
     for (const value of [json, '{"beta":false}', json]) {
@@ -64,104 +72,93 @@ describe('hearsay kv put', () => {
     expect(key.get()).toBe(3)
   })
 
-  it('stores an edit of what kv get printed, and warns when that copy has become outdated', async () => {
-    await hearsay('kv', 'put', 'limit', '{"value":{"max":50}}')
-    const { out } = await hearsay('kv', 'get', 'limit')
-    const putMax = (max: number) => hearsay('kv', 'put', 'limit', out.replace('"max": 50', `"max": ${max}`))
+  it('stores an edit of what kv get printed, and refuses that copy once it is outdated', async () => {
+    await hearsay('kv', 'put', 'limit', '{"max":50}')
+    const { out } = await hearsay('kv', 'get', 'limit', '--json')
+    const putMax = (max: number) => hearsay('kv', 'put', '--stored', 'limit', out.replace('"max":50', `"max":${max}`))
     expect(await putMax(10)).toMatchObject({ status: 0, err: '' })
-    expect((await putMax(20)).err).toContain('not written')
-    expect(read('limit')).toEqual({ max: 10 })
-  })
-
-  it('reads an object with "value" in the format of kv get, for a new key too', async () => {
-    await hearsay('kv', 'put', 'from', '{"value":5}')
-    await hearsay('kv', 'put', 'from', '{"value":6}')
-    await hearsay('kv', 'put', 'to', (await hearsay('kv', 'get', 'from')).out)
-    expect([read('from'), read('to')]).toEqual([6, 6])
-  })
-
-  it.each([
-    ['hello', 2, 'hello'],
-    ['{"value":5,"unit":"s"}', 1, { value: 5, unit: 's' }],
-    ['{"ingesters":{}}', 1, { ingesters: {} }],
-    ['{"deleted":true}', 1, { deleted: true }],
-    ['{"ttlMs":5000}', 1, { ttlMs: 5000 }],
-  ])('refuses %s, and prints a command that works', async (text, expectedStatus, value) => {
-    const { status, err } = await hearsay('kv', 'put', `r${text}`, text)
-    expect([status, daemon.node.kv.entry(`r${text}`)]).toEqual([expectedStatus, undefined])
-    expect((await runSuggested(err)).status).toBe(0)
-    expect(read(`r${text}`)).toEqual(value)
-  })
-
-  it('prints a command that works for an object with "value" and other fields in an existing key', async () => {
-    await hearsay('kv', 'put', 'mixed', '1')
-    await runSuggested((await hearsay('kv', 'put', 'mixed', '{"value":5,"unit":"s"}')).err)
-    expect(read('mixed')).toEqual({ value: 5, unit: 's' })
-  })
-
-  it('warns that {} does not replace a value, and prints a command that does', async () => {
-    expect(await hearsay('kv', 'put', 'empty', '{}')).toMatchObject({ status: 0, err: '' })
-    expect(read('empty')).toEqual({})
-    await hearsay('kv', 'put', 'empty', '{"a":1}')
-    const { status, err } = await hearsay('kv', 'put', 'empty', '{}')
-    expect([status, read('empty')]).toEqual([0, { a: 1 }])
+    const { status, err } = await putMax(20)
+    expect([status, read('limit')]).toEqual([4, { max: 10 }])
     await runSuggested(err)
-    expect(read('empty')).toEqual({})
+    expect(read('limit')).toEqual({ max: 20 })
   })
 
   it.each([
-    ['{"deleted":true}', 0, undefined, 'removal of the value'],
-    ['{"value":21,"timestampMs":1700000000000}', 0, 'old', 'only its "value"'],
-    ['{"ttlMs":5000}', 1, 'old', 'has no "value"'],
-    ['{"deleted":false}', 1, 'old', 'has no "value"'],
-  ])('says how it reads %s, and prints a command that stores it whole', async (text, expectedStatus, value, note) => {
-    await hearsay('kv', 'put', `a${text}`, '"old"')
-    const { status, err } = await hearsay('kv', 'put', `a${text}`, text)
-    expect([status, read(`a${text}`), err]).toEqual([expectedStatus, value, expect.stringContaining(note)])
-    expect(await runSuggested(err)).toMatchObject({ status: 0, err: '' })
-    expect(read(`a${text}`)).toEqual(JSON.parse(text))
-  })
-
-  it.each([
-    ['{"value":21}', [], 21],
-    ['{"value":21,"ttlMs":60000}', [], 21],
-    ['{"deleted":true}', ['--codec=hearsay.register'], undefined],
-  ])('writes %s %j to an existing register without a warning', async (text, flags, value) => {
-    await hearsay('kv', 'put', `b${text}`, '"old"')
-    expect(await hearsay('kv', 'put', `b${text}`, text, ...flags)).toMatchObject({ status: 0, err: '' })
-    expect(read(`b${text}`)).toBe(value)
-  })
-
-  it('says that it stores only the "value" in a new key', async () => {
-    const { err } = await hearsay('kv', 'put', 'reading', '{"value":21,"timestampMs":1700000000000}')
-    expect([read('reading'), err]).toEqual([21, expect.stringContaining('only its "value"')])
-  })
-
-  it('says that "deleted" among other fields removes nothing', async () => {
-    await hearsay('kv', 'put', 'user', '1')
-    const { err } = await hearsay('kv', 'put', 'user', '{"name":"ann","deleted":true}')
-    expect(read('user')).toEqual({ name: 'ann', deleted: true })
+    ['hearsay.register', '{"value":6}'],
+    ['hearsay.lastWriterMap', '{"entries":{"a":{"value":1}}}'],
+    ['hearsay.orSet', '{"elements":{"a":{}}}'],
+    ['hearsay.counter', '{"add":3}'],
+    ['ringDesc', '{"ingesters":{"i":{"timestamp":1}}}'],
+  ])('refuses what kv get printed for a %s, and prints the command that copies it', async (codec, form) => {
+    await hearsay('kv', 'put', `from-${codec}`, form, '--codec', codec)
+    const { out } = await hearsay('kv', 'get', `from-${codec}`, '--json')
+    const { status, err } = await hearsay('kv', 'put', `to-${codec}`, out)
+    expect([status, daemon.node.kv.entry(`to-${codec}`)]).toEqual([2, undefined])
     await runSuggested(err)
-    expect(read('user')).toBeUndefined()
+    expect((await hearsay('kv', 'get', `to-${codec}`, '--json')).out).toBe(out)
+  })
+
+  it('leaves kv get nothing to print after a register is cleared', async () => {
+    await hearsay('kv', 'put', 'cleared', '1')
+    await hearsay('kv', 'put', '--stored', 'cleared', '{"deleted":true}')
+    expect(await hearsay('kv', 'get', 'cleared')).toMatchObject({ status: 3, out: '' })
+  })
+
+  it('refuses text that is not JSON, and prints a command that stores it', async () => {
+    const { status, err } = await hearsay('kv', 'put', 'text', 'hello')
+    await runSuggested(err)
+    expect([status, read('text')]).toEqual([2, 'hello'])
+  })
+
+  it('gives a value the time to live of --ttl', async () => {
+    const beforeMs = Date.now()
+    await hearsay('kv', 'put', 'brief', '1', '--ttl', '2h')
+    const writtenAtMs = JSON.parse((await hearsay('kv', 'get', 'brief')).out).expiresAtMs - 7_200_000
+    expect([writtenAtMs >= beforeMs - 1, writtenAtMs <= Date.now() + 1]).toEqual([true, true])
+  })
+
+  it.each([['--ttl=60'], ['--ttl=0'], ['--ttl=-1s'], ['--ttl=1s', '--stored']])('refuses %s', async (...flags) => {
+    const { status } = await hearsay('kv', 'put', 'never', '{"value":1}', ...flags)
+    expect([status, read('never')]).toEqual([2, undefined])
   })
 
   it.each(['', '.', '..'])('exits with status 2 for the key "%s"', async (key) => {
     expect((await hearsay('kv', 'put', key, '1')).status).toBe(2)
   })
 
-  it('does not round a large integer', async () => {
-    expect((await hearsay('kv', 'put', 'id', '9007199254740993')).status).toBe(1)
+  it.each(['9007199254740993', '1e999', '{"a":1,"a":2}'])('does not store %s as something else', async (json) => {
+    expect([(await hearsay('kv', 'put', 'id', json)).status, read('id')]).toEqual([1, undefined])
   })
 
-  it('does not write a plain value to a map, or despite a stale tag', async () => {
-    await daemon.node.kv.key(defineKey('map', { type: lastWriterMap })).update((map) => map.set('a', 1))
-    expect(await hearsay('kv', 'put', 'map', '{"a":2}')).toMatchObject({
-      status: 1,
-      err: expect.stringContaining('kv get'),
-    })
+  it.each([
+    ['hearsay.lastWriterMap', '{"entries":{"a":{"value":1}}}', '{"b":2}', { a: 1, b: 2 }],
+    ['hearsay.orSet', '{"elements":{"a":{}}}', '["b"]', ['a', 'b']],
+    ['hearsay.counter', '{"add":3}', '4', 7],
+  ])('refuses plain JSON for a %s, and prints the command that adds it', async (codec, form, json, expected) => {
+    await hearsay('kv', 'put', codec, form, '--codec', codec)
+    const { status, err } = await hearsay('kv', 'put', codec, json)
+    await runSuggested(err)
+    expect([status, JSON.parse(JSON.stringify(daemon.node.kv.get(codec)))]).toEqual([4, expected])
+  })
+
+  it('does not write despite a stale tag', async () => {
     await hearsay('kv', 'put', 'tagged', '1')
     expect([(await hearsay('kv', 'put', 'tagged', '2', '--if-match', 'x-1')).status, read('tagged')]).toEqual([4, 1])
   })
+})
+
+it('hearsay kv restore reads a backup that PowerShell saved, and refuses a truncated one', async () => {
+  const scratch = mkdtempSync(join(tmpdir(), 'hearsay-'))
+  onTestFinished(() => rmSync(scratch, { recursive: true }))
+  const file = join(scratch, 'backup.json')
+  await hearsay('kv', 'put', 'saved', '"Zoë 🎉"')
+  const { out } = await hearsay('kv', 'backup')
+  expect(out).toMatch(/^[ -~\n]+$/)
+  await hearsay('kv', 'put', 'saved', '2')
+  writeFileSync(file, out.slice(0, -3))
+  expect([(await hearsay('kv', 'restore', file)).status, read('saved')]).toEqual([2, 2])
+  writeFileSync(file, `\ufeff${out.replaceAll('\n', '\r\n')}`, 'utf16le')
+  expect([(await hearsay('kv', 'restore', file)).err, read('saved')]).toEqual(['', 'Zoë 🎉'])
 })
 
 it('the help gives the exit status for an argument that the daemon rejects', async () => {

@@ -24,7 +24,7 @@ export interface AdminOptions {
    * none.
    */
   readonly metricsOf?: MetricsProgram | undefined
-  /** Maximum size of a request body. Default 1 MiB. */
+  /** Maximum size of a request body other than a backup. Default 1 MiB. */
   readonly maxBodyBytes?: number | undefined
   /**
    * Logs internal errors and encryption key changes; `false` disables logging. Default: the node's logger.

@@ -3,6 +3,7 @@ import type { ProblemLogger } from '@hearsay/runtime'
 import { Hono } from 'hono'
 import type { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
+import { backup, MAX_BACKUP_BYTES, restore } from './api/backup.ts'
 import { changeKeys, encryptionKeysJson } from './api/encryption-keys.ts'
 import { DELETE_SCOPE, deleteValue, getValue, keysJson, putValue, watchValue } from './api/kv.ts'
 import { lookup } from './api/lookup.ts'
@@ -153,6 +154,14 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
         const node = started()
         const key = keyOf(req.url)
         return streams.respond(req.raw, (signal) => watchValue(node, key, lastEventId(req.raw), signal))
+      },
+    },
+    '/api/v1/backup': { GET: () => backup(started(), system.wallNowMs()) },
+    '/api/v1/restore': {
+      POST: async ({ req }) => {
+        const result = await restore(started(), await readJson(req.raw, MAX_BACKUP_BYTES), () => system.wallNowMs())
+        parts.logger().info?.('restored a backup on request', { ...result })
+        return Response.json(result)
       },
     },
 

@@ -86,13 +86,13 @@ describe.each([false, true])('a value that is read and written back, with If-Mat
     expect(at(await read(), path)).toEqual(value)
   })
 
-  it.each(edits)('stores or reports an older copy of a %s that differs at %s', async (codec, path, value) => {
+  it.each(edits)('stores or refuses an older copy of a %s that differs at %s', async (codec, path, value) => {
     const { read, put } = await stored(codec)
     const older = await read()
     await put(edited(older, path, value))
-    const { status, warnings } = await put(older, isReplacement)
-    expect([status, at(await read(), path), warnings]).toEqual(
-      isReplacement ? [200, at(older, path), undefined] : [200, value, [expect.stringContaining('not written')]],
+    const { status, detail } = await put(older, isReplacement)
+    expect([status, at(await read(), path), detail]).toEqual(
+      isReplacement ? [200, at(older, path), undefined] : [409, value, expect.stringContaining('If-Match')],
     )
   })
 
@@ -100,14 +100,14 @@ describe.each([false, true])('a value that is read and written back, with If-Mat
     ['hearsay.lastWriterMap', 'entries', 'a', { value: 1 }],
     ['hearsay.orSet', 'elements', 'a', {}],
     ['ringDesc', 'ingesters', 'i-1', { timestamp: nowSeconds() }],
-  ])('adds an entry to a %s, and removes one or reports that it stays', async (codec, field, name, entry) => {
+  ])('adds one entry to a %s and removes another, or does neither', async (codec, field, name, entry) => {
     const { read, put } = await stored(codec)
     const older = await read()
     const body = edited(edited(older, `${field}.new`, entry), `${field}.${name}`, undefined)
-    const { warnings } = await put(body, isReplacement)
+    const { detail } = await put(body, isReplacement)
     const entries = (await read())[field]
-    expect(['new' in entries, name in entries, warnings]).toEqual(
-      isReplacement ? [true, false, undefined] : [true, true, [expect.stringContaining(`["${name}"]: kept`)]],
+    expect(['new' in entries, name in entries, detail]).toEqual(
+      isReplacement ? [true, false, undefined] : [false, true, expect.stringContaining(`["${name}"]: missing`)],
     )
     expect((await put(older, true)).status).toBe(200)
     expect(Object.keys((await read())[field]).sort()).toEqual(Object.keys(older[field]))
@@ -121,22 +121,47 @@ describe.each([false, true])('a value that is read and written back, with If-Mat
     expect((await read()).value).toBe(value)
   })
 
-  it('refuses or reports what the stored value overrides', async () => {
-    const outcome = isReplacement
-      ? { status: 409 }
-      : { status: 200, warnings: [expect.stringContaining('not written')] }
-    const counter = await stored('hearsay.counter')
-    const older = await counter.read()
-    await counter.put({ add: 1 })
-    expect(await counter.put(older, isReplacement)).toMatchObject(outcome)
+  it('stores or refuses an older counter', async () => {
+    const { read, put } = await stored('hearsay.counter')
+    const older = await read()
+    await put({ add: 1 })
+    const { status } = await put(older, isReplacement)
+    expect([status, (await read()).value]).toEqual(isReplacement ? [200, 50] : [409, 51])
+  })
+
+  it('stores or refuses a set element with an earlier deadline', async () => {
+    const { read, put } = await stored('hearsay.orSet')
+    const copy = await read()
+    const [addition] = Object.values<Json>(copy.elements.b.additions)
+    addition.expiresAtMs -= 1000
+    const { status } = await put(copy, isReplacement)
+    const deadlines = Object.values<Json>((await read()).elements.b.additions).map((each) => each.expiresAtMs)
+    expect([status, deadlines]).toEqual(
+      isReplacement ? [200, [addition.expiresAtMs]] : [409, [addition.expiresAtMs + 1000]],
+    )
+  })
+
+  it('gives a permanent set element the ttlMs that is sent', async () => {
+    const { read, put } = await stored('hearsay.orSet')
+    await put({ elements: { a: { ttlMs: 600_000 } } }, isReplacement)
+    const { elements } = await read()
+    expect(Object.values(elements.a.additions)).toEqual([
+      { addedAtMs: expect.any(Number), expiresAtMs: expect.any(Number) },
+    ])
+    expect('b' in elements).toBe(!isReplacement)
+  })
+
+  it('refuses an edit that the type cannot store', async () => {
     const ring = await stored('partitionRingDesc')
-    expect(await ring.put(edited(await ring.read(), 'partitions.1.tokens', [1]), isReplacement)).toMatchObject(outcome)
+    expect((await ring.put(edited(await ring.read(), 'partitions.1.tokens', [1]), isReplacement)).status).toBe(409)
     const election = await stored('replicaDesc')
-    expect(await election.put({ ...(await election.read()), received_at: 4 }, isReplacement)).toMatchObject(outcome)
-    const set = await stored('hearsay.orSet')
-    const shortened = await set.read()
-    for (const addition of Object.values<Json>(shortened.elements.b.additions)) addition.expiresAtMs -= 1000
-    expect(await set.put(shortened, isReplacement)).toMatchObject(outcome)
+    expect((await election.put({ ...(await election.read()), received_at: 4 }, isReplacement)).status).toBe(409)
+  })
+
+  it('refuses a copy whose deadline has passed', async () => {
+    const { read, put } = await stored('hearsay.register')
+    const answer = await put(edited(await read(), 'expiresAtMs', 5), isReplacement)
+    expect([answer.status, (await read()).value]).toEqual([409, 50])
   })
 })
 
@@ -153,6 +178,12 @@ describe('a write with input that would be ignored', () => {
     [map, 'PUT /api/v1/kv/new', { beta: true }, '?codec=hearsay.register'],
     ['hearsay.register', `PUT ${url}`, { value: 1, ttl: 5 }, 'did you mean ttlMs?'],
     ['hearsay.register', `PUT ${url}`, { beta: true }, '{"value": VALUE}'],
+    ['hearsay.register', `PUT ${url}`, { deleted: true, ttlMs: 5 }, 'cannot be combined'],
+    ['hearsay.register', `PUT ${url}`, '{"value":[{"a":1},{"a":1,"\\u0061":2}]}', '$.value[1].a: the field'],
+    ['hearsay.register', `PUT ${url}`, '{"value":"\\ud800"}', 'lone surrogate'],
+    ['hearsay.register', `PUT ${url}`, '{"value":9007199254740993.0}', 'exactly'],
+    ['hearsay.register', `PUT ${url}`, '{"value":0.12345678901234567890123}', 'exactly'],
+    [ring, 'POST /api/v1/rings/k/forget', '{"instance":"i-2","instance":"i-1","force":true}', 'twice'],
     ['hearsay.register', `PUT ${url}`, [], 'must be an object'],
     ['hearsay.counter', `PUT ${url}`, { add: 1, window: 5 }, 'did you mean windowMs?'],
     ['hearsay.orSet', `PUT ${url}`, { elements: { a: { deleted: true } } }, 'no such field'],
@@ -195,9 +226,9 @@ it.each([
   ['hearsay.register', {}],
   ['hearsay.orSet', { elements: {} }],
   ['hearsay.counter', { value: 0, counts: {} }],
-])('a merge of an emptied %s reports that its contents stay', async (codec, body) => {
+])('a merge of an emptied %s is refused', async (codec, body) => {
   const { put } = await stored(codec)
-  expect(await put(body)).toMatchObject({ changed: false, warnings: [expect.stringContaining('If-Match')] })
+  expect(await put(body)).toMatchObject({ status: 409, detail: expect.stringContaining('If-Match') })
 })
 
 it('errors explain an unencoded slash and an unquoted ETag', async () => {

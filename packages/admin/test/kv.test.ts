@@ -46,7 +46,7 @@ describe('PUT /api/v1/kv/{key}', () => {
       [201, '"boot-a-1"'],
       [200, '"boot-a-1"'],
       [200, null],
-      [200, null],
+      [409, null],
       [200, '"boot-a-3"'],
       [201, null],
     ])

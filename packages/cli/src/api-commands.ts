@@ -16,7 +16,7 @@ import {
   type TimelineJson,
 } from '@hearsay/admin/internal'
 import { keyProblem } from '@hearsay/config/internal'
-import type { PlainValue } from '@hearsay/kv'
+import { type PlainValue, register } from '@hearsay/kv'
 import { toJsonValue } from '@hearsay/kv/internal'
 import { tagsInMeta } from '@hearsay/membership/internal'
 import { decodeTags } from '@hearsay/node/internal'
@@ -139,7 +139,11 @@ export async function kvList(client: Client, view: View): Promise<string> {
 
 /** Returns a value as indented JSON, or on one line with `--json`. */
 export async function kvGet(client: Client, key: string, view: View): Promise<string> {
-  const value = await client.json<unknown>(keyPath(key))
+  const response = await client.request(keyPath(key))
+  const value = await client.body<unknown>(response)
+  // The stored form of a cleared register would pass for the plain value {}.
+  if (response.headers.get('hearsay-codec') === register.codecId && Object.keys(Object(value)).length === 0)
+    throw new CommandError(`${printable(JSON.stringify(key))} has no value`, exitCodes.notFound)
   return view.json ? jsonLine(value) : `${prettyJson(value)}\n`
 }
 

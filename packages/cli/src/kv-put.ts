@@ -1,6 +1,7 @@
-/** `hearsay kv put`: writes a plain value, or a value in the JSON form of its codec. */
-import type { KeyJson, WriteJson } from '@hearsay/admin/internal'
-import { lastWriterMap, orSet, register } from '@hearsay/kv'
+/** `hearsay kv put`: writes a plain value, or with a flag the stored form of any type. */
+import type { WriteJson } from '@hearsay/admin/internal'
+import { parseDuration } from '@hearsay/config/internal'
+import { counter, lastWriterMap, orSet, register } from '@hearsay/kv'
 import { type Client, isUsableKey, keyPath, RefusedError } from './client.ts'
 import { commandLine, type Options } from './doctor/shell.ts'
 import { CommandError, exitCodes } from './errors.ts'
@@ -8,7 +9,10 @@ import { jsonLine, printable, type View } from './output.ts'
 
 /** Options of `hearsay kv put`. */
 export interface PutOptions {
+  /** Whether the JSON is in the stored form, which `codec` implies. */
+  readonly stored?: boolean | undefined
   readonly codec?: string | undefined
+  readonly ttl?: string | undefined
   /** If set, the value is replaced instead of merged, and only if its version has this ETag. */
   readonly ifMatch?: string | undefined
 }
@@ -16,67 +20,46 @@ export interface PutOptions {
 /** The arguments of `hearsay kv put`. */
 export interface Put extends PutOptions {
   readonly key: string
-  /** The value as JSON text. It is sent as text, because parsing would round large integers. */
+  /** The value as JSON text. It is sent as text, because parsing would round numbers and drop repeated fields. */
   readonly text: string
-  /** The options that the user gave, as names and values. A suggested command repeats them. */
-  readonly given: Options
+  /** The options that select the daemon. A suggested command repeats them. */
+  readonly daemon: Options
 }
+
+type Json = Readonly<Record<string, unknown>>
 
 /** Maximum length of a value that a suggested command repeats. */
 const MAX_SHOWN_LENGTH = 200
 
-/** The top-level fields of each other codec's JSON form, sorted. They all hold objects. */
-const codecsByFields: ReadonlyMap<string, string> = new Map([
-  ['ingesters', 'ringDesc'],
-  ['owners,partitions', 'partitionRingDesc'],
-  ['partitions', 'partitionRingDesc'],
-  ['entries', lastWriterMap.codecId],
-  ['elements', orSet.codecId],
-])
+const usage = (message: string): CommandError => new CommandError(printable(message), exitCodes.usage)
 
-/**
- * Writes a value and returns the output. The JSON form of the key's codec is tried first, so JSON is a plain value only
- * if it has no other meaning.
- */
+/** Writes a value and returns the output. */
 export async function kvPut(client: Client, put: Put, view: View): Promise<string> {
-  if (!isUsableKey(put.key))
-    throw new CommandError(`the key "${put.key}" cannot be used in a URL; choose another name`, exitCodes.usage)
+  if (!isUsableKey(put.key)) throw usage(`the key "${put.key}" cannot be used in a URL; choose another name`)
   const json = parse(put)
-  const { answer, etag, sent } = await send(client, put).catch(async (error: unknown) => {
-    if (!(error instanceof RefusedError && error.status === 400)) throw error
-    return send(client, await asRegister(client, put, json, error))
-  })
-  const isEmpty = typeof json === 'object' && json !== null && Object.keys(json).length === 0
-  if (isEmpty && sent.text === put.text && answer.codec === register.codecId)
-    view.warn(`${put.text.trim()} is read as a key without a value; to store it, run: ${plainCommand(put)}`)
-  else {
-    const reading = answer.codec === register.codecId ? readingOf(put, sent, Object(json)) : undefined
-    for (const warning of [...(answer.warnings ?? []), ...(reading ? [printable(reading)] : [])]) view.warn(warning)
-  }
+  const { body, codec } = isStored(put) ? storedWrite(put) : plainWrite(put, json)
+  const query = codec === undefined ? '' : `?codec=${encodeURIComponent(codec)}`
+  const headers = put.ifMatch === undefined ? {} : { 'if-match': quoted(put.ifMatch) }
+  const response = await client
+    .request(keyPath(put.key) + query, { method: 'PUT', body, headers })
+    .catch((error: unknown) => {
+      const message = error instanceof RefusedError && explain(error, put, json)
+      throw message ? new CommandError(printable(message), (error as RefusedError).exitCode) : error
+    })
+  const answer = await client.body<WriteJson>(response)
   if (view.json) return jsonLine(answer)
   const key = printable(put.key)
   if (!answer.changed) return `${key}: no change, still version ${answer.version}\n`
+  const etag = response.headers.get('etag')
   const note = answer.staysHere ? '; it is not replicated, because the other members do not know its codec' : ''
   return `${key}: version ${answer.version}${etag === null ? '' : `, tag ${printable(etag)}`}${note}\n`
 }
 
-/** Says how the JSON for a register was read, if it could be both a plain value and the register's JSON form. */
-function readingOf(put: Put, sent: Put, object: Readonly<Record<string, unknown>>): string | undefined {
-  const isPlain = sent.text !== put.text
-  if (!isPlain && put.codec !== undefined) return undefined
-  if (object.deleted === true)
-    return isPlain
-      ? `the whole object is stored, with its "deleted" field; to remove the value, run: ${commandFor(put, '{"deleted":true}')}`
-      : `the object is read as the removal of the value${orPlain(put)}`
-  const isPrintedByGet = 'timestampMs' in object && 'writer' in object
-  // Scripts write to an existing register in this way.
-  const isUsual = sent === put && Object.keys(object).every((name) => name === 'value' || name === 'ttlMs')
-  if (isPlain || isPrintedByGet || isUsual) return undefined
-  return `the object is read in the format of hearsay kv get, so only its "value" is the value${orPlain(put)}`
-}
+const isStored = ({ stored, codec }: Put): boolean => stored === true || codec !== undefined
+
+const quoted = (tag: string): string => (tag === '*' || /^(W\/)?".*"$/.test(tag) ? tag : `"${tag}"`)
 
 function parse(put: Put): unknown {
-  const usage = (message: string) => new CommandError(printable(message), exitCodes.usage)
   if (put.text.trim() === '') throw usage('the value is empty: pass JSON after the key, or on standard input')
   try {
     return JSON.parse(put.text)
@@ -89,66 +72,108 @@ function parse(put: Put): unknown {
   }
 }
 
-async function send(client: Client, put: Put) {
-  const { key, text, codec, ifMatch } = put
-  const query = codec === undefined ? '' : `?codec=${encodeURIComponent(codec)}`
-  const headers = ifMatch === undefined ? {} : { 'if-match': quoted(ifMatch) }
-  const response = await client.request(keyPath(key) + query, { method: 'PUT', body: text, headers })
-  return { answer: await client.body<WriteJson>(response), etag: response.headers.get('etag'), sent: put }
+/** The body of a PUT, and its codec unless that of the key applies. */
+interface Write {
+  readonly body: string
+  readonly codec: string | undefined
 }
 
-const quoted = (tag: string) => (tag === '*' || /^(W\/)?".*"$/.test(tag) ? tag : `"${tag}"`)
+function storedWrite({ text, codec, ttl }: Put): Write {
+  if (ttl !== undefined) throw usage('--ttl is for plain JSON; in the stored form, give each entry a "ttlMs"')
+  return { body: text, codec }
+}
 
-/** Returns a refused write as the write of a register. Rejects, with a remedy, if it cannot be one or is ambiguous. */
-async function asRegister(client: Client, put: Put, json: unknown, refusal: RefusedError): Promise<Put> {
-  const failure = (message: string) => new CommandError(printable(message), refusal.exitCode)
-  if (refusal.kind === 'codec-unknown')
-    throw failure(`${refusal.message}; omit --codec for a plain value, or use a codec that hearsay kv lists`)
-  if (refusal.kind !== 'codec-required' && refusal.kind !== 'value-invalid') throw refusal
-  const { keys } = await client.json<{ keys: readonly KeyJson[] }>('/api/v1/kv')
-  const stored = keys.find(({ key }) => key === put.key)
-  const codec = put.codec ?? stored?.codec
-  if (stored?.readable === false)
-    throw failure(`${put.key} holds a value with codec ${stored.codec}, which the daemon cannot read or write`)
-  if (codec !== undefined && codec !== register.codecId)
-    throw failure(`${refusal.message}; a ${codec} is written in the format that hearsay kv get prints`)
+function plainWrite(put: Put, json: unknown): Write {
+  const body = asRegister(put)
+  const codec = printedCodec(Object(json))
+  if (codec === undefined) return { body, codec: register.codecId }
+  const whole = commandFor({ ...put, ttl: undefined, codec: register.codecId }, body, '{"value":JSON}')
+  throw usage(
+    `the value is the stored form of a ${codec}, as hearsay kv get prints it. To store it as a plain object, run: ${whole} ; to write the ${codec}, run: ${commandFor({ ...put, ttl: undefined, codec }, put.text)}`,
+  )
+}
 
-  const object: Readonly<Record<string, unknown>> = Object(json)
-  const fields = Object.keys(object).sort()
-  const other = codec === undefined && fields.every(isObjectIn(object)) ? codecsByFields.get(fields.join()) : undefined
-  if (other !== undefined) {
-    const typed = commandFor({ ...put, given: [...put.given, ['codec', other]] }, put.text)
-    throw failure(`${put.key} is new, and the value looks like a ${other}. To store one, run: ${typed} ${orPlain(put)}`)
+const asRegister = (put: Put): string => entryOf(put.text.trim(), put)
+
+/** Returns the stored form of a register or a map entry. */
+const entryOf = (text: string, put: Put): string => `{${[`"value":${text}`, ...ttlField(put)].join()}}`
+
+function ttlField({ ttl }: Put): string[] {
+  if (ttl === undefined) return []
+  const ttlMs = parseDuration(ttl) ?? 0
+  if (ttlMs < 1) throw usage('--ttl must be a duration of at least 1ms, such as 90s or 2h')
+  return [`"ttlMs":${Math.floor(ttlMs)}`]
+}
+
+const isObject = (json: unknown): json is Json => Object(json) === json && !Array.isArray(json)
+
+const has = (json: unknown, ...fields: readonly string[]): boolean =>
+  isObject(json) && fields.every((field) => field in json)
+
+/** Returns the codec if the JSON is what `hearsay kv get` prints. Storing that as a plain value would nest it. */
+function printedCodec(json: Json): string | undefined {
+  const each = (field: string, ...stamps: readonly string[]): boolean => {
+    const entries = json[field]
+    if (!isObject(entries)) return false
+    const all = Object.values(entries)
+    return all.length === 0 || all.some((entry) => has(entry, ...stamps))
   }
-  const isStoredForm = fields.length > 0 && fields.every((name) => storedFields.has(name))
-  if (!('value' in object)) {
-    if (!isStoredForm) return { ...put, codec: register.codecId, text: wrapped(put.text) }
-    throw failure(`the object has only fields of the format of hearsay kv get, but has no "value"${orPlain(put)}`)
+  const fields = Object.keys(json).sort().join()
+  if (has(json, 'value', 'timestampMs', 'writer')) return register.codecId
+  if (fields === 'entries' && each('entries', 'timestampMs', 'writer')) return lastWriterMap.codecId
+  if (fields === 'elements' && each('elements', 'additions')) return orSet.codecId
+  if (fields === 'counts,value' && each('counts', 'epochMs')) return counter.codecId
+  if (fields === 'ingesters' && each('ingesters', 'timestamp')) return 'ringDesc'
+  if (/^(owners,)?partitions$/.test(fields) && each('partitions', 'stateTimestamp')) return 'partitionRingDesc'
+  return undefined
+}
+
+/** Rewords a refusal in terms of this command, or returns `undefined` if its message fits. */
+function explain({ kind, message, problem }: RefusedError, put: Put, json: unknown): string | undefined {
+  if (kind === 'codec-unknown')
+    return `${message}; omit --codec for a plain value, or use a codec that hearsay kv lists`
+  if (kind === 'codec-required') {
+    const codec = printedCodec(Object(json)) ?? 'CODEC'
+    return `${put.key} is new, so name its type; run: ${commandFor({ ...put, codec }, put.text)}`
   }
-  if (codec === undefined && isStoredForm) return { ...put, codec: register.codecId }
-  const problem = codec === undefined ? 'it has other fields too' : refusal.message
-  throw failure(`an object with "value" is read in the format of hearsay kv get, but ${problem}${orPlain(put)}`)
+  if (kind === 'value-superseded')
+    return message.replace(/send If-Match .*/, () => `run: ${commandFor({ ...put, ifMatch: '*' }, put.text)}`)
+  if (kind === 'value-invalid' && isStored(put))
+    return `${message}; --stored and --codec take the form that hearsay kv get prints, so omit them for a plain value`
+  if (kind !== 'codec-mismatch' || isStored(put)) return undefined
+  const codec = String(problem.codec)
+  const typed = { ...put, ttl: undefined, stored: true }
+  const refusal = `${put.key} holds a ${codec}, which takes the form that hearsay kv get prints`
+  const form = storedForm(codec, json, put)
+  if (form === undefined) return `${refusal}; with that form, run: ${commandFor(typed, put.text)}`
+  return `${refusal}; --if-match='*' replaces the whole value. To add to it, run: ${commandFor(typed, form)}`
 }
 
-/** The fields of a register's JSON form. */
-const storedFields = new Set(['value', 'encoded', 'deleted', 'timestampMs', 'writer', 'expiresAtMs', 'ttlMs'])
-
-const isObjectIn = (object: Readonly<Record<string, unknown>>) => (name: string) =>
-  Object(object[name]) === object[name] && !Array.isArray(object[name])
-
-const wrapped = (text: string): string => `{"value":${text.trim()}}`
-
-/** Returns the command that stores the JSON as it is. It names the codec, so that it has only one reading. */
-function plainCommand(put: Put): string {
-  const given = put.codec === undefined ? [...put.given, ['codec', register.codecId] as const] : put.given
-  return commandFor({ ...put, given }, wrapped(put.text), wrapped('JSON'))
+/** Returns the stored form that adds plain JSON to a map, a set or a counter, if the JSON has the shape for that. */
+function storedForm(codec: string, json: unknown, put: Put): string | undefined {
+  const named = (field: string, entries: readonly (readonly [string, string])[]): string =>
+    `{"${field}":{${entries.map(([name, entry]) => `${JSON.stringify(name)}:${entry}`).join()}}}`
+  // The text may differ from its parsed value, as for a large integer.
+  if (put.text.replace(/\s/g, '') !== JSON.stringify(json).replace(/\s/g, '')) return undefined
+  if (codec === counter.codecId && typeof json === 'number') return `{${[`"add":${json}`, ...ttlField(put)].join()}}`
+  if (codec === orSet.codecId && Array.isArray(json))
+    return named(
+      'elements',
+      json.map((value, index) => [String(index), entryOf(JSON.stringify(value), put)]),
+    )
+  if (codec === lastWriterMap.codecId && isObject(json) && !has(json, 'entries'))
+    return named(
+      'entries',
+      Object.entries(json).map(([name, value]) => [name, entryOf(JSON.stringify(value), put)]),
+    )
+  return undefined
 }
 
-const orPlain = (put: Put): string => `; to store the whole object as a plain value, run: ${plainCommand(put)}`
-
-/** Returns the same command with another value. A long value is shown as `placeholder`. */
-function commandFor({ key, given }: Put, text: string, placeholder = 'JSON'): string {
+/** Returns the command for a write of `text`. A long value is shown as `placeholder`. */
+function commandFor({ key, stored, codec, ttl, ifMatch, daemon }: Put, text: string, placeholder = 'JSON'): string {
   // A line break in JSON text is always white space between tokens.
   const line = text.trim().replace(/\s*\n\s*/g, ' ')
-  return commandLine('hearsay kv put', given, [key, line.length > MAX_SHOWN_LENGTH ? placeholder : line])
+  const options = [...Object.entries({ codec, ttl, 'if-match': ifMatch }), ...daemon]
+  const command = stored && codec === undefined ? 'hearsay kv put --stored' : 'hearsay kv put'
+  return commandLine(command, options, [key, line.length > MAX_SHOWN_LENGTH ? placeholder : line])
 }

@@ -1,5 +1,6 @@
 /** Defines the commands and options of `hearsay`, parses the arguments and returns the exit status. */
 
+import { MAX_BACKUP_BYTES } from '@hearsay/admin/internal'
 import { productNames, profileNames, readToken } from '@hearsay/config/internal'
 import { Argument, Command, CommanderError, Option } from 'commander'
 import {
@@ -25,10 +26,11 @@ import { type DoctorFlags, doctor } from './doctor/doctor.ts'
 import { forget, forgetThroughDaemon, forgottenText } from './doctor/forget.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import type { CliIo } from './io.ts'
+import { kvBackup, kvRestore } from './kv-backup.ts'
 import { kvPut, type PutOptions } from './kv-put.ts'
 import { observeCommand } from './observe.ts'
 import { jsonLine, printable, type View } from './output.ts'
-import { randomKey, readStdin } from './system.ts'
+import { randomKey, readInput, readStdin } from './system.ts'
 
 /** Runs one command and resolves with its exit status. Failures are reported as one line on stderr. */
 export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {
@@ -65,7 +67,9 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .helpOption('-h, --help', 'print this help')
     .exitOverride()
     .configureOutput({ writeOut: io.stdout, writeErr: (text) => io.stderr(usageText(text)) })
-    .hook('preAction', (root, command) => warnOfUnused(root, command, io))
+    // Commander's own error for a surplus argument does not show the right call.
+    .allowExcessArguments()
+    .hook('preAction', (_, command) => assertNoSurplus(command))
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()
     .showHelpAfterError('run with --help for usage')
@@ -145,10 +149,10 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .usage('[--json] [-flag=value ...]')
     .helpOption(false)
     .allowUnknownOption()
-    .allowExcessArguments()
-    .action(async (_: object, self: Command) =>
-      end(await io.runMember(self.args, self.optsWithGlobals<GlobalOptions>().json ?? false)),
-    )
+    .action(async (_: object, self: Command) => {
+      warnOfDaemonOptions(program, 'run', io)
+      end(await io.runMember(self.args, self.optsWithGlobals<GlobalOptions>().json ?? false))
+    })
   addClusterCommands(program, io, viewOf, end)
   program
     .command('decode [hex...]')
@@ -186,27 +190,26 @@ function build(io: CliIo, end: (status: number) => void): Command {
 function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...given: unknown[]) => Promise<void>) {
   const kv = program.command('kv').description('access the key-value store; lists the keys by default')
   const list = api(kvList)
-  kv.helpCommand(true)
-    .allowExcessArguments()
-    .action((options: object, self: Command) => {
-      const names = kv.commands.map((each) => each.name()).join(', ')
-      if (self.args.length > 0)
-        throw new CommandError(`kv: unknown command ${self.args[0]}; use one of ${names}`, exitCodes.usage)
-      return list(options, self)
-    })
+  kv.helpCommand(true).action((options: object, self: Command) => {
+    const names = kv.commands.map((each) => each.name()).join(', ')
+    if (self.args.length > 0)
+      throw new CommandError(`kv: unknown command ${self.args[0]}; use one of ${names}`, exitCodes.usage)
+    return list(options, self)
+  })
   kv.command('list').description('keys').action(list)
   kv.command('get <key>')
-    .description('print a value as JSON')
+    .description('print the stored form of a value as JSON')
     .action(api((client, view, [key]) => kvGet(client, key!, view)))
   kv.command('put <key> [value]')
-    .description('write plain JSON, or merge the format of kv get; reads standard input if the value is - or omitted')
-    .option('--codec <id>', 'codec of a new key; the default is a plain value (hearsay.register)')
-    .option('--if-match <tag>', 'replace the value instead of merging, if its version has this tag')
+    .description('write plain JSON; reads standard input if the value is - or omitted')
+    .option('--ttl <duration>', 'time to live, such as 90s')
+    .option('--stored', 'the value is in the stored form, which kv get prints, and is merged')
+    .option('--codec <id>', 'like --stored, and names the type, which a new key needs')
+    .option('--if-match <tag>', 'replace the whole value, if its version has this tag; * matches any version')
     .action(
       api((client, view, [key, value], own: PutOptions) => {
         const text = value === undefined || value === '-' ? (io.stdin ?? readStdin)() : value
-        const given = Object.entries({ codec: own.codec, 'if-match': own.ifMatch, ...daemonOptions(program) })
-        return kvPut(client, { ...own, key: key!, text, given }, view)
+        return kvPut(client, { ...own, key: key!, text, daemon: Object.entries(daemonOptions(program)) }, view)
       }),
     )
   kv.command('delete <key>')
@@ -218,6 +221,19 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
       const client = clientOf(self.optsWithGlobals(), io)
       await io.untilStopped((signal) => kvWatch(client, key, io.stdout, signal))
     })
+  kv.command('backup')
+    .description('print a backup of the store, without rings and published state')
+    .action(api(kvBackup))
+  kv.command('restore [file]')
+    .description('replace the value of each key in a backup; reads standard input if the file is - or omitted')
+    .action(
+      api((client, view, [file = '-']) => {
+        // UTF-16 takes twice the space.
+        const text =
+          (file === '-' ? io.stdin?.() : undefined) ?? readInput(file === '-' ? 0 : file, 2 * MAX_BACKUP_BYTES)
+        return kvRestore(client, text, view)
+      }),
+    )
 }
 
 /** Adds the commands that connect directly to the members of a cluster. */
@@ -344,15 +360,25 @@ function daemonOptions(program: Command): Readonly<Record<string, string | undef
 const usageText = (text: string): string =>
   text.replace(/^error: /, 'hearsay: ').replace(/^(hearsay: unknown option '[^=\n]*)=.*'/, "$1'")
 
-/** Warns of options and arguments that a command accepts but does not use. */
-function warnOfUnused(program: Command, command: Command, io: CliIo): void {
+/** What the surplus argument of a command was probably meant to do. */
+const surplusHints: ReadonlyMap<string, string> = new Map([
+  [
+    'delete',
+    `. It deletes one whole key; to remove an entry of a map, run: hearsay kv put --stored KEY '{"entries":{"NAME":{"deleted":true}}}'`,
+  ],
+  ['put', '. Quote the JSON as one argument, and give a time to live with --ttl'],
+  ['backup', ' > FILE'],
+])
+
+/** Throws if a command has more arguments than it takes. The message omits them, because one may be a key. */
+function assertNoSurplus(command: Command): void {
+  const { args, registeredArguments, parent } = command
   const name = command.name()
-  if (name === 'run') warnOfDaemonOptions(program, name, io)
-  const excess = command.args.length - command.registeredArguments.length
-  if (command.parent?.name() === 'kv' && excess > 0) {
-    const ignored = excess === 1 ? 'the last argument is' : `the last ${excess} arguments are`
-    warn(io, `${ignored} ignored; usage: hearsay kv ${name} ${command.usage()}`)
-  }
+  // `run` passes its arguments on, and `kv` reports an unknown command itself.
+  if (name === 'run' || name === 'kv' || registeredArguments.at(-1)?.variadic) return
+  if (args.length <= registeredArguments.length) return
+  const call = `hearsay ${parent?.parent ? `${parent.name()} ` : ''}${name} ${command.usage()}`
+  throw new CommandError(`too many arguments; usage: ${call}${surplusHints.get(name) ?? ''}`, exitCodes.usage)
 }
 
 function warnOfDaemonOptions(program: Command, command: string, io: CliIo): void {

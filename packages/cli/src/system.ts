@@ -5,6 +5,7 @@ import { setTimeout } from 'node:timers/promises'
 import { asUnixMs, type UnixMs } from '@hearsay/kv'
 import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal/files'
 import { CommandError, exitCodes } from './errors.ts'
+import { printable } from './output.ts'
 
 export const wallNow = (): UnixMs => asUnixMs(Date.now())
 
@@ -14,18 +15,22 @@ export const sleep = (ms: number): Promise<void> => setTimeout(ms)
 const MAX_STDIN_BYTES = 64 * 1024 * 1024
 
 /**
- * Reads standard input as UTF-8, or as UTF-16 after its byte order mark, which Windows PowerShell writes. Other
- * encodings are refused, because replacement characters would corrupt the value.
+ * Reads a file, or standard input if `source` is 0, as UTF-8, or as UTF-16 after its byte order mark, which Windows
+ * PowerShell writes. Other encodings are refused, because replacement characters would corrupt the value.
  */
-export function readStdin(): string {
+export function readInput(source: string | 0, maxBytes: number): string {
   try {
-    return decodeText(readAtMost(0, MAX_STDIN_BYTES), { fatal: true })
+    return decodeText(readAtMost(source, maxBytes), { fatal: true })
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     const problem = cause instanceof RangeError || cause instanceof NotTextError ? message : `cannot be read (${code})`
-    throw new CommandError(`standard input ${problem}`, exitCodes.usage, { cause })
+    throw new CommandError(printable(`${source === 0 ? 'standard input' : source} ${problem}`), exitCodes.usage, {
+      cause,
+    })
   }
 }
+
+export const readStdin = (): string => readInput(0, MAX_STDIN_BYTES)
 
 export const fileExists = (path: string): boolean => existsSync(path)
 

@@ -98,7 +98,7 @@ function entriesOf(json: unknown, { field }: Collection): ReadonlyMap<string, Js
   return new Map(entries.map(([name, entry]) => [`$.${field}[${JSON.stringify(name)}]`, entry]))
 }
 
-/** A PUT to a key that has a value. */
+/** A write to a key. The values of a new key are empty. */
 export interface Write {
   readonly type: AnyValueType
   /** The stored value, with its tombstones. */
@@ -107,11 +107,15 @@ export interface Write {
   readonly visible: unknown
   readonly isReplacement: boolean
   readonly nowMs: number
+  /** A writer name that no other write uses. */
+  readonly writer: string
 }
 
 /** Returns a copy of `body` in which each edited entry has timestamps that let it replace the stored entry. */
 export function rebased(body: unknown, state: unknown, write: Write): unknown {
   const { type, isReplacement, nowMs } = write
+  if (type.codecId === 'hearsay.orSet') return rebasedSet(body as Json, write)
+  if (type.codecId === 'hearsay.counter') return rebasedCounter(body as Json, write)
   const rebasing = collections.get(type.codecId)?.filter(({ rebase }) => rebase) ?? []
   if (rebasing.length === 0) return body
   const result = structuredClone(body)
@@ -127,59 +131,102 @@ export function rebased(body: unknown, state: unknown, write: Write): unknown {
   return result
 }
 
+/**
+ * An element lasts as long as its longest addition. To give it another deadline, the stored additions are removed and a
+ * new one is made.
+ */
+function rebasedSet(body: Json, { type, visible, isReplacement, nowMs, writer }: Write): Json {
+  const stored = entriesOf(type.toJson(visible), elements)
+  const rebase = ([name, sent]: [string, Json]): [string, Json] => {
+    // The name of an element that is not a string is derived from its value.
+    const [path = ''] = entriesOf(type.toJson(type.fromJson({ elements: { [name]: sent } })), elements).keys()
+    const before = stored.get(path)
+    if (before === undefined) return [name, sent]
+    const { ttlMs = Number.POSITIVE_INFINITY, ...fields } = sent
+    const isNew = sent.additions === undefined
+    const end = Number(isNew ? nowMs + Number(ttlMs) : elements.content(sent, nowMs))
+    const storedEnd = Number(elements.content(before, nowMs))
+    if (!(isNew ? end < storedEnd : isReplacement && end > nowMs && end !== storedEnd)) return [name, sent]
+    const additions = new Map<string, Json>()
+    let addedAtMs = Math.floor(nowMs)
+    for (const [by, addition] of Object.entries<Json>(Object(before.additions))) {
+      additions.set(by, { ...addition, removedUpToMs: addition.addedAtMs, buriedAtMs: Math.floor(nowMs) })
+      addedAtMs = Math.max(addedAtMs, Number(addition.addedAtMs))
+    }
+    additions.set(writer, { addedAtMs, expiresAtMs: Number.isFinite(end) ? Math.floor(end) : 0 })
+    return [name, { ...fields, additions: Object.fromEntries(additions) }]
+  }
+  return { elements: Object.fromEntries(Object.entries<Json>(Object(body.elements)).map(rebase)) }
+}
+
+/** A count can only grow, so a replacement resets the stored counts and brings its own under new names. */
+function rebasedCounter(body: Json, { type, visible, isReplacement, nowMs, writer }: Write): unknown {
+  if (!isReplacement || body.add !== undefined) return body
+  const live = (json: unknown): Json[] => [...entriesOf(json, counts).values()].filter((each) => !each.resetAtMs)
+  const amounts = (json: unknown): string[] =>
+    live(json)
+      .map(({ added = 0, subtracted = 0, expiresAtMs = 0 }) => `${added} ${subtracted} ${expiresAtMs}`)
+      .sort()
+  const stored = type.toJson(visible)
+  if (isSameJson(amounts(body), amounts(stored))) return without(stored as Json, 'value')
+  const renamed = live(body).map((count, index) => [`${writer}/${index}`, { ...count, epochMs: Math.floor(nowMs) }])
+  return { counts: Object.fromEntries(renamed) }
+}
+
 const differ = ({ content }: Collection, a: Json, b: Json, nowMs: number): boolean =>
   !isSameJson(content(a, nowMs), content(b, nowMs))
 
-/**
- * Returns warnings about the parts of a merge that will have no effect. Throws a {@link ProblemError} if that is true
- * of a replacement.
- */
-export function checkEffect(state: unknown, write: Write): readonly string[] {
+/** Throws a {@link ProblemError} if a part of a write would have no effect. Propagates errors from the value type. */
+export function assertWholeEffect(state: unknown, write: Write): void {
   const { type, isReplacement, nowMs } = write
-  const all = collections.get(type.codecId)
-  if (!all) return []
   const now = nowMs as UnixMs
+  if (type.expire?.(state, now).change !== undefined)
+    throw notStored(['$'], 'has a deadline that has passed; remove the expired entry, or give it a ttlMs instead')
   // A context with deletions marks the merge as a local write.
   const deletions = { keyDeletedAt: 0 as UnixMs, latestMs: 0, find: () => undefined }
   const context: MergeContext = { expiryNow: now, stampMs: now, deletions }
-  const merged = type.merge(write.stored, state, now, '~trial', context).state
+  const all = collections.get(type.codecId)
+  const trial = (!all && isReplacement ? type.replace : undefined) ?? type.merge
+  const merged = trial.call(type, write.stored, state, now, '~trial', context).state
   const [sentJson, visibleJson, mergedJson] = [state, write.visible, merged].map((each) => type.toJson(each))
+  const precedence = `the stored value takes precedence; ${remedyFor(write)}`
+  if (!all) {
+    // The entries of a custom type are opaque, so only a write without any effect can be recognized.
+    const isIgnored = isSameJson(mergedJson, type.toJson(write.stored)) && !isSameJson(sentJson, visibleJson)
+    if (isIgnored) throw notStored(['$'], precedence)
+    return
+  }
   const superseded: string[] = []
-  const kept: string[] = []
+  const omitted: string[] = []
   // Omitting an entry is normal in a merge, but in an edited copy it is an attempt to remove the entry.
-  let isCopy = isSameJson(sentJson, type.toJson(type.empty()))
+  let isCopy = isSameJson(sentJson, type.toJson(type.empty())) && !Object(state).pending
   for (const collection of all) {
     const [sent, visible, after] = [sentJson, visibleJson, mergedJson].map((json) => entriesOf(json, collection))
     for (const [path, entry] of sent!) {
-      if (collection.isNew?.(entry)) continue
+      if (collection.isNew?.(entry) || Object.hasOwn(Object(entry.additions), write.writer)) continue
       const [before, result] = [visible!.get(path), after!.get(path)]
-      // Every ring entry has timestamps, so only an unchanged one shows that the body is a copy.
-      isCopy ||= type.writtenAfter !== undefined || isSameJson(entry, before)
+      // Every ring entry has timestamps, so only one that changes nothing shows that the body is a copy.
+      isCopy ||= type.writtenAfter !== undefined || isSameJson(result, before)
       // The built-in types restore a removed entry, possibly under another name.
       if (!before && type.writtenAfter) continue
-      if (result && differ(collection, entry, result, nowMs)) superseded.push(path)
+      if (!result || differ(collection, entry, result, nowMs)) superseded.push(path)
     }
-    for (const path of visible!.keys()) if (!sent!.has(path)) kept.push(path)
+    for (const path of visible!.keys()) if (!sent!.has(path)) omitted.push(path)
   }
-  const remedy = remedies.get(type.codecId) ?? 'send a later timestamp'
-  const lost = `${listed(superseded)}: not written, because the stored entry takes precedence`
-  if (isReplacement && superseded.length > 0)
-    throw new ProblemError('value-superseded', `${lost}; ${remedy}`, { path: superseded[0] })
-  if (isReplacement) return []
-  return [
-    ...(superseded.length > 0 ? [`${lost}; ${remedy}`] : []),
-    ...(isCopy && kept.length > 0 ? [`${listed(kept)}: kept, because only a write with If-Match removes entries`] : []),
-  ]
+  if (superseded.length > 0) throw notStored(superseded, precedence)
+  if (isCopy && !isReplacement && omitted.length > 0)
+    throw notStored(omitted, `missing from this copy of the value, but a merge removes nothing; ${REPLACE}`)
 }
 
-const remedies: ReadonlyMap<string, string> = new Map([
-  ['hearsay.register', 'send it without timestampMs, or with If-Match'],
-  ['hearsay.lastWriterMap', 'send it without timestampMs, or with If-Match'],
-  ['hearsay.orSet', 'remove the element with If-Match, and then add it without additions'],
-  ['hearsay.counter', 'send {"add": N} to add N, or the same with If-Match to set the counter to N'],
-  ['ringDesc', 'send a later timestamp, or If-Match'],
-  ['partitionRingDesc', "send a later timestamp, or If-Match; a partition's tokens cannot be edited"],
-])
+const REPLACE = 'to replace the whole value, send If-Match with its ETag or *'
 
-const listed = ([first, ...others]: readonly string[]): string =>
-  others.length === 0 ? `${first}` : `${first} and ${others.length} more`
+function remedyFor({ type, isReplacement }: Write): string {
+  if (type.codecId === 'partitionRingDesc')
+    return `a partition's tokens cannot be edited${isReplacement ? '' : `; ${REPLACE}`}`
+  return isReplacement ? `a ${type.codecId} cannot be changed in this way` : REPLACE
+}
+
+function notStored([path, ...others]: readonly string[], problem: string): ProblemError {
+  const paths = others.length === 0 ? path : `${path} and ${others.length} more`
+  return new ProblemError('value-superseded', `nothing was written: ${paths}: ${problem}`, { path })
+}

@@ -61,6 +61,7 @@ function assertShape(json: unknown, shape: Shape, path: string): void {
     for (const [name, entry] of Object.entries(Object(value)))
       assertShape(entry, inner, `${path}.${field}[${JSON.stringify(name)}]`)
   }
+  if ('ttlMs' in object && 'deleted' in object) throw invalid(`${path}.ttlMs`, 'cannot be combined with deleted')
   if ('ttlMs' in object && 'additions' in object)
     throw invalid(`${path}.ttlMs`, 'cannot be combined with additions: remove them to add the element again')
 }

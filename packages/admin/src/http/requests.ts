@@ -1,7 +1,7 @@
 /** HTTP helpers: routing by method, keys in paths, request bodies, ETags and JSON problem responses. */
 import { brandError } from '@hearsay/runtime/internal'
 import type { Context, Hono } from 'hono'
-import { changedNumber } from './json-numbers.ts'
+import { findInexact } from './inexact-json.ts'
 
 export interface AdminEnv {
   readonly Bindings: {
@@ -60,12 +60,9 @@ export async function readJson(request: Request, maxBytes: number): Promise<unkn
       path: '$',
     })
   }
-  const changed = changedNumber(text)
-  if (changed === undefined) return value
-  const { path, number } = changed
-  const shown = number.length > 40 ? `${number.slice(0, 40)}…` : number
-  const detail = `${path}: the number ${shown} cannot be represented exactly; send it as a string`
-  throw new ProblemError('value-invalid', detail, { path })
+  const inexact = findInexact(text)
+  if (inexact === undefined) return value
+  throw new ProblemError('value-invalid', `${inexact.path}: ${inexact.problem}`, { path: inexact.path })
 }
 
 /** Reads a request body as text. Throws a {@link ProblemError} if it is too large or not valid UTF-8. */
@@ -89,8 +86,7 @@ export async function readText(request: Request, maxBytes: number): Promise<stri
 }
 
 /**
- * Returns the ETag `"bootId-version"`. It includes the boot ID because versions are comparable only until the node
- * restarts.
+ * Returns the ETag `"bootId-version"`. It includes the boot ID because versions belong to one process.
  */
 export const etagOf = (bootId: string, version: number): string => `"${bootId}-${version}"`
 
@@ -141,7 +137,7 @@ const kinds = {
   'partition-refused': { status: 400, title: 'The partition change is not allowed' },
   'lookup-failed': { status: 409, title: 'The ring lookup failed' },
   'value-undeclared': { status: 409, title: 'This node cannot decode the value' },
-  'value-superseded': { status: 409, title: 'The stored value takes precedence over the replacement' },
+  'value-superseded': { status: 409, title: 'A part of the write would not be stored' },
   'precondition-failed': { status: 412, title: 'Precondition failed' },
   'request-invalid': { status: 400, title: 'Invalid request body' },
   'encryption-key-invalid': { status: 400, title: 'Invalid encryption key' },

@@ -97,7 +97,10 @@ const store: Readonly<Record<string, Schema>> = {
   Key: object({
     key: text,
     codec: text,
-    version: meaning(count, 'Comparable until the node restarts; 0 if the codec is not declared on this node'),
+    version: meaning(
+      count,
+      'Comparable only with other versions from this process; 0 if the codec is not declared on this node',
+    ),
     size: meaning(count, 'In bytes'),
     deleted: flag,
     updatedAt: moment,
@@ -113,10 +116,16 @@ const store: Readonly<Record<string, Schema>> = {
       flag,
       'Present when the value is not replicated because the other members do not know its codec',
     ),
-    'warnings?': meaning(
-      listOf(text),
-      'Present when a merge left entries as they were, although the body differs from them',
-    ),
+  }),
+  Backup: object({
+    format: oneOf('hearsay-backup-1'),
+    'takenAt?': moment,
+    'unreadable?': meaning(listOf(text), 'Keys that are missing, because their codecs are not declared on this node'),
+    keys: mapOf(object({ codec: text, value: ref('Value') })),
+  }),
+  Restore: object({
+    restored: count,
+    expired: meaning(count, 'Keys that were left alone, because their whole value in the backup has expired'),
   }),
   Ring: {
     type: 'object',

@@ -1,0 +1,160 @@
+/** `/api/v1/backup` and `/api/v1/restore`: the application's keys as one JSON document. */
+import type { AnyValueType, KvEntry, UnixMs } from '@hearsay/kv'
+import { codeOf } from '@hearsay/runtime/internal'
+import type { AdminNode } from '../admin-node.ts'
+import { noSuchName } from '../http/parameters.ts'
+import { ProblemError } from '../http/requests.ts'
+import { parse, prepare, translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
+
+/** Maximum size of a backup of the store. */
+export const MAX_BACKUP_BYTES = 256 * 1024 * 1024
+
+/** The `format` field of a backup. */
+export const BACKUP_FORMAT = 'hearsay-backup-1'
+
+/** A backup of the store. */
+export interface BackupJson {
+  readonly format: typeof BACKUP_FORMAT
+  /** In ISO 8601. */
+  readonly takenAt: string
+  /** The keys that are missing, because their codecs are not declared on this node. */
+  readonly unreadable: readonly string[]
+  readonly keys: Readonly<Record<string, { readonly codec: string; readonly value: unknown }>>
+}
+
+/** The result of a restore, in numbers of keys. */
+export interface RestoreJson {
+  readonly restored: number
+  /** Keys that were left alone, because their whole value in the backup has expired. */
+  readonly expired: number
+}
+
+const dskitCodecs: ReadonlySet<string> = new Set([
+  'ringDesc',
+  'partitionRingDesc',
+  'replicaDesc',
+  'propagationDelayTracker',
+])
+
+/** Whether a key describes running processes, which write it themselves. An old copy would bring back stopped ones. */
+const isLiveState = (key: string, codecId: string): boolean =>
+  dskitCodecs.has(codecId) || key.startsWith('hearsay/published/')
+
+/** Responds with a backup. It is taken in one turn of the event loop, so no write falls between two keys. */
+export function backup({ kv }: AdminNode, nowMs: number): Response {
+  const keys = kv.entries().flatMap(({ key, codecId, deleted }) => {
+    const entry = deleted || isLiveState(key, codecId) ? undefined : kv.entry(key)
+    return entry ? [[key, { codec: codecId, value: entry.type.toJson(visibleOf(entry)) }] as const] : []
+  })
+  const json: BackupJson = {
+    format: BACKUP_FORMAT,
+    takenAt: new Date(nowMs).toISOString(),
+    unreadable: kv
+      .undeclared()
+      .flatMap(({ key, codecId, deleted }) => (deleted || isLiveState(key, codecId) ? [] : key)),
+    keys: Object.fromEntries(keys.sort(([a], [b]) => (a < b ? -1 : 1))),
+  }
+  const text = JSON.stringify(json)
+  if (Buffer.byteLength(text) > MAX_BACKUP_BYTES)
+    throw new ProblemError('store-full', `the backup would exceed ${MAX_BACKUP_BYTES} bytes, and could not be restored`)
+  return new Response(text, { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } })
+}
+
+/** One key of a backup, without the entries that have expired. */
+interface Saved {
+  readonly key: string
+  readonly type: AnyValueType
+  readonly json: unknown
+}
+
+/** Replaces the value of each key in a backup. Every key is checked before the first is written. */
+export async function restore(node: AdminNode, body: unknown, now: () => number): Promise<RestoreJson> {
+  const all = keysOf(body).map(([key, saved]) => {
+    try {
+      return check(node, key, saved, now())
+    } catch (error) {
+      throw inKey(error, key, 'nothing was restored')
+    }
+  })
+  const live = all.filter((saved) => saved !== undefined)
+  for (const [index, saved] of live.entries())
+    await write(node, saved, now).catch((error: unknown) => {
+      throw inKey(error, saved.key, `only ${index} of ${live.length} keys were restored; repeat the restore`)
+    })
+  return { restored: live.length, expired: all.length - live.length }
+}
+
+function keysOf(body: unknown): [string, unknown][] {
+  const { format, keys } = Object(body) as Partial<BackupJson>
+  if (format !== BACKUP_FORMAT || Object(keys) !== keys || Array.isArray(keys))
+    throw new ProblemError(
+      'request-invalid',
+      `this is not a backup in the format ${BACKUP_FORMAT}; hearsay kv backup makes one`,
+    )
+  assertFields(body, ['format', 'takenAt', 'unreadable', 'keys'])
+  return Object.entries(keys!)
+}
+
+function assertFields(json: unknown, known: readonly string[]): void {
+  const name = Object.keys(Object(json)).find((each) => !known.includes(each))
+  if (name !== undefined)
+    throw new ProblemError('request-invalid', `${JSON.stringify(name)}: ${noSuchName('field', name, known)}`)
+}
+
+/**
+ * Returns what to write, or `undefined` if all of it has expired. Throws a {@link ProblemError} if it cannot be stored.
+ */
+function check(node: AdminNode, key: string, saved: unknown, nowMs: number): Saved | undefined {
+  const { codec, value }: Record<string, unknown> = Object(saved)
+  if (key === '' || typeof codec !== 'string' || value === undefined)
+    throw new ProblemError('request-invalid', 'a key must have a name, a codec and a value')
+  assertFields(saved, ['codec', 'value'])
+  const type = typeFor(node, key, undefined, codec)
+  const entry = writable(node, key)
+  if (isLiveState(key, codec) || (entry && isLiveState(key, entry.codecId)))
+    throw new ProblemError(
+      'request-invalid',
+      'rings and published state cannot be restored; remove the key from the backup',
+    )
+  if (entry && entry.codecId !== codec && !entry.type.writtenAfter) typeFor(node, key, entry, codec)
+  const replacement = writeTo(node, ofType(entry, type), type, true, nowMs)
+  const json = withoutExpired(type, value, parse(value, replacement).parsed, nowMs)
+  if (json === undefined) return undefined
+  const [future] = type.implausible?.(prepare(json, replacement), nowMs as UnixMs) ?? []
+  if (future) throw new ProblemError('value-invalid', 'has a timestamp that is more than an hour ahead of the clock')
+  return { key, type, json }
+}
+
+const ofType = (entry: KvEntry | undefined, { codecId }: AnyValueType): KvEntry | undefined =>
+  entry?.codecId === codecId && !entry.deleted ? entry : undefined
+
+/** Returns the JSON form of `state` without expired entries, or `undefined` if all have expired. */
+function withoutExpired(type: AnyValueType, json: unknown, state: unknown, nowMs: number): unknown {
+  const expired = type.expire?.(state, nowMs as UnixMs)
+  if (expired?.change === undefined) return json
+  const left = type.dropTombstones(expired.state, undefined).state
+  return type.names(left).length === 0 ? undefined : type.toJson(left)
+}
+
+async function write(node: AdminNode, { key, type, json }: Saved, now: () => number): Promise<void> {
+  const { kv } = node
+  // Prepared again at the moment of the write, because the key may have changed while earlier ones were written.
+  const replacement = (): unknown => {
+    const nowMs = now()
+    const left = withoutExpired(type, json, type.fromJson(json), nowMs)
+    return left === undefined ? undefined : prepare(left, writeTo(node, ofType(kv.entry(key), type), type, true, nowMs))
+  }
+  try {
+    if ((kv.entry(key)?.codecId ?? type.codecId) !== type.codecId) await kv.delete(key)
+    await kv.cas(key, type, replacement, { attempts: 1 })
+  } catch (error) {
+    if (codeOf(error) === 'CAS_NO_CHANGE') return
+    translate(node, key)(codeOf(error) === 'CAS_FAILED' ? (error as Error).cause : error)
+  }
+}
+
+/** Adds the key and the outcome of the restore to a {@link ProblemError}. */
+const inKey = (error: unknown, key: string, outcome: string): unknown =>
+  error instanceof ProblemError
+    ? new ProblemError(error.kind, `${outcome}: key ${JSON.stringify(key)}: ${error.message}`, error.details)
+    : error

@@ -1,0 +1,34 @@
+/** `hearsay kv backup` and `hearsay kv restore`. */
+import { type BackupJson, counted, type RestoreJson } from '@hearsay/admin/internal'
+import type { Client } from './client.ts'
+import { CommandError, exitCodes } from './errors.ts'
+import { jsonLine, type View } from './output.ts'
+
+/** Timeout for a backup or a restore, whose duration grows with the store. */
+const BACKUP_TIMEOUT_MS = 600_000
+
+/** Returns a backup with one key per line. It is ASCII, because a shell may convert output from another code page. */
+export async function kvBackup(client: Client, view: View): Promise<string> {
+  const signal = AbortSignal.timeout(BACKUP_TIMEOUT_MS)
+  const { keys, ...header } = await client.json<BackupJson>('/api/v1/backup', { signal })
+  for (const key of header.unreadable)
+    view.warn(`${key} is not in the backup, because its codec is not declared; use a member that declares it`)
+  const lines = Object.entries(keys).map(([key, saved]) => `\n${JSON.stringify(key)}:${JSON.stringify(saved)}`)
+  const text = `${JSON.stringify(header).slice(0, -1)},"keys":{${lines.join()}\n}}\n`
+  return text.replace(/[\u007f-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
+/** Restores the backup in `text`, and returns the output. */
+export async function kvRestore(client: Client, text: string, view: View): Promise<string> {
+  try {
+    JSON.parse(text)
+  } catch (cause) {
+    const message = 'nothing was restored: the file is incomplete, or is not the output of hearsay kv backup'
+    throw new CommandError(message, exitCodes.usage, { cause })
+  }
+  const signal = AbortSignal.timeout(BACKUP_TIMEOUT_MS)
+  const answer = await client.json<RestoreJson>('/api/v1/restore', { method: 'POST', body: text, signal })
+  if (view.json) return jsonLine(answer)
+  const expired = answer.expired === 0 ? '' : `; ${counted(answer.expired, 'key')} had expired`
+  return `restored ${counted(answer.restored, 'key')}${expired}\n`
+}
