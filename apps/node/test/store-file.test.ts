@@ -151,7 +151,7 @@ describe('a node with dataDir', () => {
     const joined = await start({ name: 'a', transport: network, dataDir, join: [other.address] })
     expect(names(joined)).toEqual(['old'])
     await set(other, 'new')
-    await expect.poll(() => names(joined)).toEqual(['old', 'new'])
+    await expect.poll(() => names(joined)).toEqual(['new', 'old'])
     await joined.close()
     await writeFile(fileOf(dataDir), old.snapshot())
     const alone = await start({ name: 'a', transport: memoryNetwork(), dataDir })
