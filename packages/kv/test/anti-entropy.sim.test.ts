@@ -48,8 +48,7 @@ describe('anti-entropy', () => {
       { ...mapType, codecId: 'partitionRingDesc' },
     ]
     const [a, b] = [network.add('a', { types: [odd, even] }), network.add('b', { types: [odd, even] })]
-    // Create two disagreements: a type that one member lacks, and keys with two of dskit's types, of which neither
-    // wins.
+    // Create two disagreements: a type that one member lacks, and keys that hold two kinds of ring.
     const c = network.add('c')
     network.cut('a', 'b')
     const text = 'x'.repeat(1000)

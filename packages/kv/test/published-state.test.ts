@@ -42,6 +42,15 @@ describe('published state', () => {
     expect(b.kv.get(KEY, mapType)?.size ?? 0).toBe(isKept ? 1 : 0)
   })
 
+  it('is sorted by member name, whatever the order of the member list', async () => {
+    const { stores, a, b } = await setUp()
+    await b.state.publish('load', 2)
+    await stores.send(b.kv, a.kv)
+    const members = () => ['b', 'a'].map((name) => ({ name, status: 'alive' }))
+    const reader = new PublishedState({ name: 'c', bootId: 'c', kv: a.kv, members }, stores.system)
+    expect([...reader.published('load').keys()]).toEqual(['a', 'b'])
+  })
+
   it('survives repeated absences of less than ten minutes', async () => {
     const { system, member, a, b } = await setUp()
     a.state.close()
