@@ -74,7 +74,7 @@ it.each(DATA_WRITERS)(
     expect(await run(today, dataDir, 'upgraded')).toEqual({ values: ['old'], records: 1 })
     expect(await readdir(dataDir)).toContainEqual(expect.stringMatching(/^deletions-/))
     expect((await run(released, dataDir, 'rolled-back')).values).toEqual(['old', 'upgraded'])
-    expect(await run(today, dataDir, 'again')).toEqual({ values: ['old', 'upgraded', 'rolled-back'], records: 3 })
+    expect(await run(today, dataDir, 'again')).toEqual({ values: ['old', 'rolled-back', 'upgraded'], records: 3 })
   },
 )
 

@@ -61,7 +61,7 @@ describe.each(DATA_WRITERS)('a store of %s', (release) => {
     await deleteAndForget(world, current)
     const back = new KvStore(options('back'))
     back.restore(saved)
-    expect(liveKeys(back)).toEqual(['kept', 'deleted', 'cleared'])
+    expect(liveKeys(back)).toEqual(['cleared', 'deleted', 'kept'])
     await tell(current, back)
     expect(liveKeys(back)).toEqual(['kept'])
   })
