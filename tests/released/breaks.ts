@@ -37,5 +37,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'unknown-primary-store' },
   { changeset: 'prefix-watchers-miss-nothing' },
   { changeset: 'sorted-keys-without-tombstones' },
+  { changeset: 'unconfirmed-writes' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

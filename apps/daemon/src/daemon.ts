@@ -23,7 +23,7 @@ import {
   spreadMinimizingTokens,
 } from '@hearsay/node'
 import { droppable, isAccessDenied, nodeClock } from '@hearsay/runtime/internal'
-import { listenError, StartError } from './errors.ts'
+import { isLoss, listenError, StartError } from './errors.ts'
 import type { DaemonIo } from './io.ts'
 import { createLogger } from './log.ts'
 import { type RingStores, ringStoresOf } from './ring-stores.ts'
@@ -47,7 +47,7 @@ export interface Daemon {
   readonly failed: Promise<never>
   /** Reloads the encryption key file. Problems are logged. */
   reload(): void
-  /** Flushes pending changes, leaves the cluster and closes the servers. Idempotent. */
+  /** Flushes pending changes, leaves the cluster and closes the servers. Idempotent. Rejects if writes are lost. */
   stop(): Promise<void>
 }
 
@@ -153,14 +153,17 @@ export function joinFailure(isFatal: boolean): {
 async function stop(node: HearsayNode, admin: Admin, http: HttpServer, log: Logger): Promise<void> {
   log.info('leaving', { name: node.name })
   admin.close()
+  let loss: Error | undefined
   try {
     await node.leave()
   } catch (error) {
-    log.warn('could not leave the cluster gracefully', { error, code: 'HEARSAY_LEAVE_FAILED' })
+    if (isLoss(error)) loss = error
+    else log.warn('could not leave the cluster gracefully', { error, code: 'HEARSAY_LEAVE_FAILED' })
     await node.close()
   }
   await http.close()
   log.info('stopped', { name: node.name })
+  if (loss) throw loss
 }
 
 /** The daemon's instance in a ring. */

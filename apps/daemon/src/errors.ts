@@ -32,6 +32,9 @@ export class StartError extends Error {
   }
 }
 
+/** Whether a leave has failed because no other member has confirmed this member's writes. */
+export const isLoss = (error: unknown): error is Error => Object(error).code === 'WRITES_UNCONFIRMED'
+
 /** The `StartError` code and message for each system error code of `listen`. */
 const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sentence: string]>> = {
   EADDRINUSE: [

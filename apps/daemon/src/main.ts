@@ -4,7 +4,7 @@ import { type Config, parseConfig, problemLines } from '@hearsay/config'
 import { configNotes, configYaml } from '@hearsay/config/internal'
 import { codeOf } from '@hearsay/runtime/internal'
 import { type Daemon, runDaemon } from './daemon.ts'
-import { StartError } from './errors.ts'
+import { isLoss, StartError } from './errors.ts'
 import type { MainIo } from './io.ts'
 import { versionLine } from './process.ts'
 import { onSignals } from './signals.ts'
@@ -66,6 +66,10 @@ export async function untilSignalled(
     }
     return 0
   } catch (error) {
+    if (isLoss(error)) {
+      io.stderr(`WRITES_UNCONFIRMED: ${error.message}\n`)
+      return 1
+    }
     if (!(error instanceof StartError)) throw error
     if (codeOf(error.cause) === 'ABORTED') return 0
     io.stderr(`${error.message}\n`)

@@ -21,11 +21,6 @@ export type NodeErrorCode =
   /** No seed returned its cluster state. Fix: check `seeds` for the reason each seed failed. */
   | 'NOT_OBSERVED'
   /**
-   * The profile replicates only the value types that dskit knows. Fix: set `allowForeignCodecs` if the cluster's Go
-   * members tolerate unknown codecs.
-   */
-  | 'CODEC_NOT_SENT'
-  /**
    * `dataDir` cannot be read or written; `cause` is the file system error. Fix: correct the path or its permissions.
    */
   | 'DATA_DIR_UNUSABLE'

@@ -83,8 +83,8 @@ export interface HearsayNode extends MessagingMethods {
   /** The replicated key-value store. Reads are local and eventually consistent. */
   readonly kv: KvStore
   /**
-   * Returns whether values with this codec are replicated to other members. By default, the `mimir` profile replicates
-   * only dskit's codecs. The `serf` and `alertmanager` profiles replicate none.
+   * Returns whether values with this codec are replicated to other members. The `serf` and `alertmanager` profiles
+   * replicate none.
    */
   sends(codecId: string): boolean
   /**
@@ -117,7 +117,7 @@ export interface HearsayNode extends MessagingMethods {
    * subscribers, use `node.topic(definition).publish(body)`.
    *
    * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out
-   * to be alive. Under the `mimir` profile, the call rejects with `CODEC_NOT_SENT` unless `allowForeignCodecs` is set.
+   * to be alive.
    */
   publish<Value = PlainValue>(key: string, value: PlainValue | PlainArgument<Value>): Promise<void>
   /** Removes the value that this member published under `key`. */
@@ -167,6 +167,9 @@ export interface HearsayNode extends MessagingMethods {
    * Once `timeoutMs` elapses or `signal` aborts, the remaining steps run without waiting. There is no overall timeout
    * by default. If leaving a ring fails, the other steps still run and the call then rejects with the `RingError`.
    * Invalid options reject with `CONFIG_INVALID` and have no effect.
+   *
+   * A node without a `dataDir` closes, and then rejects with `WRITES_UNCONFIRMED`, if other members were meant to have
+   * its writes to `kv` and none has confirmed them.
    */
   leave(options?: LeaveOptions): Promise<void>
   /**
@@ -175,8 +178,8 @@ export interface HearsayNode extends MessagingMethods {
    */
   close(): Promise<void>
   /**
-   * Leaves for at most 5 s, and then closes, so that `await using` keeps the node's writes. An incomplete leave is
-   * logged, not thrown. A node with the `system` option only closes.
+   * Leaves for at most 5 s, and then closes, so that `await using` keeps the node's writes. It throws
+   * `WRITES_UNCONFIRMED` like `leave`, and logs other failures. A node with the `system` option only closes.
    */
   [Symbol.asyncDispose](): Promise<void>
 }

@@ -199,7 +199,10 @@ export interface NodeOptions
    * `node.kv`. The node does not close this store.
    */
   readonly ringStore?: RingStore | ((gossip: RingStore) => RingStore) | undefined
-  /** Whether to replicate values with codecs that dskit does not know. Default: false under `mimir`, otherwise true. */
+  /**
+   * Whether Go members, too, are sent the value types that dskit does not know, and ring entries carry hearsay's mark.
+   * Hearsay members always receive all types. Default: false under `mimir`, otherwise true.
+   */
   readonly allowForeignCodecs?: boolean | undefined
   /**
    * How long the tombstones of deleted keys, map and set entries, and per-writer counts are retained. Keep it well

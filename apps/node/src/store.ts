@@ -1,7 +1,7 @@
 /** The key-value store of a node. */
 import { KvStore } from '@hearsay/kv'
 import { partitionRingDesc, ringDesc } from '@hearsay/ring'
-import { propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
+import { dskitCodecIds, propagationDelayTracker, replicaDesc } from '@hearsay/ring/internal'
 import { pick } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
 
@@ -18,6 +18,7 @@ export function createStore(settings: Settings, bootId: string, maySend: (codecI
     // Counters keep one count per writer, so a restarted node needs a new writer ID.
     writer: `${name}/${bootId}`,
     maySend,
+    goCodecIds: settings.allowForeignCodecs ? undefined : dskitCodecIds,
     system,
     logger,
     ...pick(

@@ -123,10 +123,10 @@ describe('published state', () => {
     expect(statuses(other).a).toBe('alive')
   })
 
-  it('is rejected under a profile that replicates only dskit value types', async () => {
+  it('works under the mimir profile', async () => {
     const node = await start({ name: 'a', profile: 'mimir', transport: memoryNetwork() })
-    await expect(node.publish('load', 1)).rejects.toMatchObject({ code: 'CODEC_NOT_SENT' })
-    expect(seen(node)).toEqual({})
+    await node.publish('load', 1)
+    expect(seen(node)).toEqual({ a: 1 })
     expect((await failure({ name: 'b', transport: memoryNetwork(), snapshotIntervalMs: -1 })).problems).toMatchObject([
       { path: 'snapshotIntervalMs' },
     ])

@@ -51,7 +51,7 @@ export async function kvPut(client: Client, put: Put, view: View): Promise<strin
   const key = printable(put.key)
   if (!answer.changed) return `${key}: no change, still version ${answer.version}\n`
   const etag = response.headers.get('etag')
-  const note = answer.staysHere ? '; it is not replicated, because the other members do not know its codec' : ''
+  const note = answer.staysHere ? '; it is not replicated, because that member has no store traffic' : ''
   return `${key}: version ${answer.version}${etag === null ? '' : `, tag ${printable(etag)}`}${note}\n`
 }
 

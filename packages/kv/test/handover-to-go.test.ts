@@ -2,6 +2,7 @@
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import { expect, it, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
+import { OwnWrites } from '../src/handover/own-writes.ts'
 import { StoreHandover } from '../src/handover/store-handover.ts'
 import type { KvStore } from '../src/index.ts'
 import type { DirectReplicator, HandoverObserver } from '../src/peers/direct-replicator.ts'
@@ -43,10 +44,9 @@ it.each([
     flushed: done,
     idle: done,
     rejectWrites: done,
-    unsentKeys: none,
-    keys: () => ['ring'],
+    link: { ownWrites: new OwnWrites(), isOnlyForHearsay: () => false },
   } as unknown as KvStore
-  const [before, after, warn] = [vi.fn(async () => answers), vi.fn(async () => answers), vi.fn()]
+  const [before, after] = [vi.fn(async () => answers), vi.fn(async () => answers)]
   const members = {
     mayBeJoined: false,
     stateTransfers: none,
@@ -59,7 +59,6 @@ it.each([
   await Promise.all([handover.wait(), timers.advance(100)])
   replicator.dissemination.editCount += lateEdits
   await Promise.all([handover.finish(), timers.advance(100)])
-  handover.reportLoss({ warn }, () => true)
   expect([before.mock.calls.length, after.mock.calls.length]).toEqual(row.pushPulls)
-  expect(warn.mock.calls.map(([, { code }]) => code)).toEqual(row.isLost ? ['HEARSAY_STORE_NOT_TRANSFERRED'] : [])
+  expect(handover.unconfirmed(() => true) !== undefined).toBe(row.isLost)
 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { register, replicate } from '../src/index.ts'
 import { ComposedMembers } from './composed-members.ts'
 
-const LOSS = 'HEARSAY_STORE_NOT_TRANSFERRED'
+const LOSS = { code: 'WRITES_UNCONFIRMED' }
 
 describe.each([
   ['with messaging', true],
@@ -58,8 +58,9 @@ describe.each([
     const { cluster, leaver } = await pair(flushTimeoutMs)
     leaver.sidecar.stop('dropped', true)
     await cluster.write(leaver, 1, 5000)
-    expect(await cluster.leave([leaver], options)).toBeLessThan(maxMs)
-    expect(leaver.warnings).toContain(LOSS)
+    const startedAtMs = cluster.world.now
+    await expect(cluster.leave([leaver], options)).rejects.toMatchObject(LOSS)
+    expect(cluster.world.now - startedAtMs).toBeLessThan(maxMs)
   })
 
   it('resolves without a warning if the member is closed meanwhile', async () => {
@@ -82,12 +83,13 @@ describe.each([
 
   it.each([false, true])('reports the last copy unless the crashed peer was replaced: %s', async (isReplaced) => {
     const { cluster, stayer, leaver } = await pair()
-    await cluster.write(leaver)
+    await cluster.write(stayer)
+    await cluster.finish(stayer.store.whenPropagated('k0'))
     stayer.process.crash()
     await cluster.until(() => leaver.memberlist.member('stayer')?.status === 'dead', 30_000)
     if (isReplaced) await cluster.leave([await cluster.start('replacement', leaver)])
     await cluster.leave([leaver])
-    expect(leaver.warnings.includes(LOSS)).toBe(!isReplaced)
+    expect(leaver.warnings.includes('HEARSAY_STORE_NOT_TRANSFERRED')).toBe(!isReplaced)
   })
 
   it('reports the values whose type the remaining member lacks', async () => {
@@ -95,8 +97,44 @@ describe.each([
     const custom = { ...register, codecId: 'custom' }
     leaver.store.declare(custom)
     await cluster.finish(leaver.store.update('k', custom, (old) => old.set(1)))
-    await cluster.leave([leaver])
-    expect(leaver.warnings).toContain(LOSS)
+    await expect(cluster.leave([leaver])).rejects.toMatchObject(LOSS)
+  })
+
+  it('does not reject for writes that a peer confirmed before this member was cut off', async () => {
+    const { cluster, leaver } = await pair()
+    await cluster.write(leaver)
+    await cluster.finish(leaver.store.whenPropagated('k0'))
+    leaver.sidecar.stop('dropped', true)
+    await expect(cluster.leave([leaver])).resolves.toBeTypeOf('number')
+  })
+
+  it.each(['an undeclared type', 'a full store'])('counts no write that the peer rejects for %s', async (cause) => {
+    const cluster = new ComposedMembers(hasMessaging)
+    const stayer = await cluster.start('stayer', undefined, { store: { maxKeys: cause === 'a full store' ? 1 : 9 } })
+    const leaver = await cluster.start('leaver', stayer)
+    await cluster.write(stayer)
+    await cluster.wait(1000)
+    const type = cause === 'a full store' ? register : { ...register, codecId: 'custom' }
+    leaver.store.declare(type)
+    await cluster.finish(leaver.store.update('k', type, (old) => old.set(1)))
+    let isPropagated = false
+    leaver.store.whenPropagated('k').then(
+      () => (isPropagated = true),
+      () => {},
+    )
+    await cluster.wait(20_000)
+    expect([isPropagated, stayer.store.keys()]).toEqual([false, ['k0']])
+    await expect(cluster.leave([leaver])).rejects.toMatchObject(LOSS)
+  })
+
+  it('rejects on a member whose join has failed', async () => {
+    const cluster = new ComposedMembers(hasMessaging)
+    const { store, memberlist, messaging } = cluster.parts()
+    const replication = replicate(store, { memberlist, messaging })
+    await cluster.finish(memberlist.start())
+    await cluster.finish(Promise.allSettled([memberlist.join([cluster.hosts.add().address])]))
+    await cluster.finish(store.update('k', register, (old) => old.set(1)))
+    await expect(cluster.finish(replication.leave())).rejects.toMatchObject(LOSS)
   })
 
   it('does not remove the live member whose name it has tried to use', async () => {

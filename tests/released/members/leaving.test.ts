@@ -35,7 +35,7 @@ it.each([
   [RELEASE, true],
   [RELEASE, false],
 ] as const)(
-  'a member that leaves its store to %s warns unless that has the value type (%s)',
+  'a member that leaves its store to %s rejects unless that has the value type (%s)',
   async (release, hasType) => {
     const released = await importReleased<{ createNode: typeof createNode; register: typeof register }>(release, 'node')
     const network = memoryNetwork()
@@ -48,17 +48,14 @@ it.each([
       logger: quiet,
     })
     onTestFinished(() => old.close())
-    const codes: unknown[] = []
-    const logger = { ...quiet, warn: (_: string, fields?: Record<string, unknown>) => void codes.push(fields?.code) }
     const type = { ...register, codecId: 'custom' }
     const transport = network.transport('10.0.0.2:7946')
-    const node = await createNode({ name: 'new', join: [old.address], transport, values: [type], logger })
+    const node = await createNode({ name: 'new', join: [old.address], transport, values: [type], logger: quiet })
     onTestFinished(() => node.close())
     // The leave notice then carries a name.
     node.kv.replicator!.departures.memberChanged('fail', 'crashed')
     await node.kv.update('key', type, (held) => held.set(new Uint8Array(1)))
-    await node.leave()
-    expect(codes.includes('HEARSAY_STORE_NOT_TRANSFERRED')).toBe(!hasType)
+    expect(await node.leave().catch(({ code }) => code)).toBe(hasType ? undefined : 'WRITES_UNCONFIRMED')
     expect([old.kv.keys(), old.kv.metrics().peerMessagesInvalid ?? 0]).toEqual([hasType ? ['key'] : [], 0])
   },
   200_000,

@@ -112,10 +112,7 @@ const store: Readonly<Record<string, Schema>> = {
     codec: text,
     version: count,
     changed: meaning(flag, 'False if the store already contained everything that was written'),
-    'staysHere?': meaning(
-      flag,
-      'Present when the value is not replicated because the other members do not know its codec',
-    ),
+    'staysHere?': meaning(flag, 'Present when the value is not replicated, because this member has no store traffic'),
   }),
   Backup: object({
     format: oneOf('hearsay-backup-1'),

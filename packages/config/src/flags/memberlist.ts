@@ -504,7 +504,7 @@ const store = flagGroup('Key-value store', {
   'kv.allow-foreign-codecs': {
     kind: bool,
     option: 'allowForeignCodecs',
-    help: 'Replicate values whose codecs Mimir, Loki and Tempo do not know; every Go member logs an error for each one',
+    help: 'Also send Go members the values whose codecs Mimir, Loki and Tempo do not know; they log an error for each one',
   },
 })
 

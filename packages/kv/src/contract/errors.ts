@@ -53,6 +53,12 @@ export type KvErrorCode =
    */
   | 'NOT_PROPAGATED'
   /**
+   * The member has left, but no other member has confirmed its writes, so they may be lost. The message says why. Fix:
+   * repeat the writes on a member that has joined; check the seeds, the label and the keys; allow `leave()` more time;
+   * or use a `dataDir`.
+   */
+  | 'WRITES_UNCONFIRMED'
+  /**
    * The store is not attached to a membership layer that lists the members. Fix: call `replicate` and start the
    * `Memberlist`, or enable `kvTraffic` of `createNode`.
    */
@@ -88,11 +94,7 @@ export class KvError extends Error {
 
 /** How far a value has propagated. */
 export interface Propagation {
-  /**
-   * Members confirmed to have the value or a newer one. For a deleted key, this includes members that do not have the
-   * key. Such a member may still receive the key from a peer that missed the deletion, and later receives the deletion
-   * too.
-   */
+  /** Members confirmed to have the value or a newer one. A Go member confirms a deletion by lacking the key. */
   readonly proven: readonly string[]
   /** The remaining alive or suspect members. */
   readonly unproven: readonly string[]

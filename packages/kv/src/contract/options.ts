@@ -79,6 +79,8 @@ export interface KvStoreOptions extends KvMachineOptions {
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /** Clocks and timers. Default: Node's. */
   readonly system?: KvSystem | undefined
+  /** @internal The only codecs that Go members are sent. Hearsay members are sent all. Default: no restriction. */
+  readonly goCodecIds?: readonly string[] | undefined
   /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
   readonly isPartOfNode?: boolean | undefined
 }
@@ -97,6 +99,7 @@ const storeChecks: Checks<KvStoreOptions> = {
   logger: loggerWith('warn'),
   isPartOfNode: internal(flag),
   versionBase: internal(checkedLater),
+  goCodecIds: internal(checkedLater),
   ...each(['writer', 'maySend', 'types', 'system'], checkedLater),
 }
 

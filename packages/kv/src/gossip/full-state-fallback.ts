@@ -16,7 +16,7 @@ const NEXT_EXCHANGE_MS = 50
  */
 const MIN_SHARE_OF_STATE = 1 / 20
 /** Pause after a burst of full-state exchanges, per byte sent: 2 s per MiB, which takes about 0.5 s to merge. */
-const PAUSE_MS_PER_BYTE = 2000 / 1024 / 1024
+export const PAUSE_MS_PER_BYTE: number = 2000 / 1024 / 1024
 
 /** The parts of a store that {@link FullStateFallback} depends on. */
 export interface FullStateFallbackOptions {

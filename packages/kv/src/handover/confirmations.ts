@@ -36,8 +36,9 @@ class MemberRecord {
   isRefusing = false
   /** The number of comparisons that it has answered since the latest new type came into use. */
   replies = 0
-  /** The codec ids in its latest answer to a push/pull. */
+  /** The codec ids and the keys in its latest answer to a push/pull. */
   readonly shownCodecIds = new Set<string>()
+  readonly shownKeys = new Set<string>()
   /** The buckets that the current pass has compared. */
   readonly coveredBuckets = new Set<string>()
   /** Whether it lacks a value despite the repairs of the current pass. */
@@ -147,10 +148,18 @@ export class Confirmations implements HandoverObserver {
   }
 
   pushPullAnswered(member: string, state: Uint8Array): void {
-    const { shownCodecIds } = this.#renewedRecordOf(member)
+    const { shownCodecIds, shownKeys } = this.#renewedRecordOf(member)
     shownCodecIds.clear()
+    shownKeys.clear()
     const reader = new FullStateReader(state, MAX_STATE_PAIRS)
-    for (let pair = reader.next(); pair; pair = reader.next()) shownCodecIds.add(pair.codecId)
+    for (let pair = reader.next(); pair; pair = reader.next()) {
+      shownCodecIds.add(pair.codecId)
+      shownKeys.add(pair.key)
+    }
+  }
+
+  hasShownKey(member: string, key: string): boolean {
+    return this.#recordOf(member).shownKeys.has(key)
   }
 
   /** Whether a member has answered a push/pull during the leave with a value of each of these types. */

@@ -2,7 +2,6 @@
  * Delays a leave, as long as there is progress, until a remaining member has confirmed that it has the store. A member
  * with a direct connection confirms through anti-entropy, and any other by answering a push/pull.
  */
-import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
 import type { DirectReplicator } from '../peers/direct-replicator.ts'
 import type { KvStore } from '../store/kv-store.ts'
@@ -16,8 +15,8 @@ const POLL_MS = 10
 const COMPARE_EVERY_MS = 250
 /** Push/pulls per member. It replies before it merges, so only its second reply shows what it has kept. */
 const ATTEMPTS = 2
-/** Maximum number of peers in one log line. */
-const MAX_LOGGED_PEERS = 10
+/** The pauses before further push/pulls with a member that lacks a written key, which it may still be merging. */
+const KEY_CHECK_PAUSES_MS = [0, 250, 1000, 2000]
 
 /** A push/pull with a large state. Matches the type in `@hearsay/membership`, on which this package does not depend. */
 interface Transfer {
@@ -57,6 +56,14 @@ interface Wait {
   isFlushed: boolean
 }
 
+/** The result of a handover that no member has confirmed. */
+export interface Unconfirmed {
+  /** The members that stay or may still be running. */
+  readonly peers: readonly string[]
+  /** Whether this member may have the only copy of its own writes. */
+  readonly hasOwnWrites: boolean
+}
+
 /** Whether a type is one of hearsay's own, which no Go member can keep. */
 const isBuiltIn = (codecId: string): boolean => codecId.startsWith('hearsay.')
 
@@ -68,6 +75,8 @@ export class StoreHandover {
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
   /** The types of the values and deletions in the store. */
+  #storedCodecIds: readonly string[] = []
+  /** Those of them that a member which stays is sent. */
   #codecIds: readonly string[] = []
   /** The push/pulls with members that have no direct connection, oldest first. */
   #exchanges: Exchange[] = []
@@ -76,6 +85,8 @@ export class StoreHandover {
   /** When the wait for a confirmation began. Calls of {@link wait} share it, so that only one of them times out. */
   #awaitedSinceMs: number | undefined
   #isFinal = false
+  /** Whether the member that took the store by push/pull has not kept a key that this member wrote. */
+  #isWriteRejected = false
   /** The member that confirmed all local edits by a push/pull before the leave was announced. */
   #earlierKeeper: string | undefined
 
@@ -106,43 +117,80 @@ export class StoreHandover {
     this.#isFinal = true
     // Another leaving member may have just handed its store to this one.
     await this.#limit.allows(this.#store.idle())
-    return this.wait()
+    await this.wait()
+    await this.#checkKeptKeys()
   }
 
-  /** Warns if the remaining members may lack some of this store's data. Not called for a member with a `dataDir`. */
-  reportLoss(logger: Pick<ProblemLogger, 'warn'>, isReplaced: (member: string) => boolean): void {
-    if (this.#store.closing.aborted) return
+  /** A push/pull has no receipt, so only a later reply shows that a full store has rejected a key. */
+  async #checkKeptKeys(): Promise<void> {
+    const { timers, signal } = this.#limit
+    const store = this.#store
+    const keeper = this.#keeper
+    if (keeper === undefined) return
+    const isMissing = (key: string): boolean => {
+      const entry = store.entry(key)
+      const isSent = entry?.deleted === false && this.#codecIds.includes(entry.codecId)
+      return isSent && store.get(key) !== undefined && !this.#confirmations.hasShownKey(keeper, key)
+    }
+    const lacksKey = (): boolean => [...store.link.ownWrites.unconfirmedKeys].some(isMissing)
+    for (const pauseMs of KEY_CHECK_PAUSES_MS) {
+      if (!lacksKey() || this.#limit.atMost(POLL_MS) === 0) return
+      await pause(timers, this.#limit.atMost(pauseMs), signal)
+      let isAnswered = false
+      const exchange = this.#members.exchangeAfterLeave(keeper).catch(() => false)
+      await this.#limit.allows(exchange.then((answered) => (isAnswered = answered)))
+      // A member that has stopped meanwhile had received the store, and reports its own handover.
+      if (!isAnswered) return
+    }
+    this.#isWriteRejected = lacksKey()
+  }
+
+  /** Returns `undefined` if a remaining member has the store, or none is meant to have it. */
+  unconfirmed(isReplaced: (member: string) => boolean): Unconfirmed | undefined {
+    const { link } = this.#store
+    const { departures } = this.#replicator
     const copies = this.#confirmations.copies()
-    const peers = [...copies.staying, ...this.#replicator.departures.missing()].filter(
-      (name) => copies.gossipOnly.includes(name) || !isReplaced(name),
-    )
-    const unsent = this.#store.unsentKeys()
-    if (unsent.length > 0 && copies.staying.length > 0)
-      logger.warn(
-        'this member is leaving with values of types that it does not replicate, so they are lost; set allowForeignCodecs, or use dataDir',
-        { key: unsent[0], keys: unsent.length, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
-      )
+    if (this.#isWriteRejected && copies.current.length === 0) return { peers: copies.staying, hasOwnWrites: true }
+    this.#selectTypes(copies)
+    const isOnlyForHearsay = (codecId: string): boolean => link.isOnlyForHearsay(codecId)
+    const mayRun = (name: string): boolean => copies.gossipOnly.includes(name) || !isReplaced(name)
+    const hearsayPeers = [
+      ...copies.staying.filter((name) => this.#runsHearsay(name)),
+      ...departures.missing(true),
+    ].filter(mayRun)
+    const needsHearsay = hearsayPeers.length > 0 && [...link.ownWrites.codecIds].some(isOnlyForHearsay)
+    const peers = needsHearsay ? hearsayPeers : [...copies.staying, ...departures.missing()].filter(mayRun)
     const outcome = judgeLoss({
-      isHeld: this.#isHeld(copies),
+      isHeld: this.#isHeld(copies) && (!needsHearsay || this.#codecIds.some(isOnlyForHearsay)),
       mayHaveSurvivor: peers.length > 0,
       hadKeeper: this.#earlierKeeper !== undefined,
       haveAllFailed: copies.staying.length > 0 && copies.staying.every((name) => this.#hasFailedPushPulls(name)),
       isRejected: copies.rejecting.length > 0,
     })
     // mutant: report-store
-    if (outcome !== 'lost') return
-    const keys = this.#store.keys().length
-    logger.warn(
-      'this member is leaving before its store has been transferred, so keys and deletions that only it has are lost; allow leave() more time, check the link and the clocks, limits, value types and kvTraffic of the peers, or use dataDir',
-      { peers: peers.slice(0, MAX_LOGGED_PEERS).join(', '), keys, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
-    )
+    if (outcome !== 'lost') return undefined
+    const isMeantForPeers = needsHearsay || ![...link.ownWrites.codecIds].every(isOnlyForHearsay)
+    return { peers, hasOwnWrites: isMeantForPeers && this.#store.hasOwnWrites && !this.#haveOwnWrites(peers, copies) }
+  }
+
+  /** Whether one of these members is known to have received this member's writes before the leave. */
+  #haveOwnWrites(peers: readonly string[], { rejecting, current }: StoreCopies): boolean {
+    const { ownWrites } = this.#store.link
+    const { dissemination } = this.#replicator
+    if (peers.every((name) => ownWrites.mayLack(name))) return false
+    if (ownWrites.areConfirmed) return true
+    // An acknowledgement shows that a change has arrived, but not that it was accepted.
+    const hasAnswered = current.length > 0 || this.#exchanges.some(({ status }) => status === 'answered')
+    if (rejecting.length > 0 || (hasAnswered && ![...ownWrites.codecIds].every(isBuiltIn))) return false
+    return !dissemination.hasOversizedValue && dissemination.hasDelivered(ownWrites.localCount)
   }
 
   /** Drops the confirmations that later edits have outdated, and requests new ones. */
   #beginWait(): Wait {
     const store = this.#store
     const replicator = this.#replicator
-    this.#codecIds = [...new Set(store.codecIdsOfData())]
+    this.#storedCodecIds = [...new Set(store.codecIdsOfData())]
+    this.#selectTypes(this.#confirmations.copies())
     this.#exchanges = this.#exchanges.filter(({ editCount }) => editCount === replicator.dissemination.editCount)
     if (this.#isFinal) this.#earlierKeeper = this.#keeper
     this.#confirmations.renew(store.replicatedCodecIds())
@@ -164,6 +212,7 @@ export class StoreHandover {
   #poll(wait: Wait): ReturnType<typeof judgeWait> {
     const now = this.#limit.timers.now()
     const copies = this.#confirmations.copies()
+    this.#selectTypes(copies)
     if (this.#isFinal) this.#discardUnreliable(copies)
     const isHeld = this.#isHeld(copies)
     const isTransferring = this.#isTransferring(wait.sinceMs, isHeld, now)
@@ -190,6 +239,13 @@ export class StoreHandover {
     if (judgeConfirmation(poll).endsWith('due')) this.#awaitedSinceMs ??= now
     else this.#awaitedSinceMs = undefined
     return judgeWait(poll, now - (this.#awaitedSinceMs ?? this.#startedAtMs))
+  }
+
+  /** The last hearsay member among Go members hands over only the types that they are sent. */
+  #selectTypes({ staying }: StoreCopies): void {
+    const { link } = this.#store
+    const hasHearsayPeer = link.filter === undefined || staying.some((name) => this.#runsHearsay(name))
+    this.#codecIds = this.#storedCodecIds.filter((codecId) => hasHearsayPeer || !link.isOnlyForHearsay(codecId))
   }
 
   /** Periodically asks connected members to compare their stores with this one, which is how they confirm it. */
@@ -231,8 +287,11 @@ export class StoreHandover {
     const exchanges = this.#exchanges
     const answered = exchanges.find(({ status }) => status === 'answered')
     const attempts = (name: string): number => exchanges.filter(({ member }) => member === name).length
+    const needsHearsay = this.#codecIds.some((codecId) => this.#store.link.isOnlyForHearsay(codecId))
+    const isPreferred = (name: string): boolean => needsHearsay && this.#runsHearsay(name) && attempts(name) < ATTEMPTS
     const [member] = (answered ? [answered.member] : members).toSorted(
       (a, b) =>
+        Number(isPreferred(b)) - Number(isPreferred(a)) ||
         attempts(a) - attempts(b) ||
         Number(this.#isAlive(b)) - Number(this.#isAlive(a)) ||
         Number(b === this.#earlierKeeper) - Number(a === this.#earlierKeeper),
@@ -251,9 +310,8 @@ export class StoreHandover {
    * announced may in turn rely on this one, so only its later answer counts. A Go member relies on nobody.
    */
   #discardUnreliable({ staying }: StoreCopies): void {
-    const isGo = (name: string): boolean => !runsHearsay(this.#members.member(name)?.incarnation ?? 0)
     this.#exchanges = this.#exchanges.filter(
-      ({ member, isFinal }) => staying.includes(member) && (isFinal || isGo(member)),
+      ({ member, isFinal }) => staying.includes(member) && (isFinal || !this.#runsHearsay(member)),
     )
   }
 
@@ -268,6 +326,10 @@ export class StoreHandover {
     return this.#members
       .stateTransfers()
       .some((each) => !each.isStalled && each.startedAtMs < sinceMs + STALL_MS && isNeeded(each))
+  }
+
+  #runsHearsay(name: string): boolean {
+    return runsHearsay(this.#members.member(name)?.incarnation ?? 0)
   }
 
   #isAlive(name: string): boolean {

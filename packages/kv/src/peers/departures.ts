@@ -41,10 +41,10 @@ export class Departures {
   }
 
   /** Returns the members that have failed recently, and have neither returned nor been replaced. */
-  missing(): string[] {
+  missing(isHearsayOnly = false): string[] {
     const sinceMs = this.#system.now() - MISSING_MS
-    return Array.from(this.#failed).flatMap(([member, { atMs, isReplaced }]) =>
-      atMs > sinceMs && !isReplaced ? [member] : [],
+    return Array.from(this.#failed).flatMap(([member, { atMs, startedAtMs, isReplaced }]) =>
+      atMs > sinceMs && !isReplaced && (!isHearsayOnly || startedAtMs > 0) ? [member] : [],
     )
   }
 

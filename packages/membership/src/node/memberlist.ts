@@ -71,6 +71,9 @@ const INTERNAL_JOIN_OPTIONS = ['isAutomatic', 'isRetry', 'isStartup', 'isReporte
 export class Memberlist {
   /** @internal Minimum time between retries of a seed. Set it before `join`. */
   minSeedPauseMs = 0
+  /** @internal Whether this member was given seeds, even if a provider has listed none so far. */
+  hasSeeds = false
+  #isSeed = false
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
   readonly #input = (input: Input): void => this.#driver?.input(input)
@@ -333,11 +336,18 @@ export class Memberlist {
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
       const joining = this.#seeds!.join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
+      this.hasSeeds ||= seedList(seeds).length > 0
       const result = await this.#calls.during(joining)
+      this.#isSeed ||= result.includesSelf === true || result.seeds.some((each) => !each.ok && each.reachedSelf)
       const isReported = options.isReported || this.#settings.isPartOfNode
       if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
       return result
     })
+  }
+
+  /** @internal Whether this member has seeds, none of which has led to itself, so that it belongs to their cluster. */
+  get hasOnlyOtherSeeds(): boolean {
+    return this.hasSeeds && !this.#isSeed
   }
 
   /** @internal Lets a successful `join` end without the addresses that accept no connection, such as stale ones. */
@@ -346,8 +356,8 @@ export class Memberlist {
   }
 
   /** @internal Tries the seeds once more if this member has lost all of them, or all its peers. */
-  joinLast(signal: AbortSignal): Promise<void> {
-    return this.#seeds?.joinLast(signal) ?? Promise.resolve()
+  joinLast(signal: AbortSignal, evenIfNeverJoined = false): Promise<void> {
+    return this.#seeds?.joinLast(signal, evenIfNeverJoined) ?? Promise.resolve()
   }
 
   /** Returns whether a seed from an earlier join resolves to at least one other live member. */
@@ -752,7 +762,7 @@ export class Memberlist {
       initialIncarnation,
       wallOffsetMs: () => system.wallNow() - system.now(),
       random: () => system.random(),
-      localState: (join, recipient) => delegates.localState(join, recipient),
+      localState: (join, recipient, peer) => delegates.localState(join, recipient, peer),
       isDskitTransport: transport.carriedPackets !== undefined,
       policy,
       ...(routing ? { routing } : {}),

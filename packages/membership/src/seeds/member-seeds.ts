@@ -83,9 +83,10 @@ export class MemberSeeds {
   }
 
   /** The final attempt to find a peer, by a member that is about to leave. */
-  async joinLast(signal: AbortSignal): Promise<void> {
+  async joinLast(signal: AbortSignal, evenIfNeverJoined: boolean): Promise<void> {
     const { machine, contact } = this.#member
-    if (!machine.hasJoined || (machine.table.liveCount !== 1 && !machine.hasLostSeed(this.#system.now()))) return
+    if (!machine.hasJoined && !evenIfNeverJoined) return
+    if (machine.table.liveCount !== 1 && !machine.hasLostSeed(this.#system.now())) return
     const lookups = this.#memory.lookUpAll().map(async (lookup) => this.#retryAddresses(await lookup))
     await joinAny(lookups, (address) => contact(address, signal, 'last'))
   }

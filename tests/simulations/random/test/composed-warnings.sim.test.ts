@@ -36,8 +36,8 @@ describe.each(['node', 'composed member'])('a %s whose peers have no messaging',
       writer.kv.update('key', register<number>(), (old) => old.set(1)),
     )
     await advance(world, 1000)
-    await finish(world, 'the leave', writer.leave())
-    expect(codes).toContain('HEARSAY_STORE_NOT_TRANSFERRED')
+    await expect(finish(world, 'the leave', writer.leave())).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
+    expect(codes).not.toContain('HEARSAY_STORE_NOT_TRANSFERRED')
   })
 })
 

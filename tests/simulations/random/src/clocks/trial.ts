@@ -1,7 +1,9 @@
 /** One run: whole nodes perform the steps of a case, and the recorded history is checked against the model. */
+
 import { counter, createNode, type HearsayNode } from '@hearsay/node'
 import { type Host, type HostProcess, World } from '@hearsay/simulator'
 import { Hosts } from '../../../../kit/simulation/hosts.ts'
+import { losesWrites } from '../../../../kit/simulation/leaving.ts'
 import { warningLogger } from '../../../../kit/simulation/loggers.ts'
 import { advance, finish } from '../../../../kit/simulation/time.ts'
 import {
@@ -141,7 +143,7 @@ class Trial {
         member.running = await this.#start(fault.member)
       } else {
         if (!running) return
-        if (fault.kind === 'leave') await finish(this.#world, 'leaving', running.node.leave())
+        if (fault.kind === 'leave') await finish(this.#world, 'leaving', losesWrites(running.node.leave()))
         running.process.crash()
         member.running = undefined
       }

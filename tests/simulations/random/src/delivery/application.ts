@@ -5,6 +5,7 @@
 
 import { createNode, type HearsayNode, type PresenceHandle, register } from '@hearsay/node'
 import type { Host } from '@hearsay/simulator'
+import { losesWrites } from '../../../../kit/simulation/leaving.ts'
 import { warningLogger } from '../../../../kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
 import { type Channel, type History, type Listener, type Member, topics } from './history.ts'
@@ -86,7 +87,7 @@ export class Application extends Workload {
   async leave(timeoutMs?: number): Promise<void> {
     this.#stop('begins to leave')
     await this.#history.call({ kind: 'leave', caller: this.member, text: 'leave' }, () =>
-      this.node.leave(timeoutMs === undefined ? {} : { timeoutMs }),
+      losesWrites(this.node.leave(timeoutMs === undefined ? {} : { timeoutMs })),
     )
     this.#trace('has left')
     this.process.crash()

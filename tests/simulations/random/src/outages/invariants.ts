@@ -137,7 +137,12 @@ const invariants = {
     if (!complication || ending !== 'leave') return
     if (replicas.some((each) => each.state === 'running' && each.countValues(1) > 0)) return
     const writers = replicas.filter(({ state, subscribesLate }) => state === 'left' && !subscribesLate)
-    if (writers.length > 0 && !writers.some(({ warnings }) => warnings.has('HEARSAY_STORE_NOT_TRANSFERRED')))
+    if (
+      writers.length > 0 &&
+      !writers.some(
+        ({ warnings }) => warnings.has('WRITES_UNCONFIRMED') || warnings.has('HEARSAY_STORE_NOT_TRANSFERRED'),
+      )
+    )
       yield [0, 'a write before a leave was lost without a warning']
   },
 

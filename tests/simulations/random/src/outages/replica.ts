@@ -3,6 +3,7 @@
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import type { Host, World } from '@hearsay/simulator'
 import { decodePacket } from '@hearsay/wire'
+import { losesWrites } from '../../../../kit/simulation/leaving.ts'
 import { warningLogger } from '../../../../kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
 import { randomFrom } from '../statistics/random.ts'
@@ -31,7 +32,7 @@ export class Replica extends Workload {
   readonly deaths: { readonly name: string; readonly atMs: number }[] = []
   /** The deaths that other members told this one, whether or not it believed them. */
   readonly toldDeaths: { readonly name: string; readonly senderAddress: string; readonly atMs: number }[] = []
-  /** The codes of the logged warnings. */
+  /** The codes of the logged warnings, and of a rejected leave. */
   readonly warnings = new Set<string>()
   /** The number of members that the node knew when `createNode` resolved. */
   firstMemberCount = 0
@@ -120,7 +121,7 @@ export class Replica extends Workload {
     this.stoppingAtMs = this.#world.now
     if (!isQuiet) for (const channel of ['topic', 'broadcast'] as const) await this.send(channel)
     this.#trace('begins to leave')
-    await this.node.leave({ timeoutMs })
+    if (await losesWrites(this.node.leave({ timeoutMs }))) this.warnings.add('WRITES_UNCONFIRMED')
     this.#end('left')
   }
 

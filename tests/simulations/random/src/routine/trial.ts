@@ -10,6 +10,7 @@ import type { RoutineCase, Step } from './case.ts'
 import { Ledger } from './ledger.ts'
 import { Orchestrator } from './orchestrator.ts'
 import { checkLookups, Failover } from './ring-checks.ts'
+import { runStrandedJob } from './stranded-job.ts'
 
 /** Time within which a write reaches another member. */
 const REPLICATION_MS = 1000
@@ -240,6 +241,7 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
     await afterReplication()
     serving().forEach(checkReplica)
     checkRings()
+    await runStrandedJob(world, service)
     ledger.trace('FULL STOP')
     if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
     for (const replica of serving()) await replica.stop()

@@ -7,8 +7,6 @@ import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
-const NOT_TRANSFERRED = 'HEARSAY_STORE_NOT_TRANSFERRED'
-
 async function setUp(goCount = 3, seed = 1) {
   const cluster = new Cluster(seed)
   /** The members that a Go member has declared dead. */
@@ -57,8 +55,7 @@ describe('a member that leaves its store among Go members', () => {
 
   it.each(['write', 'deletion'] as const)('reports a %s that its only hearsay peer lacks', async (change) => {
     const { old, leave } = await withSuspectSuccessor(change)
-    await leave(old)
-    expect(old.warnings).toContain(NOT_TRANSFERRED)
+    await expect(leave(old)).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
   })
 })
 

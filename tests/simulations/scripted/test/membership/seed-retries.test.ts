@@ -90,10 +90,10 @@ describe('a member that leaves alone', () => {
     expect(await service.timeLeave(node)).toBeLessThan(1000)
   })
 
-  it('does not try its seed again if it never had a peer', async () => {
+  it('does not try its seed again if it never had a peer, and has no writes', async () => {
     const service = new Service()
     const { node, dial } = await service.replica(OTHER)
-    await service.countView(node)
+    await service.finish(node.publish('load', 1))
     expect(await service.timeLeave(node)).toBeLessThan(50)
     expect(dial).toHaveBeenCalledOnce()
   })

@@ -1,5 +1,6 @@
 // Goal: data deleted during a member's absence stays deleted, and no write is lost.
 // Method: whole nodes in the simulator, with the default retention of five minutes.
+
 import {
   counter,
   createNode,
@@ -15,6 +16,7 @@ import { describe, expect, it } from 'vitest'
 import { growOnlySet } from '../../../../../packages/kv/test/grow-only-set.ts'
 import { nightlyOnly } from '../../../../../vitest.runs.ts'
 import { hostAddress } from '../../../../kit/simulation/hosts.ts'
+import { losesWrites } from '../../../../kit/simulation/leaving.ts'
 import { codeLogger } from '../../../../kit/simulation/loggers.ts'
 import { Simulation } from '../../../../kit/simulation/simulation.ts'
 
@@ -419,9 +421,8 @@ describe('custom types', () => {
       for (const { kv } of cluster.nodes) kv.declare(type)
       await cluster.finish(cluster.node(1).kv.mergeIn(type.codecId, type, ['a']))
     }
-    await cluster.stop('leave', 1)
+    expect(await losesWrites(cluster.stop('leave', 1))).toBe(count > 255)
     expect(cluster.node(2).kv.keys()).toHaveLength(count)
-    expect(cluster.warnings.includes('HEARSAY_STORE_NOT_TRANSFERRED')).toBe(count > 255)
   })
 })
 

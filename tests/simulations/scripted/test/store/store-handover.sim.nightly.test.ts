@@ -1,5 +1,6 @@
 // Goal: leave() finishes a store transfer that is making progress, or reports the loss. Method: whole nodes on virtual
 // time. The old replica's store takes 13 s to cross its link, which is longer than every default timeout.
+
 import { randomBytes } from 'node:crypto'
 import { KvStore } from '@hearsay/kv'
 import { lan, Memberlist } from '@hearsay/membership'
@@ -9,6 +10,7 @@ import { MAX_COMPARED_KEYS } from '../../../../../packages/kv/src/peers/anti-ent
 import { bucketOf, placeOf } from '../../../../../packages/kv/src/replication/digests.ts'
 import { runs } from '../../../../../vitest.runs.ts'
 import { Cluster, type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
+import { losesWrites } from '../../../../kit/simulation/leaving.ts'
 import { Sidecar } from '../../../../kit/simulation/sidecar.ts'
 
 const KEYS = 160
@@ -16,7 +18,12 @@ const VALUE_BYTES = 10_000
 const TRANSFER_MS = 13_000
 /** The time without progress after which leave() gives up: "Handing over the store" in docs/reference/delivery.md. */
 const STALL_MS = 10_000
+/** Recorded for a rejected leave too: which of the two reports applies depends on who wrote the data. */
 const LOSS = 'HEARSAY_STORE_NOT_TRANSFERRED'
+
+async function leaveOf({ node, warnings }: Member, options?: { timeoutMs?: number | undefined }): Promise<void> {
+  if (await losesWrites(node.leave(options))) warnings.push(LOSS)
+}
 
 async function setUp(options: NodeOptions = {}) {
   const cluster = new Cluster()
@@ -31,7 +38,7 @@ async function setUp(options: NodeOptions = {}) {
   /** Returns how long the leave took. */
   const leave = async (timeoutMs?: number): Promise<number> => {
     const startedAtMs = cluster.world.now
-    await cluster.finish(old.node.leave({ timeoutMs }), 200_000)
+    await cluster.finish(leaveOf(old, { timeoutMs }), 200_000)
     old.process.crash()
     return cluster.world.now - startedAtMs
   }
@@ -168,7 +175,7 @@ it('the members of a cluster that shuts down right after a join log no warning',
   const { cluster, sidecar, old, leave } = await filled()
   sidecar.bytesPerMs = Number.POSITIVE_INFINITY
   const other = await cluster.start('new', old)
-  const left = other.node.leave()
+  const left = leaveOf(other)
   expect(await leave()).toBeLessThan(2000)
   await cluster.finish(left)
   expect([old.warnings, other.warnings]).toEqual([[], []])
@@ -178,7 +185,7 @@ it('a replica transfers its store to a joiner that appears while the leave is be
   const { cluster, old, leave, keyCount } = await filled()
   await cluster.start('without-store', old, { kvTraffic: false })
   await cluster.wait(30_000)
-  void old.node.leave()
+  void leaveOf(old)
   while (old.node.member('old')?.status !== 'left') await cluster.wait(10)
   const joining = cluster.spawn('new', old)
   await leave()
@@ -202,7 +209,7 @@ it('a replica that leaves right after a join does not wait for the periodic comp
   const { cluster, sidecar, old } = await filled()
   sidecar.bytesPerMs = Number.POSITIVE_INFINITY
   await cluster.start('new', old)
-  void old.node.leave()
+  void leaveOf(old)
   await cluster.wait(500)
   expect(old.node.member('old')?.status).toBe('left')
 })
@@ -219,7 +226,7 @@ it('a replica raises no false alarm if the joiner restarts during the transfer',
   const { cluster, old, leave, keyCount } = await filled()
   void cluster.spawn('new', old)
   await cluster.wait(1000)
-  void old.node.leave()
+  void leaveOf(old)
   await cluster.wait(2000)
   cluster.crash('new')
   await cluster.wait(1000)
@@ -246,7 +253,7 @@ async function replicas(count: number, keys: number, valueBytes = VALUE_BYTES) {
   /** Returns how long the slowest leave took. */
   const leave = async (members: readonly Member[]): Promise<number> => {
     const startedAtMs = cluster.world.now
-    const left = members.map(({ node, process }) => node.leave().then(() => process.crash()))
+    const left = members.map((each) => leaveOf(each).then(() => each.process.crash()))
     await cluster.finish(Promise.all(left), 200_000)
     return cluster.world.now - startedAtMs
   }
@@ -323,7 +330,7 @@ it.each([
 
 it.each([2, 3])('one of %i members that is cut off during its leave reports the writes since', async (count) => {
   const { cluster, olds, first, write, leave, losses } = await replicas(count, 1)
-  void first.node.leave()
+  void leaveOf(first)
   await cluster.wait(20)
   cluster.isolate(first, olds.slice(1))
   await cluster.finish(write('late'))
@@ -348,7 +355,7 @@ it.each([2, 3, 4].slice(0, runs(3, 2)))(
     }
     keepWriting()
     await cluster.wait(200)
-    await cluster.finish(first.node.leave(), 15_000)
+    await cluster.finish(leaveOf(first), 15_000)
     first.process.crash()
     await cluster.wait(1000)
     expect([others[0]!.node.kv.keys().length, first.warnings]).toEqual([written.length, []])
@@ -418,7 +425,7 @@ it('a replica whose timeout interrupts a transfer reports it, because the holder
   throttle(125)
   void cluster.spawn('new', first)
   await cluster.wait(1000)
-  await cluster.finish(Promise.all(olds.map(({ node }) => node.leave({ timeoutMs: 3000 }))))
+  await cluster.finish(Promise.all(olds.map((each) => leaveOf(each, { timeoutMs: 3000 }))))
   expect(losses()).toContain('old-0')
 })
 
@@ -433,7 +440,7 @@ it.each(['its timeout', 'the end of its sidecar'])(
     await cluster.wait(100)
     first.process.crash()
     throttle(125)
-    const left = leaver.node.leave({ timeoutMs: cause === 'its timeout' ? 3000 : undefined })
+    const left = leaveOf(leaver, { timeoutMs: cause === 'its timeout' ? 3000 : undefined })
     await cluster.wait(2000)
     if (cause !== 'its timeout') sidecars[1]!.stop('refused', true)
     await cluster.finish(left, 200_000)
@@ -446,7 +453,7 @@ it.each([2, 3])('one of %i members that writes and then leaves within 100 ms log
   const { cluster, olds, first, write, losses } = await replicas(count, 1)
   await cluster.wait(120_000)
   cluster.isolate(first, olds.slice(2))
-  await cluster.finish(write('late').then(() => first.node.leave({ timeoutMs: 100 })))
+  await cluster.finish(write('late').then(() => leaveOf(first, { timeoutMs: 100 })))
   expect(losses()).toEqual([])
 })
 
@@ -469,7 +476,7 @@ it.each([50, 300])('two holders that leave within %i ms report what the unreacha
   cluster.isolate(olds[2]!, pair)
   await cluster.finish(write('late'))
   await cluster.wait(100)
-  await cluster.finish(Promise.all(pair.map(({ node }) => node.leave({ timeoutMs }))))
+  await cluster.finish(Promise.all(pair.map((each) => leaveOf(each, { timeoutMs }))))
   expect(losses()).toEqual(['old-0', 'old-1'])
 })
 
@@ -479,7 +486,7 @@ it('a new cluster that stops within 50 ms logs no loss', async () => {
   for (const index of upTo(5)) members.push(await cluster.start(`member-${index}`, members[0]))
   await cluster.wait(700)
   await writeOne(cluster, members[0]!)
-  await cluster.finish(Promise.all(members.map(({ node }) => node.leave({ timeoutMs: 50 }))))
+  await cluster.finish(Promise.all(members.map((each) => leaveOf(each, { timeoutMs: 50 }))))
   expect(members.flatMap(({ warnings }) => warnings)).toEqual([])
 })
 
@@ -504,20 +511,12 @@ it.each(
   expect(old.warnings.includes(LOSS)).toBe(isLost)
 })
 
-it.each([
-  { options: { profile: 'mimir' } as const, isDeleted: false, isLost: true },
-  { options: { allowForeignCodecs: false }, isDeleted: true, isLost: false },
-  { options: { allowForeignCodecs: false, dataDir: '/data' }, isDeleted: false, isLost: false },
-  { options: { kvTraffic: false }, isDeleted: false, isLost: false },
-])('a member with $options reports a value that it may not send: $isLost', async ({ options, isDeleted, isLost }) => {
-  const { cluster, old, leave } = await setUp(options)
-  const peer = await cluster.start('peer', old)
+it('a member without kvTraffic reports nothing about its values', async () => {
+  const { cluster, old, leave } = await setUp({ kvTraffic: false })
+  await cluster.start('peer', old)
   await cluster.finish(old.node.kv.update('own', register, (held) => held.set(1)))
-  await cluster.finish(peer.node.kv.update('received', register, (held) => held.set(1)))
-  if (isDeleted) await cluster.finish(old.node.kv.delete('own'))
-  await cluster.wait(1000)
   await leave()
-  expect(old.warnings.includes(LOSS)).toBe(isLost)
+  expect(old.warnings).not.toContain(LOSS)
 })
 
 /** Starts a member and `count` peers that replicate only by gossip and push/pull, as Go members do. */
@@ -606,7 +605,7 @@ it.each([
   await cluster.finish(Promise.all(upTo(150).map((at) => put(c, keyOf(at), at, 'x'.repeat(4000)))))
   await cluster.wait(300)
   c.process.crash()
-  await cluster.finish(a.node.leave())
+  await cluster.finish(leaveOf(a))
   expect(upTo(150).filter((at) => b.node.kv.get(keyOf(at), lastWriterMap)?.has(String(at)))).toHaveLength(150)
   expect(a.warnings).not.toContain(LOSS)
 })
@@ -627,7 +626,7 @@ it('a member reports a write that its peer rejects after it has confirmed the st
   await writeOne(cluster, old, red)
   await cluster.start('strict', old, { values: [{ ...red, tooLarge: () => problem }] })
   await cluster.wait(5000)
-  void old.node.leave()
+  void leaveOf(old)
   await cluster.wait(100)
   problem = 'over the limit'
   await cluster.finish(old.node.kv.update('late', red, (held) => held.set(new Uint8Array(1))))
