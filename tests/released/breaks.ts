@@ -22,6 +22,11 @@ export interface Break {
 export const BREAKS: readonly Break[] = [
   { changeset: 'deleted-keys-reject-writes' },
   { changeset: 'commands-refuse-surplus-arguments' },
+  { changeset: 'dates-and-bytes-are-copied' },
+  { changeset: 'only-the-argument-is-edited' },
+  { changeset: 'set-always-writes' },
+  { changeset: 'stored-objects-are-not-written-back' },
+  { changeset: 'update-keeps-the-deadline' },
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
   { changeset: 'http-refuses-unknown-parameters' },

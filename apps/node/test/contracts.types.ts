@@ -140,8 +140,10 @@ export async function keys(): Promise<void> {
   const hits = defineKey('hits', { type: counter })
   const users = defineKey('users', { type: lastWriterMap<User>() })
   defineKey('anything', { type: lastWriterMap })
-  expectTypeOf(node.kv.key(hits.for('a')).get()).toEqualTypeOf<Counter>()
-  expectTypeOf(node.kv.key(users).get()).toEqualTypeOf<LastWriterMap<User>>()
+  expectTypeOf(node.kv.key(hits.for('a')).get()).toExtend<Counter>()
+  // @ts-expect-error: a value that was read cannot be edited
+  node.kv.key(hits).get().add(1)
+  expectTypeOf(node.kv.key(users).get()).toExtend<LastWriterMap<User>>()
   // @ts-expect-error: a counter is not a map
   await node.kv.key(hits).update((map: LastWriterMap<User>) => map)
   // @ts-expect-error: the map entry has the wrong type

@@ -3,6 +3,7 @@ import { deepStrictEqual } from 'node:assert'
 import { expect, it } from 'vitest'
 import { counter, defineKey, KvStore, lastWriterMap } from '../src/index.ts'
 import { StorePeer } from './store-peer.ts'
+import { Stores } from './stores.ts'
 
 const quietStore = (): KvStore => new KvStore({ logger: false })
 
@@ -55,4 +56,22 @@ it('the result of kv.update exposes the merged value without affecting deep equa
   const unchanged = await store.update('absent', numbers, (map) => map)
   expect([...unchanged.value]).toEqual([])
   deepStrictEqual(unchanged, { changed: false, version: 0, attempts: 1, change: undefined })
+})
+
+it('a default is read and updated, but never stored', async () => {
+  const store = new Stores().start('a')
+  const key = store.key(defineKey('limit', { default: 10 }).for('ann'))
+  const { value } = await key.update((limit) => limit)
+  expect([value, key.get() + 1, (await key.watch().next()).value, store.keys()]).toEqual([10, 11, 10, []])
+  await key.update((limit) => limit + 5)
+  expect(key.get()).toBe(15)
+  await key.delete()
+  expect(key.get()).toBe(10)
+})
+
+it('a default that fails the schema is rejected when its key is defined', () => {
+  const value = {
+    '~standard': { version: 1, vendor: 'test', validate: () => ({ issues: [{ message: 'no' }] }) },
+  } as const
+  expect(() => defineKey('k', { value, default: 1 } as never)).toThrow('the default does not match the schema')
 })

@@ -74,8 +74,8 @@ describe('key.update', () => {
   })
 
   it.each([
-    ['removes the TTL with a new value', (n: unknown) => Number(n) + 1, {}, 2],
-    ['removes the TTL with an equal constant', () => 1, {}, 1],
+    ['keeps the deadline with a new value', (n: unknown) => Number(n) + 1, {}, undefined],
+    ['keeps the deadline with an equal constant', () => 1, {}, undefined],
     ['renews the TTL of its argument with ttlMs', same, { ttlMs: TTL_MS }, 1],
     ['keeps the TTL of its argument without ttlMs', same, {}, undefined],
   ])('%s', async (_, fn, options, afterFirstDeadline) => {
@@ -85,16 +85,10 @@ describe('key.update', () => {
     expect(plain(store).get()).toBe(afterFirstDeadline)
   })
 
-  it('stores an argument that was changed in place', async () => {
+  it('stores a schema’s output that was changed in place', async () => {
     const { store } = await setUp('permanent')
     await validated(store).update((value) => Object.assign(value as object, { n: 1 }))
     expect(plain(store).get()).toEqual({ a: 1, n: 1 })
-    await plain(store).set(new Date(1))
-    const { changed } = await plain(store).update((date) => {
-      ;(date as Date).setTime(2)
-      return date
-    })
-    expect(changed).toBe(true)
   })
 
   it.each<(value: { a?: number; b?: number }) => unknown>([
@@ -106,7 +100,7 @@ describe('key.update', () => {
     const { store } = await setUp('permanent')
     const updating = plain(store).update(fn as never)
     await expect(updating).rejects.toThrow(TypeError)
-    await expect(updating).rejects.toThrow('Return a changed copy')
+    await expect(updating).rejects.toThrow('Use a changed copy')
   })
 
   it.each([new TypeError('the account is read only'), new (class extends TypeError {})('not extensible')])(

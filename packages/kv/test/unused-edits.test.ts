@@ -1,4 +1,5 @@
-// An update that discards the result of an edit is reported, and one that decides to change nothing is not.
+// An update that discards the result of an edit is rejected, and one that decides to change nothing is not.
+import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract/value-type.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
@@ -10,7 +11,7 @@ import { Stores } from './stores.ts'
 
 type AnyMap = LastWriterMap<unknown>
 const map: AnyValueType = lastWriterMap
-const warning = [{ key: 'k', code: 'HEARSAY_EDIT_DISCARDED' }]
+const discarded = { code: 'VALUE_INVALID', message: expect.stringContaining('discarded the result') }
 
 const contents = new Map<AnyValueType, unknown>([
   [register, register.empty().set(1)],
@@ -19,13 +20,11 @@ const contents = new Map<AnyValueType, unknown>([
   [counter, counter.empty().add(1)],
 ])
 
-/** Returns the warnings logged while `act` runs on a store in which 'k' holds a value of the type. */
-async function warningsOf(type: AnyValueType, act: (store: KvStore) => Promise<unknown>): Promise<unknown[]> {
-  const warnings: unknown[] = []
-  const store = new Stores().start('a', { logger: { warn: (_message, fields) => void warnings.push(fields) } })
+/** Runs `act` on a store in which 'k' holds a value of the type. */
+async function on<Result>(type: AnyValueType, act: (store: KvStore) => Promise<Result>): Promise<Result> {
+  const store = new Stores().start('a')
   await store.mergeIn('k', type, contents.get(type))
-  await act(store)
-  return warnings
+  return act(store)
 }
 
 describe.each<[string, AnyValueType, (state: never) => unknown]>([
@@ -44,33 +43,43 @@ describe.each<[string, AnyValueType, (state: never) => unknown]>([
   }
   const later = (fn: (state: never) => unknown) => (state: unknown) => Promise.resolve(state as never).then(fn)
 
-  it('is reported as discarded when the function returns its input instead, synchronously or asynchronously', async () => {
-    for (const fn of [discard, later(discard)])
-      expect(await warningsOf(type, (store) => store.update('k', type, fn))).toMatchObject(warning)
+  it('fails an update that returns its argument instead, synchronously or asynchronously', async () => {
+    const awaited = async (state: unknown) => {
+      await edit(state as never)
+      return state
+    }
+    const printed = (state: unknown) => inspect(edit(state as never)) && state
+    for (const fn of [discard, later(discard), awaited, printed])
+      await expect(on(type, (store) => store.update('k', type, fn))).rejects.toMatchObject(discarded)
   })
 
-  it('is reported as discarded when the function returns nothing', async () => {
+  it('fails an update or a cas that returns nothing', async () => {
     const fn = (state: unknown): undefined => void edit(state as never)
-    const refused = (store: KvStore) => expect(store.update('k', type, fn)).rejects.toThrow('returned nothing')
-    expect(await warningsOf(type, refused)).toMatchObject(warning)
-    expect(await warningsOf(type, (store) => store.cas('k', type, fn))).toMatchObject(warning)
+    await expect(on(type, (store) => store.update('k', type, fn))).rejects.toMatchObject(discarded)
+    await expect(on(type, (store) => store.cas('k', type, fn))).rejects.toMatchObject({ cause: discarded })
   })
 
-  it('is not reported when it is returned', async () => {
+  it('is stored when it is returned', async () => {
     for (const fn of [(state: unknown) => edit(state as never), later(edit)])
-      expect(await warningsOf(type, (store) => store.update('k', type, fn))).toEqual([])
+      expect(await on(type, (store) => store.update('k', type, fn))).toMatchObject({ changed: true })
   })
 })
 
-it('a discarded edit is reported when another one is returned', async () => {
+it.each([
+  ['the argument', (m: AnyMap) => m],
+  ['empty()', (): AnyMap => lastWriterMap.empty()],
+])('a discarded edit of %s fails an update that returns another one', async (_, start) => {
   const fn = (m: AnyMap): AnyMap => {
-    m.set('a', 1)
-    return m.set('b', 2)
+    start(m).set('a', 1)
+    return start(m).set('b', 2)
   }
-  expect(await warningsOf(map, (store) => store.update('k', map, fn))).toMatchObject(warning)
+  await on(map, async (store) => {
+    await expect(store.update('k', map, fn)).rejects.toMatchObject(discarded)
+    expect([...store.get('k', lastWriterMap)!]).toEqual([['old', 1]])
+  })
 })
 
-describe('no discarded-edit warning is logged', () => {
+describe('an update succeeds', () => {
   const unlessTooMany = (c: Counter): Counter => {
     const next = c.add(1)
     return next.value > 1 ? c : next
@@ -90,7 +99,7 @@ describe('no discarded-edit warning is logged', () => {
   ])('for %s', async (_, type, fn) => {
     const unchanged = (store: KvStore) =>
       expect(store.update('k', type, (state) => fn(state as never))).resolves.toMatchObject({ changed: false })
-    expect(await warningsOf(type, unchanged)).toEqual([])
+    await on(type, unchanged)
   })
 
   it('for a custom type that holds a counter in its state', async () => {
@@ -104,7 +113,7 @@ describe('no discarded-edit warning is logged', () => {
       store.declare(boxed)
       return store.update('other', boxed, (c: Counter) => ({ box: c.add(1) }) as never)
     }
-    expect(await warningsOf(counter, act)).toEqual([])
+    expect(await on(counter, act)).toMatchObject({ changed: true })
   })
 
   it('for an edit made by a concurrent update of the same value', async () => {
@@ -116,7 +125,7 @@ describe('no discarded-edit warning is logged', () => {
     }
     const both = (store: KvStore) =>
       Promise.all([store.update('k', map, async (m) => m), store.update('k', map, slowly)])
-    expect(await warningsOf(map, both)).toEqual([])
+    expect(await on(map, both)).toMatchObject([{ changed: false }, { changed: true }])
   })
 
   it.each([0, 1])(
@@ -129,7 +138,8 @@ describe('no discarded-edit warning is logged', () => {
           for (let turn = 0; turn < (index === editor ? 20 : 5); turn++) await null
           return next
         })
-      expect(await warningsOf(counter, (store) => Promise.all([update(store, 0), update(store, 1)]))).toEqual([])
+      const results = await on(counter, (store) => Promise.all([update(store, 0), update(store, 1)]))
+      expect(results[editor]!.value.value).toBe(2)
     },
   )
 })

@@ -111,13 +111,13 @@ describe.each<[string, AnyValueType, first: Edit, property: string]>([
   ['map[name] = 5', lastWriterMap, (m) => m.set('a', 1), 'name'],
   ['count.value = 5', counter, (c) => c.add(1), 'value'],
 ])('%s in an update', (_, type, first, property) => {
-  it.each([false, true])('is reported, and stays invisible to readers; the key exists: %s', async (exists) => {
-    const { key, warnings } = start(type)
+  it.each([false, true])('is rejected, and stays invisible to readers; the key exists: %s', async (exists) => {
+    const { key } = start(type)
     if (exists) await key.update(first)
     const read = (): unknown[] => [key.get()[property], type.empty()[property]]
     const before = read()
-    await key.update((state: object) => Object.assign(state, { [property]: 5 }))
+    const assigning = key.update((state: object) => Object.assign(state, { [property]: 5 }))
+    await expect(assigning).rejects.toMatchObject({ code: 'VALUE_INVALID' })
     expect(read()).toEqual(before)
-    expect(warnings).toEqual([expect.stringMatching(/^HEARSAY_EDIT_DISCARDED an update assigned/)])
   })
 })

@@ -62,12 +62,6 @@ describe('a register', () => {
     expect(mine.merge(cleared, ahead, NOW).change).toBeUndefined()
   })
 
-  it('does not change when the same value is set', () => {
-    const { state } = mine.merge(mine.empty(), mine.empty().set('x'), NOW)
-    expect(state.set('x')).toBe(state)
-    expect(state.set('y')).not.toBe(state)
-  })
-
   it('cannot be encoded before it is stamped', () => {
     expect(() => mine.encode(mine.empty().set('x'))).toThrowError(expect.objectContaining({ code: 'VALUE_INVALID' }))
   })
@@ -151,7 +145,6 @@ describe('a last-writer map', () => {
       ['b', 1],
     ])
     expect([edited.size, edited.has('a'), edited.has('c'), edited.get('c')]).toEqual([2, true, false, undefined])
-    expect(edited.set('b', 1)).toBe(edited)
   })
 
   it('hides tombstones from its size, and drops them by age', () => {

@@ -13,8 +13,16 @@ import {
 import { KvError } from '../contract/errors.ts'
 import { assertKnownOptions, invalidCall, invalidOptions } from '../contract/options.ts'
 import type { ValueType } from '../contract/value-type.ts'
+import { rulesOf } from '../rules/resolve.ts'
 import { assertPrefix, assertWatchArguments } from '../store/arguments.ts'
-import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from '../store/edits.ts'
+import {
+  type CasOptions,
+  type Decide,
+  replacementWith,
+  type UpdatedValue,
+  type UpdateResult,
+  withValue,
+} from '../store/edits.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import { assertValidName, type KvChange, type WatchOptions } from '../store/subscribers.ts'
 
@@ -204,7 +212,7 @@ export class MultiClient implements KvClient {
       async (store) => {
         const result = await store.update(key, type, fn, options)
         if ('value' in result) return result as UpdatedValue<State>
-        const value = store.get(key, type) ?? type.empty()
+        const value = store.get(key, type) ?? (rulesOf(type).absent as State | undefined) ?? type.empty()
         return withValue({ ...result }, value)
       },
       options?.signal,
@@ -266,7 +274,8 @@ export class MultiClient implements KvClient {
       if (!this.#mirror || !result.changed || value === undefined) return result
       const signal = mirrorTimeoutMs > 0 ? { signal: AbortSignal.timeout(mirrorTimeoutMs) } : {}
       const others = Object.entries(stores).filter(([, store]) => store !== primary)
-      const mirror = (store: KvClient) => store.cas(key, type, () => value, { attempts: 1, ...signal })
+      const mirror = (store: KvClient) =>
+        store.cas(key, type, replacementWith<State>(value), { attempts: 1, ...signal })
       await Promise.all(others.map(([name, store]) => this.#mirrorInto(name, () => mirror(store))))
       return result
     })

@@ -141,7 +141,7 @@ export const callChecks = {
   cas: { ...each(['attempts', 'expectVersion', 'noChangeRetryMs'], checkedLater), signal },
   watch: { signal, prefix: checkedLater },
   whenPropagated: { ...each(['fraction', 'minMembers', 'change', 'exchange'], checkedLater), signal },
-  defineKey: each(['value', 'type'], checkedLater),
+  defineKey: each(['value', 'type', 'default'], checkedLater),
   keyUpdate: { ...each(['ttlMs', 'attempts'], checkedLater), signal },
   keyWatch: { signal },
   write: each(['ttlMs'], checkedLater),

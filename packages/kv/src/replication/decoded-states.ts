@@ -32,7 +32,8 @@ export class DecodedStates {
    * Returns the visible value of an entry for the application, which gets the same object for as long as it holds it.
    */
   read(entry: Entry): unknown {
-    if (entry.retain() && !this.#readKeys.has(entry.key)) {
+    const isFirstRead = entry.retain()
+    if (isFirstRead && !this.#readKeys.has(entry.key)) {
       if (this.#readKeys.size >= MAX_DECODED_KEYS) {
         const oldest = this.#readOrder.shift()!
         this.#readKeys.delete(oldest)
@@ -41,6 +42,8 @@ export class DecodedStates {
       this.#readKeys.add(entry.key)
       this.#readOrder.push(entry.key)
     }
-    return entry.visible
+    const { visible, rules } = entry
+    // Freezing is slow, so only the first read does it. The shared empty state is replaced on every read instead.
+    return isFirstRead || (rules.absent && visible === entry.type.empty()) ? rules.readOnly(visible) : visible
   }
 }

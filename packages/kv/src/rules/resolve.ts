@@ -33,6 +33,9 @@ function resolve(type: AnyValueType): TypeRules {
   const isSoftState = SOFT_STATE_CODECS.includes(type.codecId)
   // It is `replace` that renews the timestamp of a rewrite.
   const withoutRewrites = origin('empty', 'replace')?.withoutRewrites
+  // The methods of a derived type may edit the stored state.
+  const frozen = isPackable ? origin('empty') : undefined
+  const empty = frozen?.type.empty()
   return {
     ...(type.writtenAfter ? timestamped : sticky),
     type,
@@ -44,7 +47,8 @@ function resolve(type: AnyValueType): TypeRules {
     isSoftState,
     guardsRecreatedKeys: !type.writtenAfter && !isSoftState,
     stateClass: origin('empty')?.stateClass,
-    absent: origin('empty')?.absent,
+    absent: frozen?.absent,
+    readOnly: (state) => (frozen ? (state === empty ? frozen.absent : Object.freeze(state)) : state),
     traits: origin('merge') ?? (withoutRewrites ? { withoutRewrites } : {}),
     encodeBorrowed: (isPackable && type.encodePooled) || ((state) => type.encode(state)),
   }

@@ -1,26 +1,31 @@
 /** Keys that are defined once, with their type, and used by both writers and readers. */
 
 import { asReceived } from '@hearsay/encoding/internal'
-import type { PlainData } from '@hearsay/encoding/plain-data'
+import type { PlainArgument, PlainData } from '@hearsay/encoding/plain-data'
 import { idProblem, isIteration, isStandardSchema, type StandardSchema, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall, valueTypeProblems } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
+import { Written } from '../values/lww-value.ts'
+import { decodeValue, encodeValueAt, type PlainValue } from '../values/msgpack.ts'
 import type { OrSet } from '../values/or-set.ts'
 import type { Register } from '../values/register.ts'
+import { parse } from './schemas.ts'
 
 /**
  * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from
- * `Value` only if the schema transforms the value or fills in defaults.
+ * `Value` only if the schema transforms the value or fills in defaults. `Absent` is `never` if the key has a default.
  */
-export interface KeyDefinition<Value, Input = Value> {
+export interface KeyDefinition<Value, Input = Value, Absent extends undefined = undefined> {
   readonly name: string
   readonly schema: StandardSchema<Input, Value> | undefined
+  /** @internal The value that reads return while nothing is stored. */
+  readonly fallback?: Written<unknown> | undefined
   /** Returns the definition of the key `name/id`, which has the same type. Only the last id may contain `/`. */
-  for(id: string | number): KeyDefinition<Value, Input>
+  for(id: string | number): KeyDefinition<Value, Input, Absent>
   /** A phantom property that makes definitions of different types incompatible for the compiler. Absent at run time. */
-  readonly '~types'?: (value: Value, input: Input) => [Value, Input]
+  readonly '~types'?: (value: Value, input: Input) => [Value, Input, Absent]
 }
 
 /** A key that holds a CRDT, such as a counter, a map or a set. */
@@ -40,8 +45,22 @@ type Content<State> = State extends LastWriterMap<infer T> | OrSet<infer T> | Re
  * With `{ value: schema }`, a synchronous Standard Schema validates each write and each read. The value is stored as it
  * was written, and readers get the schema's output. With `{ type }`, the key holds a CRDT such as `counter` or
  * `lastWriterMap<User>()`.
+ *
+ * With `{ default }`, reads return that value while the key has none. It is never stored.
  */
 export function defineKey<Value extends PlainData<Value> = unknown>(name: string): KeyDefinition<Value>
+export function defineKey<Value, Input extends PlainData<Input>>(
+  name: string,
+  contents: {
+    readonly value: StandardSchema<Input, Value>
+    readonly default: NoInfer<Input>
+    readonly type?: undefined
+  },
+): KeyDefinition<Value, Input, never>
+export function defineKey<Value>(
+  name: string,
+  contents: { readonly default: PlainArgument<Value>; readonly value?: undefined; readonly type?: undefined },
+): KeyDefinition<Value, Value, never>
 export function defineKey<Value, Input extends PlainData<Input>>(
   name: string,
   contents: { readonly value: StandardSchema<Input, Value>; readonly type?: undefined },
@@ -52,7 +71,11 @@ export function defineKey<State>(
 ): CrdtKeyDefinition<State>
 export function defineKey(
   name: string,
-  contents: { readonly value?: StandardSchema | undefined; readonly type?: AnyValueType | undefined } = {},
+  contents: {
+    readonly value?: StandardSchema | undefined
+    readonly type?: AnyValueType | undefined
+    readonly default?: unknown
+  } = {},
   collection?: unknown,
 ): KeyDefinition<unknown> | CrdtKeyDefinition<unknown> {
   if (typeof name !== 'string' || name === '')
@@ -63,13 +86,17 @@ export function defineKey(
   if (isIteration(name, contents, collection)) return defineKey(name)
   checkOptionsOf('defineKey()', contents, callChecks.defineKey, '{ value: schema } or { type: valueType }')
   assertNoSurplus('defineKey()', collection, 'pass ttlMs to each write')
-  const { value: schema, type } = contents
+  const { value: schema, type, default: given } = contents
   if (schema !== undefined && type !== undefined) throw invalid('give either value or type, not both')
   if (schema !== undefined && !isStandardSchema(schema))
     throw invalid('value must be a Standard Schema, such as one of Zod, Valibot or ArkType')
   if (type !== undefined && valueTypeProblems(type).length > 0)
     throw invalid('type must be a value type, such as counter, orSet or lastWriterMap')
-  return type ? family(name, { type }) : family(name, { schema })
+  if (given === undefined) return type ? family(name, { type }) : family(name, { schema })
+  if (type !== undefined) throw invalid('a key with a type has no default: it reads as empty until it is written')
+  const bytes = encodeValueAt(given as PlainValue, `the default of ${shown(name)}: $`)
+  if (schema) parse(schema, decodeValue(bytes), `${shown(name)}: the default`)
+  return family(name, { schema, fallback: Written.edit(bytes, { ttlMs: undefined }) })
 }
 
 type Family<Contents> = Contents & { readonly name: string; for(id: string | number): Family<Contents> }

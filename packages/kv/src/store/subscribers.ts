@@ -255,7 +255,7 @@ export class Subscribers {
     const { version, deleted } = entry ?? note
     const { codecId } = type
     try {
-      const value = entry === undefined ? type.empty() : this.#machine.read(entry)
+      const value = entry === undefined ? (rulesOf(type).absent ?? type.empty()) : this.#machine.read(entry)
       return { key, codecId, value, change, version, deleted, origin }
     } catch (cause) {
       this.#typeFailed({ key, codecId, cause })

@@ -1,56 +1,53 @@
 /** Reads, writes and watches one defined key of a store. */
 import { compareBytes } from '@hearsay/encoding/internal'
-import {
-  droppableIf,
-  isIteration,
-  isThenable,
-  messageOf,
-  type StandardSchema,
-  shown,
-  validate,
-} from '@hearsay/runtime/internal'
+import { droppableIf, isIteration, isThenable, messageOf, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { assertNoSurplus, callChecks, checkOptionsOf, NO_OPTIONS } from '../contract/options.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
+import type { Counter } from '../values/counter.ts'
+import { callOf, checkWriteBack, stateOf, WRITE_A_COPY } from '../values/drafts.ts'
+import { noteLookup } from '../values/entry-edits.ts'
+import type { LastWriterMap } from '../values/last-writer-map.ts'
 import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
-import { type Register, register } from '../values/register.ts'
+import type { OrSet } from '../values/or-set.ts'
+import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
+import { parse } from './schemas.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
 
 export type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
 
 /** A key that holds one value, as `kv.key` returns it. */
-export interface TypedKey<Value, Input = Value> {
+export interface TypedKey<Value, Input = Value, Absent extends undefined = undefined> {
   readonly name: string
   /**
-   * The local value, or `undefined` if there is none. Throws VALUE_INVALID if the stored value fails the schema.
+   * The local value, or else the key's default, or `undefined`. Throws VALUE_INVALID if the stored value fails the
+   * schema.
    *
-   * Without a schema, all readers share one frozen value. Its dates and bytes cannot be frozen: changing them stores
-   * nothing, and alters the reads of this member only. A `bigint` up to 2^53 is read as a number, and a `Buffer` as a
-   * `Uint8Array`.
+   * Without a schema, the value is frozen, and its dates and bytes are copies. A `bigint` up to 2^53 is read as a
+   * number, and a `Buffer` as a `Uint8Array`.
    */
-  get(): Value | undefined
+  get(): Value | Absent
   /**
    * Replaces the value and its TTL, even a value that fails the schema. Rejects with VALUE_INVALID, and writes nothing,
-   * if the new value fails it.
+   * if the new value fails it, or is the frozen object from {@link get} and there is no `ttlMs`.
    */
   set(value: Input, options?: WriteOptions): Promise<UpdatedValue<Value>>
   /**
-   * Replaces the value with what `fn` returns, and its TTL with `ttlMs`, or with none. If `fn` returns its argument,
-   * nothing is written, except that `ttlMs` applies to an existing value. This is atomic on this member only: among
-   * members, the last write wins.
+   * Replaces the value with what `fn` returns, and keeps its deadline unless `ttlMs` is given. If `fn` returns its
+   * argument or an equal value, nothing is written, except that `ttlMs` applies to an existing value. This is atomic on
+   * this member only: among members, the last write wins.
    *
-   * Without a schema, the argument is frozen, so return a changed copy: `{ ...current, count }`. An assignment to it
-   * throws a `TypeError` in strict mode, and is silently ignored otherwise. To return an argument that may be
-   * `undefined` in TypeScript, write `current!`.
+   * Without a schema, the argument is frozen, so return a changed copy: `{ ...current, count }`. To return an argument
+   * that may be `undefined` in TypeScript, write `current!`.
    */
   update(
-    fn: (current: Value | undefined) => Input | Promise<Input>,
+    fn: (current: Value | Absent) => Input | Promise<Input>,
     options?: WriteOptions & UpdateOptions,
   ): Promise<UpdatedValue<Value>>
   delete(): Promise<UpdateResult>
@@ -58,22 +55,30 @@ export interface TypedKey<Value, Input = Value> {
    * Yields the current value, then the value after each change: `undefined` if there is none. A slow reader gets only
    * the latest. A value that fails the schema is skipped with a warning. Ends when `signal` aborts or the store closes.
    */
-  watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<Value | undefined>
+  watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<Value | Absent>
 }
+
+/** The edit methods of a built-in state. */
+type EditOf<State> = State extends Counter | Register<unknown> | LastWriterMap<unknown> | OrSet<unknown>
+  ? Extract<keyof State, 'set' | 'add' | 'delete' | 'clear'>
+  : never
+
+/** A state that was read from the store. Its edit methods cannot be called. */
+export type ReadState<State> = State & { readonly [Method in EditOf<State>]: never }
 
 /** A key that holds a CRDT, as `kv.key` returns it. */
 export interface CrdtKey<State> {
   readonly name: string
   /** The local state, which is empty if the key does not exist or is deleted. */
-  get(): State
+  get(): ReadState<State>
   /** Edits the state, as `kv.update` does. */
-  update(fn: (state: State) => State | Promise<State>, options?: UpdateOptions): Promise<UpdatedValue<State>>
+  update(fn: (state: State) => State | Promise<State>, options?: UpdateOptions): Promise<UpdatedValue<ReadState<State>>>
   delete(): Promise<UpdateResult>
   /**
    * Yields the current state, then the state after each change. A slow reader gets only the latest. Ends when `signal`
    * aborts or the store closes.
    */
-  watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
+  watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<ReadState<State>>
 }
 
 /** The part of `KvStore` that a key uses. */
@@ -109,42 +114,44 @@ const GET_REMEDY = 'use `key.get().get(name)` for an entry of a map, or `??` for
 const deleteKey = (store: Store, name: string, surplus: readonly unknown[]): Promise<UpdateResult> =>
   surplus.length > 0 ? Promise.reject(surplusOfDelete('key.delete()')) : store.delete(name)
 
-function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, warn: WarnOfKey): CrdtKey<State> {
+function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn: WarnOfKey): CrdtKey<unknown> {
   if (store.type(type.codecId) === undefined) store.declare(type)
   const { isDeletionSticky, absent } = rulesOf(type)
-  const get = (): State => {
+  const get = (): ReadState<unknown> => {
     const state = store.get(name, type)
     // The store keeps such a value readable until its purge, of which watchers are not notified.
-    return state === undefined || (isDeletionSticky && store.entry(name)?.deleted)
-      ? ((absent as State | undefined) ?? type.empty())
-      : state
+    return (
+      state === undefined || (isDeletionSticky && store.entry(name)?.deleted) ? (absent ?? type.empty()) : state
+    ) as ReadState<unknown>
   }
-  const key: CrdtKey<State> = {
+  const key: CrdtKey<unknown> = {
     name,
     get(surplus?: unknown) {
       // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
       if (this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
       return get()
     },
-    update: (fn, options) => store.update(name, type, fn, options),
+    update: (fn, options) => store.update(name, type, fn, options) as Promise<UpdatedValue<ReadState<unknown>>>,
     delete: (...surplus: unknown[]) => deleteKey(store, name, surplus),
     watch: (options = {}, surplus?: unknown) => watchKey(store, name, get, options, surplus, warn),
   }
   return key
 }
 
-function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: WarnOfKey): TypedKey<unknown> {
+function valueKey(
+  store: Store,
+  { name, schema, fallback }: KeyDefinition<unknown>,
+  warn: WarnOfKey,
+): TypedKey<unknown> {
   const type: ValueType<Register<unknown>> = register<unknown>()
   const parsed = (state: Register<unknown> | undefined, subject: string): unknown => {
-    const bytes = state?.written?.bytes
+    const written = state?.written?.bytes ? state.written : fallback
     // The schema gets a copy, because `value` is frozen and some libraries fill in defaults in place.
-    return schema && bytes ? parse(schema, decodeValue(bytes), `${shown(name)}: ${subject}`) : state?.value
+    if (schema && written) return parse(schema, decodeValue(written.bytes!), `${shown(name)}: ${subject}`)
+    const call = state && callOf(state)
+    return call && written ? call.read(written) : written?.value
   }
-  const read = (state: Register<unknown> | undefined): unknown => {
-    // A schema reads only the bytes. This records the read, so that returning the current value writes nothing.
-    state?.written?.noteRead?.()
-    return parsed(state, 'the stored value')
-  }
+  const read = (state: Register<unknown> | undefined): unknown => parsed(state, 'the stored value')
   const write = (
     next: (state: Register<unknown>) => Register<unknown> | Promise<Register<unknown>>,
     options: UpdateOptions,
@@ -152,7 +159,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
     let value: unknown
     // Validates the encoded value, which is what readers get.
     const validated = (state: Register<unknown>): Register<unknown> => {
-      if (schema) value = parsed(state, 'the new value')
+      if (schema) value = parsed(stateOf(state), 'the new value')
       return state
     }
     const edit = (state: Register<unknown>): Register<unknown> | Promise<Register<unknown>> => {
@@ -161,19 +168,24 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
     }
     return store
       .update(name, type, edit, options)
-      .then((result) => withValueOf({ ...result }, () => (schema ? value : result.value.value)))
+      .then((result) => withValueOf({ ...result }, () => (schema ? value : read(result.value))))
   }
   // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted
   const get = (): unknown => read(store.get(name, type))
-  // The dates and bytes in a value, and the output of a schema, are not frozen, so they can be changed in place.
-  const isIntact = (state: Register<unknown>, value: unknown): boolean => {
-    if (typeof value !== 'object' || value === null) return true
-    const [bytes, stored] = [encodeValue(value as PlainValue), state.written!.bytes!]
-    if (compareBytes(bytes, stored) === 0) return true
+  /** Whether writing what an update function has returned would change nothing. */
+  const isUnchanged = (state: Register<unknown>, current: unknown, value: unknown): boolean => {
+    if (typeof value !== 'object' || value === null) return Object.is(value, current)
+    const written = state.written ?? fallback
+    if (written === undefined) return false
+    // Even the argument may differ: its dates and bytes, and the output of a schema, can be changed in place.
+    const bytes = encodeValue(value as PlainValue)
+    if (compareBytes(bytes, written.bytes!) === 0) {
+      checkWriteBack(callOf(state), value, written)
+      return true
+    }
     // A schema's defaults, and conversions such as that of a bigint, make a value differ from what was written.
-    const copy = schema ? parsed(state, 'the stored value') : decodeValue(stored)
-    return compareBytes(bytes, encodeValue(copy as PlainValue)) === 0
+    return value === current && compareBytes(bytes, encodeValue(read(stateOf(state)) as PlainValue)) === 0
   }
   const key: TypedKey<unknown> = {
     name,
@@ -199,6 +211,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
           assertFunction(name, fn)
           const { ttlMs, ...rest } = options
           return write((state) => {
+            noteLookup(state, NAME, state.written, true)
             const current = read(state)
             let next: unknown
             try {
@@ -207,11 +220,8 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, warn: 
               rethrow(error, name, current)
             }
             const set = (value: unknown): Register<unknown> => {
-              // An equal primitive cannot be told from the argument, unless the function has no parameter.
-              const isArgument =
-                Object.is(value, current) && (fn.length > 0 || value === undefined || Object(value) === value)
-              const isKept = isArgument && (value === undefined || ttlMs === undefined)
-              if (isKept && isIntact(state, value)) return state
+              const renewsTtl = ttlMs !== undefined && state.written !== undefined
+              if (!renewsTtl && isUnchanged(state, current, value)) return state
               if (value !== undefined) return state.set(value, { ttlMs })
               const remedy =
                 'Return the new value, or its argument to write nothing. To remove the value, call delete().'
@@ -242,26 +252,7 @@ function rethrow(error: unknown, name: string, argument: unknown): never {
     !(isFrozen && error instanceof TypeError && error.constructor === TypeError && FROZEN_MESSAGE.test(error.message))
   )
     throw error
-  const remedy = 'Return a changed copy, such as { ...value, count } or [...list, item].'
-  throw new TypeError(`${error.message}. The value of ${shown(name)} is frozen. ${remedy}`, { cause: error })
-}
-
-function parse(schema: StandardSchema, value: unknown, subject: string): unknown {
-  let result: ReturnType<typeof validate>
-  try {
-    result = validate(schema, value)
-  } catch (cause) {
-    throw new KvError('VALUE_INVALID', `${subject} made the schema throw: ${messageOf(cause)}`, { cause })
-  }
-  if (result instanceof Promise) {
-    result.catch(() => {})
-    throw new KvError(
-      'OPTION_INVALID',
-      `${subject} cannot be validated, because the schema is asynchronous or threw. Reads are synchronous: use a synchronous schema.`,
-    )
-  }
-  if (!result.ok) throw new KvError('VALUE_INVALID', `${subject} does not match the schema: ${result.problem}`)
-  return result.value
+  throw new TypeError(`${error.message}. The value of ${shown(name)} is frozen. ${WRITE_A_COPY}`, { cause: error })
 }
 
 /**

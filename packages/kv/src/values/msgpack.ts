@@ -75,14 +75,6 @@ export function withSortedProperties(value: PlainValue): PlainValue {
   return Object.fromEntries(properties.map(([name, item]) => [name, withSortedProperties(item as PlainValue)]))
 }
 
-/** Freezes a value deeply, except for bytes, which cannot be frozen. */
-export function freeze(value: PlainValue): PlainValue {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
-  if (value instanceof Date) return Object.freeze(value)
-  for (const item of Array.isArray(value) ? value : Object.values(value)) if (item !== undefined) freeze(item)
-  return Object.freeze(value)
-}
-
 /** Converts plain data to JSON. Dates, `bigint` and non-finite numbers become strings, and bytes become base64. */
 export function toJsonValue(value: PlainValue): unknown {
   if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) return value.toString()

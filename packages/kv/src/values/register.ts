@@ -4,15 +4,16 @@ import { assertOptionsObject, invalidCall } from '../contract/options.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import { callable, type WriteOptions } from './common.ts'
-import { isInvisibleOver, rewriteOf, Written, type WrittenJson } from './lww-value.ts'
+import { editable, editResult } from './drafts.ts'
+import { entryEdit, readEntry } from './entry-edits.ts'
+import { isInvisibleOver, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { printAs } from './printing.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult, noteRewrite } from './update-calls.ts'
 
 /** The name of the only part of a register. */
-const NAME = 'value'
+export const NAME = 'value'
 
 /** A last-writer-wins register. Immutable: `set` and `clear` return a new register. */
 export class Register<T> {
@@ -38,29 +39,28 @@ export class Register<T> {
 
   /** The frozen value, or `undefined` if there is none. */
   get value(): T | undefined {
-    return this.written?.value
+    return readEntry(this, NAME, this.written)
   }
 
   /**
-   * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Stores nothing
-   * unless the function of an `update` returns the result. Throws VALUE_INVALID.
+   * Returns a register set to `value`, which must be plain data. This is a write even if the register has that value.
+   * Without `ttlMs`, the value does not expire, unless the update function has read {@link value}: it then keeps its
+   * deadline. Throws VALUE_INVALID, also for a register that was read from the store.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
     assertOptionsObject('set()', options, 'set(value, { ttlMs })')
-    const next = Written.edit(value, options)
-    const { written } = this
-    if (!written?.isSameAs(next)) return editResult(this, new Register(next))
-    return noteRewrite<Register<T>>(this, written, (state) =>
-      state.written === written ? new Register(rewriteOf(written)) : state,
-    )
+    const { written } = editable(this)
+    return editResult<Register<T>>(this, new Register(entryEdit(this, NAME, written, value, options)))
   }
 
-  /** Returns a register without a value. Stores nothing unless the function of an `update` returns the result. */
+  /** Returns a register without a value. Throws VALUE_INVALID for one that was read from the store. */
   clear(): Register<T> {
     // biome-ignore lint/complexity/noArguments: a further parameter would be part of the public signature
     if (arguments.length > 0) throw invalidCall('clear()', 'removes the whole value, and takes no argument')
-    return editResult(this, new Register<T>(this.written?.isStamped ? undefined : Written.removal()))
+    return editResult<Register<T>>(
+      this,
+      new Register<T>(editable(this).written?.isStamped ? undefined : Written.removal()),
+    )
   }
 }
 
@@ -157,6 +157,8 @@ export const register = callable<RegisterType<PlainValue>, <T>() => RegisterType
 export const registerTraits: BuiltIn<Any> = {
   type,
   stateClass: Register,
+  absent: Object.freeze(new Register<PlainValue>()),
+  removesAny: (current, next) => current.written !== undefined && next.written === undefined,
   withoutRewrites: (change, before) => (isInvisibleOver(change.written, before.written) ? undefined : change),
   // A value from another copy of this package may lack the method.
   anchor: (state) => state.written?.keepAlive?.(state),

@@ -13,10 +13,10 @@ export interface MergeTraits<State> {
   withoutPremature?(tombstones: State, stored: State, find: FindRemoval): State | undefined
   /** Returns a change without the parts that readers cannot notice, or `undefined` if it has no others. */
   withoutRewrites?(change: State, before: State): State | undefined
-  /** Identifies the visible parts of `current` that replacing it with `next` removes, as its edits identify them. */
-  removedBy?(current: State, next: State): readonly string[]
-  /** Restores a public field that the application has overwritten. Returns whether it had to. */
-  undoAssignment?(state: State): boolean
+  /** Whether replacing `current` with `next` removes any visible data. */
+  removesAny?(current: State, next: State): boolean
+  /** Whether a state has or had parts that a store has stamped, as opposed to only edits of `empty()`. */
+  wasStored?(state: State): boolean
   /** Keeps a state from being garbage collected while the application references only the value inside it. */
   anchor?(state: State): void
 }
@@ -24,6 +24,6 @@ export interface MergeTraits<State> {
 export interface BuiltIn<State> extends MergeTraits<State> {
   readonly type: ValueType<State>
   readonly stateClass: abstract new () => object
-  /** The empty state that a read returns. It is not `empty()`, whose edits are deliberate replacements. */
+  /** The empty state that a read returns. Unlike `empty()`, it is frozen, so it cannot be edited. */
   readonly absent?: State
 }

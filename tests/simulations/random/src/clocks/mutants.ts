@@ -49,7 +49,7 @@ export const clockMutants: readonly Mutant[] = [
     name: 'rewrite dropped',
     wrong: 'a write of the stored value loses to an earlier concurrent write',
     at: 'apply-rewrites',
-    change: drop,
+    change: code('isRewrite ? before : Written.edit(bytes, terms)'),
     invariants: ['last-writer-wins'],
     scenario: 'repeated-value',
     seed: 1,

@@ -242,7 +242,13 @@ class Trial {
         if (copy === undefined) return undefined
         const { via } = edit
         const state = via === 'JSON' ? type.fromJson(JSON.parse(JSON.stringify(type.toJson(copy.state)))) : copy.state
-        await (via === 'update' ? kv.update(key, type, () => state) : kv.mergeIn(key, type, state))
+        try {
+          await (via === 'update' ? kv.update(key, type, () => state) : kv.mergeIn(key, type, state))
+        } catch (error) {
+          // docs/reference/store.md, "Outdated copies": an update does not remove later writes.
+          if (String(error).includes('lacks some of the stored data')) return undefined
+          throw error
+        }
         return { kind: 'write-back', id: copy.id, via, ...outcome() }
       }
     }

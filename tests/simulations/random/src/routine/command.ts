@@ -4,19 +4,24 @@ import { commandOptions, runSeeds } from '../harness/run-seeds.ts'
 import { lineText } from '../harness/trace.ts'
 import { drawRoutineCase } from './case.ts'
 import { drawComposedCase } from './composed-case.ts'
+import { withInitialValues } from './initial-values.ts'
 import { routineTrial } from './trial.ts'
 
 const usage = `  --seed S      instead: one run, with its case and its trace
-  --composed    members composed from the individual packages, alone and mixed with nodes`
+  --composed    members composed from the individual packages, alone and mixed with nodes
+  --released    in the check of initial values, the members that keep running are those of the release`
 
 export async function run(args: readonly string[]): Promise<number> {
-  const { values } = parseArgs({ args: [...args], options: { ...commandOptions, composed: { type: 'boolean' } } })
+  const { values } = parseArgs({
+    args: [...args],
+    options: { ...commandOptions, composed: { type: 'boolean' }, released: { type: 'boolean' } },
+  })
   const draw = values.composed ? drawComposedCase : drawRoutineCase
   return runSeeds(
     { name: 'routine', usage, values },
     {
-      command: values.composed ? 'routine --composed' : 'routine',
-      trial: (seed) => routineTrial(draw(seed)),
+      command: `routine${values.composed ? ' --composed' : ''}${values.released ? ' --released' : ''}`,
+      trial: async (seed) => withInitialValues(await routineTrial(draw(seed)), seed, values.released),
       details: ({ lines }, seed) => [JSON.stringify(draw(seed)), ...lines.map(lineText)],
     },
   )
