@@ -1,6 +1,7 @@
 // Tests versions, conditional requests and backups while keys expire, are deleted and are created again.
 import { counter, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { growOnlySet } from '../../kv/test/grow-only-set.ts'
 import { VirtualSystem } from '../../kv/test/virtual-system.ts'
 import { createAdmin } from '../src/admin.ts'
 import { caller, FakeNode, halves } from './fake-node.ts'
@@ -181,6 +182,18 @@ describe('a restore', () => {
     const { kv, restore } = start('b')
     expect([(await restore(damage((await filled()).saved))).status, kv.keys()]).toEqual([400, []])
   })
+})
+
+it('a value of a custom type is restored, unless its merge would keep later entries', async () => {
+  const [a, b] = [start('a'), start('b')]
+  for (const { kv } of [a, b]) kv.declare(growOnlySet)
+  await a.kv.mergeIn('k', growOnlySet, ['x'])
+  const saved = await a.backUp()
+  expect([(await b.restore(saved)).status, b.kv.get('k')]).toEqual([200, ['x']])
+  await b.kv.mergeIn('k', growOnlySet, ['y'])
+  expect((await b.restore(saved)).status).toBe(409)
+  const replaced = await b.call(url, { method: 'PUT', body: ['x', 'z'], headers: { 'if-match': '*' } })
+  expect([replaced.status, b.kv.get('k')]).toEqual([409, ['x', 'y']])
 })
 
 it('a backup omits rings, published state and deleted keys', async () => {

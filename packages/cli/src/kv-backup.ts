@@ -2,7 +2,7 @@
 import { type BackupJson, counted, type RestoreJson } from '@hearsay/admin/internal'
 import type { Client } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
-import { jsonLine, type View } from './output.ts'
+import { jsonLine, printable, type View } from './output.ts'
 
 /** Timeout for a backup or a restore, whose duration grows with the store. */
 const BACKUP_TIMEOUT_MS = 600_000
@@ -23,8 +23,8 @@ export async function kvRestore(client: Client, text: string, view: View): Promi
   try {
     JSON.parse(text)
   } catch (cause) {
-    const message = 'nothing was restored: the file is incomplete, or is not the output of hearsay kv backup'
-    throw new CommandError(message, exitCodes.usage, { cause })
+    const message = `nothing was restored: the backup is truncated or is not JSON: ${(cause as Error).message}`
+    throw new CommandError(printable(message), exitCodes.usage, { cause })
   }
   const signal = AbortSignal.timeout(BACKUP_TIMEOUT_MS)
   const answer = await client.json<RestoreJson>('/api/v1/restore', { method: 'POST', body: text, signal })

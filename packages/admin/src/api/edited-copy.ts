@@ -191,9 +191,11 @@ export function assertWholeEffect(state: unknown, write: Write): void {
   const [sentJson, visibleJson, mergedJson] = [state, write.visible, merged].map((each) => type.toJson(each))
   const precedence = `the stored value takes precedence; ${remedyFor(write)}`
   if (!all) {
-    // The entries of a custom type are opaque, so only a write without any effect can be recognized.
+    // The entries of a custom type are opaque, so this recognizes only a write without effect, and entries that stay.
     const isIgnored = isSameJson(mergedJson, type.toJson(write.stored)) && !isSameJson(sentJson, visibleJson)
-    if (isIgnored) throw notStored(['$'], precedence)
+    const sent = new Set(type.names(state))
+    const left = isReplacement ? type.names(type.dropTombstones(merged, undefined).state) : []
+    if (isIgnored || left.some((name) => !sent.has(name))) throw notStored(['$'], precedence)
     return
   }
   const superseded: string[] = []
