@@ -28,6 +28,15 @@ async function setUp() {
 }
 
 describe('published state', () => {
+  it('rejects the frozen object that it already has, to which an assignment may have been ignored', async () => {
+    const { a } = await setUp()
+    await a.state.publish('load', { cpu: 1 })
+    const own = a.state.published<{ cpu: number }>('load').get('a')!
+    await expect(a.state.publish('load', own)).rejects.toMatchObject({ code: 'VALUE_INVALID' })
+    await a.state.publish('load', { ...own, cpu: 2 })
+    expect(a.read()).toEqual({ a: { cpu: 2 } })
+  })
+
   it.each([
     ['alive', true],
     ['suspect', true],

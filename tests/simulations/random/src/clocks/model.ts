@@ -104,7 +104,7 @@ export class Model {
 
   /**
    * The additions of one process form one count, which expires as a whole, at the latest deadline that any of them has
-   * set.
+   * set. A count that begins without a deadline gets the latest of the others.
    */
   #count(event: EditEvent, part: string, own: Deadline): void {
     const { key, before, trueMs } = event
@@ -113,7 +113,10 @@ export class Model {
     const continued = earlier.filter((name) => name in before)
     const writes = continued.flatMap((name) => this.readable(key, name, member, trueMs))
     const limits = [own, ...writes.map((each) => each.deadline)].filter(({ earliestMs }) => earliestMs < NEVER)
-    const latest = limits.reduce((a, b) => (b.latestMs > a.latestMs ? b : a), limits[0] ?? permanent)
+    const longest = limits.reduce((a, b) => (b.latestMs > a.latestMs ? b : a), limits[0] ?? permanent)
+    // A count that may have been permanent may now have this deadline.
+    const latest = longest.latestMs === NEVER ? spanning([own, longest]) : longest
+    const initial = own.earliestMs < NEVER ? own : this.#inherited(event)
     // Increments that survived a concurrent `clear`, or were written back, may form a separate count.
     const isUnsure =
       continued.length > 0 &&
@@ -124,7 +127,7 @@ export class Model {
             (each.value === undefined &&
               continued.some((name) => !writes.some((write) => write.part === name && write.follows.has(each)))),
         ))
-    const deadline = isUnsure ? spanning([own, ...limits]) : latest
+    const deadline = continued.length === 0 ? initial : isUnsure ? spanning([own, initial, ...limits]) : latest
     for (const name of continued) this.#add(event, name, { value: 1, deadline, isOptional: isUnsure })
     // A count that has expired on its own writer is replaced by the new one.
     for (const name of earlier)
@@ -132,6 +135,19 @@ export class Model {
         this.#add(event, name, { isOptional: true })
     this.#adders.set(part, member.process!)
     this.#add(event, part, { value: 1, deadline })
+  }
+
+  /** The deadline of the last count to expire among those that a writer sees. */
+  #inherited({ key, before, member, trueMs }: EditEvent): Deadline {
+    const deadlines = Object.keys(before).map((name) => {
+      const writes = this.readable(key, name, this.#knowledge.members[member]!, trueMs)
+      return writes.length > 0 ? spanning(writes.map((each) => each.deadline)) : { earliestMs: 0, latestMs: NEVER }
+    })
+    if (deadlines.length === 0) return permanent
+    return {
+      earliestMs: Math.max(...deadlines.map(({ earliestMs }) => earliestMs)),
+      latestMs: Math.max(...deadlines.map(({ latestMs }) => latestMs)),
+    }
   }
 
   /**
