@@ -61,7 +61,7 @@ describe('a daemon', () => {
 
   it.each([
     ['local', []],
-    ['mimir', ['hearsay.register']],
+    ['mimir', []],
     ['serf', ['ringDesc', 'hearsay.register']],
   ])('under the %s profile reports which written values are not replicated: %j', async (profile, staying) => {
     const { ready, io } = await start(`-profile=${profile}`)

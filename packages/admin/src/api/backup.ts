@@ -136,20 +136,24 @@ function withoutExpired(type: AnyValueType, json: unknown, state: unknown, nowMs
   return type.names(left).length === 0 ? undefined : type.toJson(left)
 }
 
-async function write(node: AdminNode, { key, type, json }: Saved, now: () => number): Promise<void> {
+/** Maximum number of attempts to restore a key that other writes keep changing. */
+const MAX_RESTORE_ATTEMPTS = 100
+
+async function write(node: AdminNode, saved: Saved, now: () => number, attempt = 1): Promise<void> {
   const { kv } = node
-  // Prepared again at the moment of the write, because the key may have changed while earlier ones were written.
-  const replacement = (): unknown => {
-    const nowMs = now()
-    const left = withoutExpired(type, json, type.fromJson(json), nowMs)
-    return left === undefined ? undefined : prepare(left, writeTo(node, ofType(kv.entry(key), type), type, true, nowMs))
-  }
+  const { key, type, json } = saved
   try {
     if ((kv.entry(key)?.codecId ?? type.codecId) !== type.codecId) await kv.delete(key)
-    await kv.cas(key, type, replacement, { attempts: 1 })
+    // Prepared again, because the key may have changed while earlier ones were written.
+    const [entry, nowMs] = [ofType(kv.entry(key), type), now()]
+    const left = withoutExpired(type, json, type.fromJson(json), nowMs)
+    if (left === undefined) return
+    const state = prepare(left, writeTo(node, entry, type, true, nowMs))
+    await kv.cas(key, type, () => state, { attempts: 1, expectVersion: entry?.version ?? 0 })
   } catch (error) {
-    if (codeOf(error) === 'CAS_NO_CHANGE') return
-    translate(node, key)(codeOf(error) === 'CAS_FAILED' ? (error as Error).cause : error)
+    const code = codeOf(error)
+    if (code === 'PRECONDITION_FAILED' && attempt < MAX_RESTORE_ATTEMPTS) return write(node, saved, now, attempt + 1)
+    if (code !== 'CAS_NO_CHANGE') translate(node, key)(error)
   }
 }
 

@@ -261,6 +261,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
       'key-buried',
       'value-superseded',
       'value-undeclared',
+      'precondition-failed',
       'store-full',
     ],
   },
