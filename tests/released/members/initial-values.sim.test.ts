@@ -1,6 +1,6 @@
 // Goal: members of the release agree that the initial value of a restarted member loses to the cluster's.
-import type * as today from '@hearsay/node'
 import { expect, it } from 'vitest'
+import type * as today from '../../../apps/node/src/index.ts'
 import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { INITIAL_VALUES_CASES, wrongInitialValues } from '../../kit/simulation/initial-values.ts'
 
