@@ -49,7 +49,7 @@ it('a process killed during a save leaves a consistent snapshot and deletion log
     const node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, dataDir, logger })
     const count = node.kv.get('count', register<number>())?.value ?? 0
     const { log } = node.kv.savedStore()
-    const deleted = node.kv.entries().filter((entry) => entry.deleted).length
+    const deleted = node.kv.tombstones().length
     await node.close()
     expect(count).toBeGreaterThan(before)
     // A save may fall between a deletion and its count.

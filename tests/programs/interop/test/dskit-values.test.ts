@@ -145,7 +145,7 @@ describe('replicas of the HA tracker', () => {
     await node.kv.delete(key('a'))
     await go.deleteKey(key('b'))
     await waitFor('both keys are gone on both sides', async () => {
-      const left = (await go.pairs()).length + node.kv.keys('ha-tracker/').length
+      const left = (await go.pairs()).length + node.kv.keys('ha-tracker/').length + node.kv.tombstones().length
       return left === 0
     })
     expect(go.complaints()).toEqual([])

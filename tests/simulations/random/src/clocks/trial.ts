@@ -227,8 +227,10 @@ class Trial {
         return { kind: 'remove', parts, ...outcome() }
       }
       case 'delete': {
-        const { changed } = await kv.delete(key)
-        return changed || present.length > 0 ? { kind: 'delete', ...outcome() } : undefined
+        // Deleting a counter that the member has is a clear, which must keep concurrent additions.
+        const isClear = kv.entry(key)?.codecId === counter.codecId
+        await kv.delete(key)
+        return isClear ? { kind: 'remove', parts: present, ...outcome() } : { kind: 'delete', ...outcome() }
       }
       case 'keep': {
         if (present.length === 0) return undefined

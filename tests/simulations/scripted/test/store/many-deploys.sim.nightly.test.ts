@@ -23,7 +23,7 @@ async function work({ node: { kv } }: Member, number: number): Promise<void> {
 
 /** What a store holds, including tombstones. Random tokens vary the size of a ring, so its entries are counted. */
 function footprint({ node }: Member) {
-  const sizes = node.kv.keys().map((key) => {
+  const sizes = [...node.kv.entries(), ...node.kv.tombstones()].map(({ key }) => {
     const { codecId, type, state, sizeBytes } = node.kv.entry(key)!
     return codecId === 'ringDesc' ? type.names(state).length : sizeBytes
   })

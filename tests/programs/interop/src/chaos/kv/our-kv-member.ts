@@ -185,7 +185,7 @@ async function proof(operation: number): Promise<{ confirmed: boolean; proven: r
 /** Returns the full state as it would be sent to a peer. */
 function fullState(): Uint8Array {
   return encodeFullState(
-    node.kv.keys().map((key) => {
+    [...node.kv.entries(), ...node.kv.tombstones()].map(({ key }) => {
       const { type, state, codecId, deleted, deletedAt } = node.kv.entry(key)!
       return encodePair({ key, value: type.encode(state), codecId, deleted, updateTimeMs: deletedAt ?? asUnixMs(0) })
     }),
