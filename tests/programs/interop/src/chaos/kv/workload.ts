@@ -161,7 +161,9 @@ export class Workload {
     const wanted = isOwnKey(key) ? this.#options.ownProof : this.#options.proof
     try {
       const timestamp = await member.perform(operation, { addr: `operation-${id}`, tokens }, wanted)
-      if (timestamp === null) this.#judge.ended(operation, 'nothing', Date.now())
+      // In hearsay's types, a removal that finds nothing still covers the writes that have not arrived.
+      const mayCover = operation.kind !== 'write' && isOwnKey(operation.key)
+      if (timestamp === null) this.#judge.ended(operation, mayCover ? 'unknown' : 'nothing', Date.now())
       else this.#judge.done(operation, timestamp, Date.now())
       if (timestamp !== null && member.isOurs) this.#track(this.#proof(member, operation, wanted))
       return timestamp !== null
