@@ -62,6 +62,13 @@ describe('disposing of a node', () => {
     expect(codes).toEqual(['HEARSAY_DISPOSE_FAILED'])
   })
 
+  it('closes, and throws if its writes have reached no seed', async () => {
+    const job = await start({ name: 'job', transport: memoryNetwork(), join: ['10.0.9.9:7946'] })
+    await job.kv.update('result', text, (old) => old.set('done'))
+    await expect(job[Symbol.asyncDispose]()).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
+    expect(job.kv.closing.aborted).toBe(true)
+  })
+
   it('does not wait for the handler that awaits it', async () => {
     const { server, job, codes } = await pair()
     job.handle('stop', async () => {

@@ -79,6 +79,8 @@ it.each([
   [3, 'wan'],
 ] as const)('one of %i members under %s subscribes and leaves promptly after a crash', async (size, profile) => {
   const { members, timeOf } = await service(size, { profile })
+  // The leave would reject for a write that is still in flight at the crash of the only peer.
+  await timeOf(members[1]!.node.kv.whenPropagated('key'))
   members[0]!.process.crash()
   expect(await timeOf(members[1]!.node.topic('other').subscribe(() => {}))).toBeLessThan(100)
   // The leave message takes three gossip rounds: one at once, the next within 1.5 intervals, depending on a random
