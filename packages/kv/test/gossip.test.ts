@@ -5,6 +5,7 @@ import { runs } from '../../../vitest.runs.ts'
 import { asUnixMs } from '../src/contract/system.ts'
 import { decodePair, encodePair } from '../src/replication/codec.ts'
 import { contents, gossip, mapType, Peer, pushPull, stateOf } from './machine-peer.ts'
+import { unfrozen } from './unfrozen.ts'
 
 const carried = (payload: Uint8Array) => contents(mapType.decode(decodePair(payload)!.value))
 
@@ -101,7 +102,7 @@ describe('three peers', () => {
           const writer = peers[peer]!
           writer.now += pass
           const entry = writer.machine.entry('k')
-          const state = (entry?.visible ?? mapType.empty()) as ReturnType<typeof mapType.empty>
+          const state = unfrozen(entry?.visible ?? mapType.empty()) as ReturnType<typeof mapType.empty>
           writer.write('k', kind === 'set' ? state.set(name, value) : state.delete(name), entry?.version ?? 0)
           for (const item of writer.takeBroadcasts())
             for (const [i, other] of peers.entries()) if (reaches[i] && other !== writer) other.receive(item.payload)

@@ -17,6 +17,7 @@ import { Written } from '../src/values/lww-value.ts'
 import { type OrSet, orSet } from '../src/values/or-set.ts'
 import { type Register, register } from '../src/values/register.ts'
 import { StorePeer } from './store-peer.ts'
+import { unfrozen } from './unfrozen.ts'
 
 const source = { from: 'peer', channel: 'stream' } as const
 const START_MS = Date.UTC(2026, 0, 1)
@@ -29,7 +30,7 @@ function startMachine(writer: string) {
     machine.handle(input, clock.ms, asUnixMs(START_MS + clock.ms))
   for (const type of builtInTypes) handle({ kind: 'declare', type })
   const write = <State>(key: string, type: ValueType<State>, edit: (state: State) => unknown) => {
-    const state = edit((machine.entry(key)?.visible ?? type.empty()) as State)
+    const state = edit(unfrozen(machine.entry(key)?.visible ?? type.empty()) as State)
     const effects = handle({ kind: 'write', mode: 'replace', key, codecId: type.codecId, state, expectedVersion: 0 })
     return effects.find((effect) => effect.kind === 'broadcast')?.item.payload
   }

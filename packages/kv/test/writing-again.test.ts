@@ -11,6 +11,7 @@ import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map
 import { type OrSet, orSet } from '../src/values/or-set.ts'
 import { type Register, register } from '../src/values/register.ts'
 import { contents, GONE, gossip, mapType, Peer, pushPull, START, stateOf, stickyType } from './machine-peer.ts'
+import { unfrozen } from './unfrozen.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
 const set = (peer: Peer, name: string, value: unknown = 'v') => peer.write('k', mapType.empty().set(name, value))
@@ -281,7 +282,7 @@ describe('any order of writes and deletions', () => {
             else if (does === 'delete') peer.delete('k')
             else if (does === 'remove') {
               const entry = peer.machine.entry('k')
-              if (entry) peer.write('k', (entry.visible as LastWriterMap<unknown>).delete(name), entry.version)
+              if (entry) peer.write('k', unfrozen(entry.visible as LastWriterMap<unknown>).delete(name), entry.version)
             } else if (does === 'hear' && said.length > 0) peer.receive(said[which % said.length]!)
             for (const { payload } of peer.takeBroadcasts()) {
               said.push(payload)
