@@ -58,7 +58,9 @@ async function configure(member: Member, value: number): Promise<void> {
   await map.update((entries) => entries.set('checked', value).set('repeated', value))
 }
 
-/** Returns a line for each value that a member has wrong at the end. `survivors` is the code of those that keep running. */
+/**
+ * Returns a line for each value that a member has wrong at the end. `survivors` is the code of those that keep running.
+ */
 export async function wrongInitialValues(each: InitialValuesCase, survivors: Api = today): Promise<string[]> {
   const simulation = new Simulation(each.seed)
   const { hosts, world } = simulation
