@@ -116,7 +116,7 @@ const deleteKey = (store: Store, name: string, surplus: readonly unknown[]): Pro
 
 function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn: WarnOfKey): CrdtKey<unknown> {
   if (store.type(type.codecId) === undefined) store.declare(type)
-  const { isDeletionSticky, absent } = rulesOf(type)
+  const { isDeletionSticky, absent } = rulesOf(store.type(type.codecId) ?? type)
   const get = (): ReadState<unknown> => {
     const state = store.get(name, type)
     // The store keeps such a value readable until its purge, of which watchers are not notified.
