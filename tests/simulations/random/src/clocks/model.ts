@@ -116,7 +116,7 @@ export class Model {
     const longest = limits.reduce((a, b) => (b.latestMs > a.latestMs ? b : a), limits[0] ?? permanent)
     // A count that may have been permanent may now have this deadline.
     const latest = longest.latestMs === NEVER ? spanning([own, longest]) : longest
-    const initial = own.earliestMs < NEVER ? own : this.#inherited(event)
+    const initial = own.earliestMs < NEVER ? own : this.#inherited(event, part)
     // Increments that survived a concurrent `clear`, or were written back, may form a separate count.
     const isUnsure =
       continued.length > 0 &&
@@ -138,8 +138,10 @@ export class Model {
   }
 
   /** The deadline of the last count to expire among those that a writer sees. */
-  #inherited({ key, before, member, trueMs }: EditEvent): Deadline {
-    const deadlines = Object.keys(before).map((name) => {
+  #inherited({ key, after, member, trueMs }: EditEvent, part: string): Deadline {
+    // After a clock was set back, counts that it had expired early reappear only with the write.
+    const others = Object.keys(after).filter((name) => name !== part)
+    const deadlines = others.map((name) => {
       const writes = this.readable(key, name, this.#knowledge.members[member]!, trueMs)
       return writes.length > 0 ? spanning(writes.map((each) => each.deadline)) : { earliestMs: 0, latestMs: NEVER }
     })
