@@ -5,8 +5,8 @@ export type SerfErrorCode =
   /** A tag value is not a string, or the encoded tags exceed 512 bytes. Fix: correct or shorten the tags. */
   | 'TAGS_INVALID'
   /**
-   * A user event has no name, has an unknown option or exceeds the size limit given in the message, or the payload of an
-   * event or a response is not bytes. Fix: correct what the message names.
+   * A user event has no name, has an unknown option or exceeds the size limit given in the message, or the payload of
+   * an event or a response is not bytes. Fix: correct what the message names.
    */
   | 'EVENT_INVALID'
   /** A query response exceeds the size limit. Fix: send a smaller response. */

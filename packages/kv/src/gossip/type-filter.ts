@@ -1,6 +1,7 @@
 /**
  * Keeps the value types that Go members do not know away from them, because they log an error for each such value.
- * Membership's gossip queue is shared by all members, so changes of these types take their own route to hearsay members.
+ * Membership's gossip queue is shared by all members, so changes of these types take their own route to hearsay
+ * members.
  */
 import { concatBytes } from '@hearsay/encoding/internal'
 import type { Disarm } from '@hearsay/runtime'
@@ -23,8 +24,8 @@ const BURST_EXCHANGES = 2
 const EXCHANGE_EVERY_MS = 30_000
 
 /**
- * Ends a full state that one hearsay member sends to another, because a push/pull does not name its sender. Members that
- * do not know the mark read it as the deletion of an unknown key at time 0, which has no effect.
+ * Ends a full state that one hearsay member sends to another, because a push/pull does not name its sender. Members
+ * that do not know the mark read it as the deletion of an unknown key at time 0, which has no effect.
  */
 const MARK = encodeFullState([
   encodePair({
