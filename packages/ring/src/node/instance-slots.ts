@@ -22,3 +22,10 @@ export class InstanceSlots {
     return slot
   }
 }
+
+/** What a `Ring` knows of the other objects that its member has for the same key. */
+export interface RingHandles {
+  /** Whether the id of this object's instance was left to its default. */
+  readonly hasDefaultId: boolean
+  readonly slots: InstanceSlots
+}

@@ -37,6 +37,8 @@ const FORGET_AFTER_TIMEOUTS = 10
 const RANDOM_ID_IN_FILES = '(default)'
 
 type RingInit = ConstructorParameters<typeof Ring>[0]
+
+const omitsId = ({ instanceId, instance }: NodeRingOptions): boolean => (instanceId ?? instance?.id) === undefined
 type RequestOwner = (
   member: string,
   name: string,
@@ -153,7 +155,7 @@ export class MemberRings {
         ((instance, name, body, time, token) =>
           requestOwner(this.#deaths.memberOf(instance), name, body, time, this.#ownedKeys.requestKey(ring, token!)))
       const full = { ...this.#withDefaults(key, options), ask }
-      const ring: Ring = new Ring(full)
+      const ring: Ring = new Ring(full, { hasDefaultId: omitsId(options), slots: this.#rings.slotsOf(key) })
       return this.#ownedKeys.add(ring, full)
     })
   }
@@ -196,7 +198,7 @@ export class MemberRings {
     const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...others } = options
     const { hasDefaultId, hasHostId, ...rest } = others
     const reachable = withoutWildcard(address, memberlist.address)
-    const isNamedAfterMember = (options.instanceId ?? options.instance?.id) === undefined
+    const isNamedAfterMember = omitsId(options)
     const hasRandomId = isNamedAfterMember && node?.hasRandomName === true
     const tokenStore = this.#tokenStore(key, hasRandomId ? RANDOM_ID_IN_FILES : instanceId, tokensFile)
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
@@ -208,7 +210,6 @@ export class MemberRings {
       ...rest,
       isPartOfNode: true,
       hasRandomId,
-      handles: { hasDefaultId: isNamedAfterMember, slots: this.#rings.slotsOf(key) },
       isNamedAfterHost: hasHostId,
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,

@@ -26,7 +26,6 @@ import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { invalidOptions } from '../errors.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/view-options.ts'
-import type { InstanceSlots } from '../node/instance-slots.ts'
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
 import type { AskInstance } from './ask-instance.ts'
@@ -137,15 +136,6 @@ export interface RingOptions extends RingViewOptions {
   readonly hasRandomId?: boolean | undefined
   /** @internal Whether the id defaults to the host name. The instance then takes over tokens saved under another id. */
   readonly isNamedAfterHost?: boolean | undefined
-  /** @internal Set by `MemberRings`, which may have several `Ring` objects with this key. */
-  readonly handles?: RingHandles | undefined
-}
-
-/** @internal The `Ring` objects that a member has for one key. */
-export interface RingHandles {
-  /** Whether the id of this object's instance was left to its default. */
-  readonly hasDefaultId: boolean
-  readonly slots: InstanceSlots
 }
 
 const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
@@ -166,7 +156,6 @@ const ringChecks: Checks<RingOptions> = {
   hasRandomId: internal(flag),
   isNamedAfterHost: internal(flag),
   sharesRing: internal(checkedLater),
-  handles: internal(checkedLater),
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
 
