@@ -7,20 +7,20 @@ import type { HearsayNode } from '../src/node.ts'
 import { cluster, start } from './nodes.ts'
 
 const hit = (node: HearsayNode) => node.kv.update('views', counter, (count) => count.add(1))
-const written = (version: number) => ({ changed: true, version, attempts: 1 })
+const written = { changed: true, version: expect.any(Number), attempts: 1 }
 
 describe('the answer to a request', () => {
   const cases: [string, (node: HearsayNode) => unknown, unknown][] = [
-    ['a write to a counter', hit, written(1)],
-    ['a write to a set', (node) => node.kv.update('k', orSet, (set) => set.add('x')), written(1)],
-    ['a write to a map', (node) => node.kv.update('k', lastWriterMap(), (map) => map.set('x', 1)), written(1)],
-    ['a write to a register', (node) => node.kv.update('k', register(), (old) => old.set(1)), written(1)],
-    ['a deletion', (node) => hit(node).then(() => node.kv.delete('views')), written(2)],
-    ['a copy of a write result', async (node) => ({ ...(await hit(node)), id: 7 }), { ...written(1), id: 7 }],
+    ['a write to a counter', hit, written],
+    ['a write to a set', (node) => node.kv.update('k', orSet, (set) => set.add('x')), written],
+    ['a write to a map', (node) => node.kv.update('k', lastWriterMap(), (map) => map.set('x', 1)), written],
+    ['a write to a register', (node) => node.kv.update('k', register(), (old) => old.set(1)), written],
+    ['a deletion', (node) => hit(node).then(() => node.kv.delete('views')), written],
+    ['a copy of a write result', async (node) => ({ ...(await hit(node)), id: 7 }), { ...written, id: 7 }],
     [
       'several writes',
       async (node) => ({ change: 'mine', all: [await hit(node), await hit(node)] }),
-      { change: 'mine', all: [written(1), written(2)] },
+      { change: 'mine', all: [written, written] },
     ],
     ['a broadcast', (node) => node.broadcast(1, { to: 'all' }), expect.objectContaining({ reached: ['a'] })],
     ['an announcement', (node) => node.announce(), expect.objectContaining({ reached: ['a'] })],

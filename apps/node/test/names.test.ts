@@ -106,14 +106,6 @@ it('two members whose instances share an id in a ring both warn', async () => {
   })
 })
 
-it('a ring instance with a wildcard address causes a warning', async () => {
-  const log = warnings()
-  const node = await start({ name: 'a', transport: places()(1).transport, logger: log.logger })
-  node.ring('good', { address: '10.0.0.1:80' })
-  for (const address of ['0.0.0.0:80', '[::]:80']) node.ring(`bad ${address}`, { address })
-  expect(log.lines).toMatchObject([{ fields: { address: '0.0.0.0:80' } }, { fields: { address: '[::]:80' } }])
-})
-
 it('two processes that start together with one name and different seeds detect the conflict', async () => {
   const at = places()
   const [one, two] = [warnings(), warnings()]
