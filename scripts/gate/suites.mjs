@@ -84,6 +84,7 @@ const nightly = [
     inFull(scenarios),
     { name: 'packages on every runtime', run: 'node tests/install/main.mjs --full' },
     inFull(releasedData),
+    simulate('routine operation beside the release', 'routine --released --seeds 24'),
     simulate('longer simulations', 'sample --nightly'),
     { name: 'Node.js for Windows under Wine', run: 'node tests/install/platforms/wine.mjs', shown: 40 },
     { name: 'release to a local registry', run: 'node tests/install/release.mjs --manual', shown: 40 },

@@ -5,11 +5,12 @@ import { lineText } from '../harness/trace.ts'
 import { drawRoutineCase } from './case.ts'
 import { drawComposedCase } from './composed-case.ts'
 import { withInitialValues } from './initial-values.ts'
+import { withJobBesideRelease } from './stranded-job.ts'
 import { routineTrial } from './trial.ts'
 
 const usage = `  --seed S      instead: one run, with its case and its trace
   --composed    members composed from the individual packages, alone and mixed with nodes
-  --released    in the check of initial values, the members that keep running are those of the release`
+  --released    checks initial values and a job with an outdated seed beside members of the release`
 
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -21,7 +22,10 @@ export async function run(args: readonly string[]): Promise<number> {
     { name: 'routine', usage, values },
     {
       command: `routine${values.composed ? ' --composed' : ''}${values.released ? ' --released' : ''}`,
-      trial: async (seed) => withInitialValues(await routineTrial(draw(seed)), seed, values.released),
+      async trial(seed) {
+        const result = await withInitialValues(await routineTrial(draw(seed)), seed, values.released)
+        return values.released ? withJobBesideRelease(result, seed) : result
+      },
       details: ({ lines }, seed) => [JSON.stringify(draw(seed)), ...lines.map(lineText)],
     },
   )
