@@ -1,4 +1,5 @@
 /** Reads, writes and watches one defined key of a store. */
+import { isDeepStrictEqual } from 'node:util'
 import { compareBytes } from '@hearsay/encoding/internal'
 import { droppableIf, isIteration, isThenable, messageOf, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
@@ -17,6 +18,7 @@ import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
 import { parse } from './schemas.ts'
+import { withChanges } from './stored-form.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
 
@@ -144,8 +146,10 @@ function valueKey(
   warn: WarnOfKey,
 ): TypedKey<unknown> {
   const type: ValueType<Register<unknown>> = register<unknown>()
+  const writtenIn = (state: Register<unknown> | undefined): KeyDefinition<unknown>['fallback'] =>
+    state?.written?.bytes ? state.written : fallback
   const parsed = (state: Register<unknown> | undefined, subject: string): unknown => {
-    const written = state?.written?.bytes ? state.written : fallback
+    const written = writtenIn(state)
     // The schema gets a copy, because `value` is frozen and some libraries fill in defaults in place.
     if (schema && written) return parse(schema, decodeValue(written.bytes!), `${shown(name)}: ${subject}`)
     const call = state && callOf(state)
@@ -175,17 +179,35 @@ function valueKey(
   const get = (): unknown => read(store.get(name, type))
   /** Whether writing what an update function has returned would change nothing. */
   const isUnchanged = (state: Register<unknown>, current: unknown, value: unknown): boolean => {
+    const written = writtenIn(state)
+    if (written === undefined) return value === undefined
+    if (schema) return isDeepStrictEqual(value, decodeValue(written.bytes!))
     if (typeof value !== 'object' || value === null) return Object.is(value, current)
-    const written = state.written ?? fallback
-    if (written === undefined) return false
-    // Even the argument may differ: its dates and bytes, and the output of a schema, can be changed in place.
+    // Even the argument may differ, because its dates and bytes can be changed in place.
     const bytes = encodeValue(value as PlainValue)
     if (compareBytes(bytes, written.bytes!) === 0) {
       checkWriteBack(callOf(state), value, written)
       return true
     }
-    // A schema's defaults, and conversions such as that of a bigint, make a value differ from what was written.
+    // Conversions, such as that of a bigint, make a value differ from what was written.
     return value === current && compareBytes(bytes, encodeValue(read(stateOf(state)) as PlainValue)) === 0
+  }
+  /** Returns what to store for the result of an update function. */
+  const toStore = (state: Register<unknown>, result: unknown): unknown => {
+    const written = writtenIn(state)
+    if (!schema || !written || result === undefined) return result
+    const [stored, output] = [decodeValue(written.bytes!), read(stateOf(state))]
+    if (isDeepStrictEqual(stored, output)) return result
+    // Checked by itself, because a stored field could stand in for one that the function has failed to return.
+    if (!isDeepStrictEqual(output, result))
+      parse(schema, decodeValue(encodeValue(result as PlainValue)), `${shown(name)}: the new value`)
+    return withChanges(stored, output, result)
+  }
+  /** Throws for the frozen default itself, as `Register.set` does for the stored object. */
+  const assertNotDefault = (state: Register<unknown>, value: unknown): void => {
+    if (!fallback || writtenIn(state) !== fallback || typeof value !== 'object' || !Object.isFrozen(value)) return
+    if (compareBytes(encodeValue(value as PlainValue), fallback.bytes!) === 0)
+      checkWriteBack(callOf(state), value, fallback)
   }
   const key: TypedKey<unknown> = {
     name,
@@ -201,7 +223,10 @@ function valueKey(
           checkOptionsOf('key.set()', options, callChecks.write, SET_USAGE)
           assertNoSurplus('key.set()', collection, 'use `set(value, { ttlMs })`')
         }
-        return write((state) => state.set(value, hasOptions ? options : undefined), NO_OPTIONS)
+        return write((state) => {
+          if (!hasOptions || options.ttlMs === undefined) assertNotDefault(state, value)
+          return state.set(value, hasOptions ? options : undefined)
+        }, NO_OPTIONS)
       }),
     update: (fn, options = NO_OPTIONS) =>
       droppableIf(
@@ -219,7 +244,8 @@ function valueKey(
             } catch (error) {
               rethrow(error, name, current)
             }
-            const set = (value: unknown): Register<unknown> => {
+            const set = (result: unknown): Register<unknown> => {
+              const value = toStore(state, result)
               const renewsTtl = ttlMs !== undefined && state.written !== undefined
               if (!renewsTtl && isUnchanged(state, current, value)) return state
               if (value !== undefined) return state.set(value, { ttlMs })

@@ -50,7 +50,8 @@ export function durationOf(given: unknown, option: string): UnixMs | undefined {
   if (given === undefined) return undefined
   const ms = numberOf(given)
   if (ms >= 1 && ms <= MAX_TIMESTAMP_MS) return asUnixMs(Math.floor(ms))
-  throw new KvError('VALUE_INVALID', `${option}: must be at least 1 millisecond, not ${shown(given)}`)
+  const rule = ms > MAX_TIMESTAMP_MS ? `at most ${MAX_TIMESTAMP_MS} milliseconds, or omitted` : 'at least 1 millisecond'
+  throw new KvError('VALUE_INVALID', `${option}: must be ${rule}, not ${shown(given)}`)
 }
 
 /**
