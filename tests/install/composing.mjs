@@ -40,7 +40,7 @@ memberlist.on('member', ({ type, member }) => { if (type === 'fail') declaredAt[
 setInterval(() => process.send({
   address: memberlist.address,
   statuses: Object.fromEntries(memberlist.members().map(({ name, status }) => [name, status])),
-  owners: ${JSON.stringify(KEYS)}.map((key) => ring.owner(key)?.instance.address),
+  owners: ${JSON.stringify(KEYS)}.map((token) => ring.owner({ token })?.instance.address),
   jobs: ['w', 'x', 'y', 'z'].map((job) => ring.owner(job)?.instance.id).join(' '),
   movedAfterMs,
   messages,

@@ -54,25 +54,25 @@ describe("a peer's state that contains", () => {
       'a pair without a key',
       'empty-key',
       encodeFullState([good('before'), good(''), good('after')]),
-      ['before', 'after'],
+      ['after', 'before'],
     ],
     [
       'an unknown codec',
       'unknown-codec',
       encodeFullState([good('before'), pair('k', 'nobody.knows', 'x'), good('after')]),
-      ['before', 'after'],
+      ['after', 'before'],
     ],
     [
       'a value whose merge throws',
       'merge-failed',
       encodeFullState([good('before'), pair('k', 'test.fragile', 'throw'), good('after')]),
-      ['before', 'after'],
+      ['after', 'before'],
     ],
     [
       'a value that cannot be read',
       'decode-failed',
       encodeFullState([good('before'), pair('k', 'hearsay.register', Uint8Array.of(0xc1)), good('after')]),
-      ['before', 'after'],
+      ['after', 'before'],
     ],
   ])('%s: the rest is merged, and repeats are logged only once', async (_, reason, state, taken) => {
     const { store, lines } = setUp()
