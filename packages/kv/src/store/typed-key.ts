@@ -130,7 +130,7 @@ function crdtKey(store: Store, { name, type }: CrdtKeyDefinition<unknown>, warn:
     name,
     get(surplus?: unknown) {
       // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
-      if (this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
+      if (surplus !== undefined && this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
       return get()
     },
     update: (fn, options) => store.update(name, type, fn, options) as Promise<UpdatedValue<ReadState<unknown>>>,
@@ -176,7 +176,7 @@ function valueKey(
   }
   // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted
-  const get = (): unknown => read(store.get(name, type))
+  const get = (): unknown => (schema ? read(store.get(name, type)) : writtenIn(store.get(name, type))?.value)
   /** Whether writing what an update function has returned would change nothing. */
   const isUnchanged = (state: Register<unknown>, current: unknown, value: unknown): boolean => {
     const written = writtenIn(state)
@@ -213,7 +213,7 @@ function valueKey(
     name,
     get(surplus?: unknown) {
       // A callback, as in `.then(key.get)`, receives arguments that are not meant for it.
-      if (this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
+      if (surplus !== undefined && this === key) assertNoSurplus('key.get()', surplus, GET_REMEDY)
       return get()
     },
     set: (value, options, collection?: unknown) =>
