@@ -125,10 +125,11 @@ export interface NodeOptions
       >
     | undefined
   /**
-   * The cluster's encryption keys, each 16, 24 or 32 bytes. The first key encrypts, and all keys can decrypt. Use
-   * `node.keyring` to change them at runtime. Default: none, so traffic is not encrypted.
+   * The cluster's encryption keys, each 16, 24 or 32 bytes, as base64 text or bytes. Text may list several keys,
+   * separated by commas, and an unset or empty variable counts as no key. The first key encrypts, and all keys can
+   * decrypt. Use `node.keyring` to change them at runtime. Default: none, so traffic is not encrypted.
    */
-  readonly encryptionKeys?: readonly Uint8Array[] | undefined
+  readonly encryptionKeys?: string | readonly (string | Uint8Array | undefined)[] | undefined
   /**
    * Rejects incoming messages that are not encrypted with one of the keys. Disable it only while migrating a running
    * cluster to encryption. Default true.

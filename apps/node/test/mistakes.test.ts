@@ -21,17 +21,14 @@ it.each<[options: object, sentence: string]>([
   [{ join: '10.0.0.1:7946' }, 'join: must be a list of seeds, such as ["10.0.0.1:7946"], not "10.0.0.1:7946"'],
   [{ join: [7946] }, 'join: a seed must be a string such as "10.0.0.1:7946"'],
   [{ join: [process.env.NO_SUCH_VARIABLE] }, 'not undefined'],
-  [
-    { encryptionKeys: ['secret'] },
-    'encryptionKeys[0]: must be a Uint8Array of 16, 24 or 32 bytes, such as randomBytes(32)',
-  ],
+  [{ encryptionKeys: ['secret'] }, 'encryptionKeys[0]: is not base64; generate a key with `openssl rand -base64 32`'],
   [{ logger: console.log }, 'logger: must be an object with the methods debug, info, warn, error, such as console'],
 ])('createNode explains how to fix the options %j', async (options, sentence) => {
   expect((await failure({ transport, ...options })).message).toContain(sentence)
 })
 
 it('an error about an encryption key does not reveal the key', async () => {
-  expect((await failure({ transport, encryptionKeys: ['secret'] as never })).message).not.toContain('secret')
+  expect((await failure({ transport, encryptionKeys: ['secret'] })).message).not.toContain('secret')
 })
 
 it.each<[what: string, value: unknown, sentence: string]>([

@@ -35,7 +35,7 @@ export { checkMemberName, memberlistChecks } from './io/options.ts'
 export * from './machine/machine.ts'
 export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
 export { assertKnownOptions, assertNoMemberFilter, assertNoSurplus, invalidCall } from './node/arguments.ts'
-export { checkEncryptionKeys, encryptionOf } from './node/encryption-options.ts'
+export { checkEncryptionKeys, decodeKey, encryptionOf, keyProblem } from './node/encryption-options.ts'
 export {
   checkTags,
   hasTags,

@@ -83,11 +83,11 @@ class Crawler implements Crawl {
   readonly #listed = new Map<string, Set<string>>()
 
   constructor(connection: Connection) {
-    const { encryptionKeys = [], ...options } = connection.options
+    const { encryptionKeys: _, ...options } = connection.options
     this.#connection = connection
     this.options = {
       ...options,
-      encryption: { keyring: new Keyring(encryptionKeys), verifyIncoming: true, verifyOutgoing: true },
+      encryption: { keyring: new Keyring(connection.config.keys.all), verifyIncoming: true, verifyOutgoing: true },
     }
   }
 
