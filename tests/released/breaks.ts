@@ -43,5 +43,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'prefix-watchers-miss-nothing' },
   { changeset: 'sorted-keys-without-tombstones' },
   { changeset: 'unconfirmed-writes' },
+  { changeset: 'updates-transform-once' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },
 ]

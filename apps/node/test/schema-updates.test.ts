@@ -1,4 +1,4 @@
-// Goal: an update of a key with a schema changes only what its callback has changed. Method: real Zod schemas, and a
+// Goal: an update of a key with a schema never transforms a part of the value twice. Method: real Zod schemas, and a
 // second definition of the key that reads what is stored.
 import { expect, it } from 'vitest'
 import { z } from 'zod'
@@ -13,52 +13,37 @@ async function keyWith(schema: StandardSchema, stored: unknown) {
 }
 
 const cents = z.number().transform((amount) => amount * 100)
-const row = z.object({ id: z.string(), price: cents })
-const rows = [
-  { id: 'a', price: 1, note: 'first' },
-  { id: 'b', price: 2, note: 'second' },
-]
-type Row = { id: string; price: number }
 
-it.each<[string, StandardSchema, unknown, (value: never) => unknown, unknown]>([
-  ['a transformed field', row, { id: 'a', price: 1 }, (value: Row) => ({ ...value, id: 'b' }), { id: 'b', price: 1 }],
-  ['an omitted field', row, rows[0], (value: Row) => ({ ...value, price: 3 }), { ...rows[0], price: 3 }],
-  [
-    'a field that is changed in place',
-    row,
-    rows[0],
-    (value: Row) => Object.assign(value, { id: 'c' }),
-    { ...rows[0], id: 'c' },
-  ],
-  [
-    'a nested object',
-    z.object({ row, n: z.number() }),
-    { row: rows[0], n: 1 },
-    (value: { row: Row }) => ({ row: { ...value.row, id: 'c' }, n: 2 }),
-    { row: { ...rows[0], id: 'c' }, n: 2 },
-  ],
-  ['a removed field', z.object({ a: z.number().optional() }), { a: 1, newer: true }, () => ({}), { newer: true }],
+it.each<[string, StandardSchema, unknown, (value: never) => unknown]>([
+  ['a field', z.object({ n: z.number(), cents }), { n: 1, cents: 1 }, (value: object) => ({ ...value, n: 2 })],
+  ['an element', z.array(cents), [1, 2], (list: number[]) => list.slice(1)],
   [
     'a default',
-    z.object({ n: z.number(), price: z.number().default(5).pipe(cents) }),
+    z.object({ n: z.number(), cents: cents.prefault(5) }),
     { n: 1 },
     (value: object) => ({ ...value, n: 2 }),
-    { n: 2 },
   ],
-  ['a filtered list', z.array(row), rows, (list: Row[]) => list.slice(1), [rows[1]]],
-  ['a list reversed in place', z.array(row), rows, (list: Row[]) => list.reverse(), [rows[1], rows[0]]],
-  ['a longer list', z.array(cents), [1, 1], (list: number[]) => [7, ...list], [7, 1, 1]],
-  [
-    'a list with an edited element',
-    z.array(row),
-    rows,
-    (list: Row[]) => list.map((each) => (each.id === 'b' ? { ...each, id: 'c' } : each)),
-    [rows[0], { ...rows[1], id: 'c' }],
-  ],
-])('an update stores only its change to %s', async (_, schema, stored, change, expected) => {
+])('an update rejects if it would transform %s again', async (_, schema, stored, change) => {
   const { raw, key } = await keyWith(schema, stored)
-  await key.update(change as (value: unknown) => unknown)
-  expect(raw.get()).toEqual(expected)
+  await expect(key.update(change as (value: unknown) => unknown)).rejects.toThrow('a second time')
+  expect(raw.get()).toEqual(stored)
+})
+
+it.each<[string, StandardSchema, unknown, unknown]>([
+  ['fills in a default', z.object({ n: z.number(), on: z.boolean().default(true) }), { n: 1 }, { n: 2, on: true }],
+  ['trims', z.object({ n: z.number(), text: z.string().trim() }), { n: 1, text: ' a' }, { n: 2, text: 'a' }],
+  ['coerces', z.object({ n: z.number(), id: z.coerce.bigint() }), { n: 1, id: '7' }, { n: 2, id: 7n }],
+  ['keeps other fields', z.looseObject({ n: z.number() }), { n: 1, newer: true }, { n: 2, newer: true }],
+])('an update works with a schema that %s', async (_, schema, stored, expected) => {
+  const { key } = await keyWith(schema, stored)
+  await key.update((value) => ({ ...value, n: 2 }))
+  expect(key.get()).toEqual(expected)
+})
+
+it('an update may return a transformed field as the input of its schema', async () => {
+  const { key } = await keyWith(z.object({ n: z.number(), cents }), { n: 1, cents: 1 })
+  await key.update((value) => ({ n: 2, cents: value.cents / 100 }))
+  expect(key.get()).toEqual({ n: 2, cents: 100 })
 })
 
 it('renewing the TTL does not apply a transform again', async () => {

@@ -17,8 +17,7 @@ import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
-import { parse } from './schemas.ts'
-import { withChanges } from './stored-form.ts'
+import { assertNotTransformedAgain, parse } from './schemas.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
 
@@ -192,16 +191,14 @@ function valueKey(
     // Conversions, such as that of a bigint, make a value differ from what was written.
     return value === current && compareBytes(bytes, encodeValue(read(stateOf(state)) as PlainValue)) === 0
   }
-  /** Returns what to store for the result of an update function. */
+  /** Returns what to store for the result of an update function, which has received the schema's output. */
   const toStore = (state: Register<unknown>, result: unknown): unknown => {
     const written = writtenIn(state)
     if (!schema || !written || result === undefined) return result
     const [stored, output] = [decodeValue(written.bytes!), read(stateOf(state))]
-    if (isDeepStrictEqual(stored, output)) return result
-    // Checked by itself, because a stored field could stand in for one that the function has failed to return.
-    if (!isDeepStrictEqual(output, result))
-      parse(schema, decodeValue(encodeValue(result as PlainValue)), `${shown(name)}: the new value`)
-    return withChanges(stored, output, result)
+    if (isDeepStrictEqual(output, result)) return stored
+    if (!isDeepStrictEqual(stored, output)) assertNotTransformedAgain(schema, output, result, name)
+    return result
   }
   /** Throws for the frozen default itself, as `Register.set` does for the stored object. */
   const assertNotDefault = (state: Register<unknown>, value: unknown): void => {
