@@ -44,6 +44,6 @@ export class DecodedStates {
     }
     const { visible, rules } = entry
     // Freezing is slow, so only the first read does it. The shared empty state is replaced on every read instead.
-    return isFirstRead || (rules.absent && visible === entry.type.empty()) ? rules.readOnly(visible) : visible
+    return isFirstRead || visible === rules.sharedEmpty ? rules.readOnly(visible) : visible
   }
 }

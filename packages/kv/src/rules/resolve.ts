@@ -48,6 +48,7 @@ function resolve(type: AnyValueType): TypeRules {
     guardsRecreatedKeys: !type.writtenAfter && !isSoftState,
     stateClass: origin('empty')?.stateClass,
     absent: frozen?.absent,
+    sharedEmpty: empty,
     readOnly: (state) => (frozen ? (state === empty ? frozen.absent : Object.freeze(state)) : state),
     traits: origin('merge') ?? (withoutRewrites ? { withoutRewrites } : {}),
     encodeBorrowed: (isPackable && type.encodePooled) || ((state) => type.encode(state)),

@@ -72,6 +72,8 @@ export interface TypeRules extends OrderingRules {
   readonly stateClass: (abstract new () => object) | undefined
   /** The empty state that a read of a missing key returns, if it is not `empty()`. */
   readonly absent?: unknown
+  /** The state that `empty()` always returns, if readers get {@link absent} in its place. */
+  readonly sharedEmpty?: unknown
   /** Returns a state for the application to read. That of a built-in type is frozen, so that its edits throw. */
   readOnly(state: unknown): unknown
   readonly traits: MergeTraits<unknown>
