@@ -75,8 +75,8 @@ groups:
         annotations:
           summary: "{{ $value }} keys differ between members of {{ $labels.job }}"
           description: >-
-            Anti-entropy keeps finding the same differences. A key may have been written with two value types: look
-            for HEARSAY_VALUE_REFUSED in the logs, and delete the key.
+            Anti-entropy keeps finding the same differences. A member may have a full store, or lack a value type: look
+            for HEARSAY_VALUE_REFUSED in the logs.
 
       - alert: RingInstancesSilent
         expr: max by (job, name) (ring_members{state="Unhealthy"}) > 0

@@ -2,7 +2,7 @@
 // evaluate the metrics that they exported meanwhile.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { lastWriterMap, register } from '@hearsay/kv'
+import { defineKey, lastWriterMap, register } from '@hearsay/kv'
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { afterEach, expect, it } from 'vitest'
 import { RecordedCluster } from '../src/recorded-metrics.ts'
@@ -106,9 +106,19 @@ it('GossipSlow fires when the network delay is 6 s, within the probe timeout', (
     { minutes: 45, propagationDelayTracker: {}, tuning: { probe: { intervalMs: 40_000, timeoutMs: 20_000 } } },
   ))
 
-it('StoresDisagree fires when a key is written with different types on the two sides of a partition', () =>
+it('StoresDisagree fires when only one member has declared the type of a key', () =>
   alertsAfter(
     ['StoresDisagree'],
+    ([a]) => {
+      const type = { ...register<number>(), codecId: 'example.number' }
+      return cluster.finish(a!.kv.key(defineKey('key', { type })).update((state) => state.set(1)))
+    },
+    { minutes: 35 },
+  ))
+
+it('no alert fires when a key is written with different types on the two sides of a partition', () =>
+  alertsAfter(
+    [],
     async ([a, b, c, d]) => {
       cluster.cut([a!, b!], [c!, d!])
       await cluster.finish(a!.kv.update('key', register<number>(), (state) => state.set(1)))
