@@ -31,6 +31,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'fewer-exports' },
   { changeset: 'http-refuses-unknown-parameters' },
   { changeset: 'incompatible-members' },
+  { changeset: 'key-changes-are-saved' },
   { changeset: 'kv-put-takes-plain-json' },
   { changeset: 'put-stores-all-or-nothing' },
   { changeset: 'invalid-arguments-throw' },

@@ -8,6 +8,7 @@ import {
   effectiveConfig,
   flagProblem,
   hostName,
+  type KeySource,
   profileHint,
   warnIgnored,
   watchKeys,
@@ -62,6 +63,7 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
   const log = loggerOf(config, io)
   let node: HearsayNode | undefined
   let instance: RingInstance | undefined
+  let keySource: KeySource | undefined
   const { failed, onJoinFailed } = joinFailure(values['memberlist.abort-if-join-fails'])
   const metricsOf = values['server.metrics-of']
   const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values
@@ -73,6 +75,7 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
     readyRequiresJoin: values['server.ready-requires-join'],
     whyNotReady: () => instance?.whyNotReady(),
     config: () => effectiveConfig(config),
+    editKeys: (change) => (keySource ? keySource.edit(change) : 'the daemon is still starting; repeat the command'),
     distributors: config.servers,
     logger: log,
   })
@@ -105,16 +108,16 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
   log.info('ready', { name, memberlist, http: http.url, profile: config.profile, members, joined: node.joined })
   io.stdout(`${JSON.stringify(ready)}\n`)
   io.notify?.('READY=1', `STATUS=${name} at ${memberlist}, ${http.url}`)
-  const keyFile = watchKeys(config.keys, node, log)
+  keySource = watchKeys(config.keys, node, log)
   let stopping: Promise<void> | undefined
   return {
     ready,
     node,
     failed: instance ? droppable(Promise.race([failed, instance.failed])) : failed,
-    reload: () => (keyFile ? keyFile.reload() : log.info('there is no key file to reload')),
+    reload: () => keySource.reload(),
     stop() {
       if (!stopping) {
-        keyFile?.stop()
+        keySource.stop()
         stores.beginShutdown()
         io.notify?.('STOPPING=1', 'STATUS=leaving the cluster')
       }

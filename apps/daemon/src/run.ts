@@ -63,9 +63,9 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
       if (!member.isSelf) showMember({ type: 'join', member, evidence: { source: 'self' } })
     node.on('member', showMember)
     node.serf?.on('event', showUserEvent)
-    const keyFile = watchKeys(config.keys, node, log)
+    const keySource = watchKeys(config.keys, node, log)
     const stop = () => {
-      keyFile?.stop()
+      keySource.stop()
       return node.leave()
     }
     return { failed, stop }

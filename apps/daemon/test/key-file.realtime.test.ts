@@ -1,11 +1,11 @@
 // Tests that a daemon reloads its key file on SIGHUP and on change, and keeps its keys if the file is invalid.
 import { createHash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Keyring } from '@hearsay/node'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
-import { KeyFile } from '../../../packages/config/src/secrets.ts'
+import { KeyFile } from '../../../packages/config/src/key-file.ts'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { createLogger } from '../src/log.ts'
@@ -78,14 +78,14 @@ describe('SIGHUP', () => {
     for (const key of [one, two, three]) expect(io.err).not.toContain(base64(key).slice(4, 12))
   })
 
-  it('reverts key changes made through the API', async () => {
+  it('keeps the key changes made through the API', async () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const { io, keys, post } = await start(`-memberlist.encryption-key-file=${file}`)
     expect([await post({ add: base64(two) }), await post({ use: names(two)[0] })]).toEqual([200, 200])
     expect(await keys()).toEqual(names(two, one))
     io.signals.emit('SIGHUP')
-    expect(await keys()).toEqual(names(one))
+    expect(await keys()).toEqual(names(two, one))
   })
 
   it.each([
@@ -111,11 +111,10 @@ describe('SIGHUP', () => {
     expect([await keys(), lines('level=error').length]).toEqual([names(one), 1])
   })
 
-  it('keeps all keys, including those added through the API, when there is no key file', async () => {
-    const { io, keys, post, stop } = await start(`-memberlist.encryption-key=${base64(one)}`)
-    await post({ add: base64(two) })
+  it('keeps the keys when there is no key file', async () => {
+    const { io, keys, stop } = await start(`-memberlist.encryption-key=${base64(one)}`)
     io.signals.emit('SIGHUP')
-    expect(await keys()).toEqual(names(one, two))
+    expect(await keys()).toEqual(names(one))
     expect(await stop()).toBe(0)
     expect(io.signals.listenerCount('SIGHUP')).toBe(0)
   })
@@ -135,7 +134,7 @@ function kept(file: string, keys: readonly Uint8Array[]) {
   const io = new FakeIo()
   const logger = createLogger({ format: 'logfmt', level: 'info', write: io.stderr })
   const keyring = new Keyring(keys)
-  const keyFile = new KeyFile({ file, flagKeys: [], keyring, logger, pollMs: 20 }, keys)
+  const keyFile = new KeyFile({ file, flagKeys: [], keyring, logger, pollMs: 20 })
   onTestFinished(() => keyFile.stop())
   return { io, keyring, keyFile }
 }
@@ -181,25 +180,6 @@ describe('a watched key file', () => {
     await io.until(() => keyring.size === 2)
     expect(keyring.fingerprints()).toEqual(names(two, three))
     expect(io.logLines.filter((line) => line.includes('level=error'))).toHaveLength(1)
-  })
-
-  it('does not revert API changes when only its timestamps change', async () => {
-    const file = join(scratch(), 'keys')
-    writeFileSync(file, base64(one))
-    const { io, keyring } = kept(file, [one])
-    keyring.add(three)
-    utimesSync(file, 1, 1)
-    // The next change is processed after the timestamp change, so any effect of that one would be visible by then.
-    const seen: string[] = []
-    const replace = keyring.replace.bind(keyring)
-    keyring.replace = (keys) => {
-      seen.push(keyring.fingerprints().join())
-      replace(keys)
-    }
-    await new Promise((resolve) => setTimeout(resolve, 100))
-    writeFileSync(file, base64(two))
-    await io.until(() => keyring.fingerprints().join() === names(two).join())
-    expect(seen).toEqual([names(one, three).join()])
   })
 
   it('is reloaded if it changed before the watch started', () => {

@@ -1,6 +1,9 @@
 // Tests that key rotation in a cluster of processes loses no members or messages. Members with a single key check which
 // key is in use.
-import { expect, it } from 'vitest'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
 import { start, useBundle } from './daemon-process.ts'
 import {
   base64,
@@ -18,8 +21,14 @@ import {
 useBundle()
 
 it('hearsay keys rotates the key of a cluster when each step is applied to all members before the next', async () => {
-  const first = await start('first', keyFlag(one))
-  const second = await start('second', keyFlag(one), `-memberlist.join=${first.ready.memberlist}`)
+  const folder = mkdtempSync(join(tmpdir(), 'hearsayd-keys-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const keyFile = (name: string) => {
+    writeFileSync(join(folder, name), base64(one))
+    return `-memberlist.encryption-key-file=${join(folder, name)}`
+  }
+  const first = await start('first', keyFile('first'))
+  const second = await start('second', keyFile('second'), `-memberlist.join=${first.ready.memberlist}`)
   const members = [first, second]
   expect(await lets(first, 'keyless')).toBe(false)
   expect(await lets(first, 'stranger', keyFlag(two))).toBe(false)

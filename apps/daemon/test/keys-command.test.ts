@@ -1,6 +1,16 @@
 // Tests key rotation with `hearsay keys` against an in-process daemon, and that the output never reveals a key.
 import { createHash } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -29,8 +39,19 @@ async function start(...flags: string[]) {
     return done
   }
 }
-beforeEach(() => start(`-memberlist.encryption-key=${base64(one)}`))
-afterEach(() => end())
+let keyFolder: string
+let file: string
+const startWithFile = (...flags: string[]) => start(`-memberlist.encryption-key-file=${file}`, ...flags)
+beforeEach(() => {
+  keyFolder = mkdtempSync(join(tmpdir(), 'hearsay-keys-'))
+  file = join(keyFolder, 'gossip.keys')
+  writeFileSync(file, `${base64(one)}\n`)
+  return startWithFile()
+})
+afterEach(async () => {
+  await end()
+  rmSync(keyFolder, { recursive: true })
+})
 
 /** Runs a command, asserts that its output contains no key, and returns its status and output. */
 async function hearsay(argv: string[], stdin = '') {
@@ -100,7 +121,7 @@ describe('hearsay keys', () => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-token-'))
     const token = join(folder, 'token')
     writeFileSync(token, 's3cret\n')
-    await start(`-memberlist.encryption-key=${base64(one)}`, `-server.api-token-file=${token}`)
+    await startWithFile(`-server.api-token-file=${token}`)
     expect(await hearsay(['keys', 'add', base64(two)])).toMatchObject({
       status: 1,
       err: expect.stringContaining('token'),
@@ -111,21 +132,14 @@ describe('hearsay keys', () => {
 
   it('reports when encryption or verification is disabled', async () => {
     await end()
-    await start('-memberlist.gossip-verify-incoming=false', '-memberlist.gossip-verify-outgoing=false')
+    await start()
     expect((await hearsay(['keys'])).out).toBe('no keys: encryption is disabled\n')
-    expect((await hearsay(['keys', 'add', base64(one)])).out).toBe(
+    await end()
+    await startWithFile('-memberlist.gossip-verify-incoming=false', '-memberlist.gossip-verify-outgoing=false')
+    expect((await hearsay(['keys'])).out).toBe(
       `${table(one)}unencrypted messages are also accepted (-memberlist.gossip-verify-incoming=false)\n` +
         'outgoing messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n',
     )
-  })
-
-  it('warns that adding the first key isolates the member from members without it', async () => {
-    await end()
-    await start()
-    expect((await hearsay(['keys', 'add', base64(one)])).out).toBe(
-      `${table(one)}messages from members without this key are now rejected\n`,
-    )
-    expect((await hearsay(['keys', 'add', base64(two)])).out).toBe(table(one, two))
   })
 
   it('escapes control characters in the response', async () => {
@@ -137,5 +151,76 @@ describe('hearsay keys', () => {
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     expect((await hearsay(['keys'])).out).toContain('\\u001b[31m')
     await new Promise((resolve) => server.close(resolve))
+  })
+})
+
+describe('a change of keys', () => {
+  const rotate = async () => {
+    for (const step of [
+      ['add', base64(two)],
+      ['use', nameOf(two)],
+      ['remove', nameOf(one)],
+    ])
+      expect(await hearsay(['keys', ...step])).toMatchObject({ status: 0 })
+  }
+
+  it('survives a restart, and keeps the mode of the file', async () => {
+    chmodSync(file, 0o640)
+    const { mode } = statSync(file)
+    await rotate()
+    await end()
+    await startWithFile()
+    expect((await hearsay(['keys'])).out).toBe(table(two))
+    expect([statSync(file).mode, readdirSync(keyFolder)]).toEqual([mode, ['gossip.keys']])
+  })
+
+  it.each<[string, (text: string) => Buffer]>([
+    ['UTF-8', (text) => Buffer.from(text)],
+    ['CRLF with a byte order mark', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
+    ['UTF-16LE', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
+    ['UTF-16BE', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
+    ['Latin-1', (text) => Buffer.from(text, 'latin1')],
+  ])('keeps the comments of a file in %s, and removes every copy of a key', async (_, encode) => {
+    writeFileSync(file, encode(`# clés\n${base64(one)} # old\n\n${base64(three)} # spare\n ${base64(one)}`))
+    await rotate()
+    expect(readFileSync(file)).toEqual(encode(`# clés\n${base64(two)}\n\n# old\n${base64(three)} # spare\n`))
+  })
+
+  it('keeps concurrent changes, and an edit that the daemon has not read yet', async () => {
+    const more = Array.from({ length: 8 }, (_, index) => keyOf(`${index}`))
+    writeFileSync(file, `${base64(one)}\n${base64(three)}\n`)
+    await Promise.all(more.map((key) => hearsay(['keys', 'add', base64(key)])))
+    const saved = readFileSync(file, 'utf8').trim().split('\n')
+    expect([...saved].sort()).toEqual([one, three, ...more].map(base64).sort())
+    expect((await hearsay(['keys'])).out).toBe(table(...saved.map((text) => Buffer.from(text, 'base64'))))
+  })
+
+  const restart = (begin: () => Promise<void>) => end().then(begin)
+  const flag = `-memberlist.encryption-key=${base64(one)}`
+  it.each<[string, () => unknown, string]>([
+    ['there are no keys', () => restart(() => start()), 'restart it with -memberlist.encryption-key-file'],
+    ['the key is a flag', () => restart(() => start(flag)), 'change them there and restart'],
+    ['a key is also a flag', () => restart(() => startWithFile(flag)), 'change them there and restart'],
+    ['the file is read-only', () => chmodSync(file, 0o400), 'is read-only; edit the file'],
+    ['the file is invalid', () => writeFileSync(file, 'half a key'), 'correct the key file first'],
+    ['another process is writing the file', () => writeFileSync(`${file}.lock`, ''), 'repeat the command'],
+    [
+      'the file is a symbolic link',
+      () => {
+        renameSync(file, join(keyFolder, 'secret'))
+        symlinkSync('secret', file)
+      },
+      'is a symbolic link; edit the file',
+    ],
+  ])('is refused with the remedy if %s', async (_, arrange, remedy) => {
+    await arrange()
+    const state = async () => [(await hearsay(['keys'])).out, readFileSync(file, 'utf8'), readdirSync(keyFolder)]
+    const before = await state()
+    expect(await hearsay(['keys', 'add', base64(two)])).toEqual({
+      status: 4,
+      out: '',
+      err: expect.stringContaining(remedy),
+    })
+    expect(await state()).toEqual(before)
   })
 })

@@ -133,6 +133,7 @@ const checks: Checks<AdminOptions> = {
   readyRequiresJoin: must('true or false', (value) => typeof value === 'boolean'),
   whyNotReady: must('a function', (value) => typeof value === 'function'),
   config: must('a function', (value) => typeof value === 'function'),
+  editKeys: must('a function', (value) => typeof value === 'function'),
   distributors: must('an object', (value) => typeof value === 'object' && value !== null),
   metricsOf: must(metricsPrograms.join(' or '), (value) => metricsPrograms.some((program) => program === value)),
   maxBodyBytes: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),

@@ -1,3 +1,4 @@
+import type { AdminKeyring } from './admin-node.ts'
 import type { DistributorSettings } from './api/lookup-settings.ts'
 import type { MetricsProgram } from './metrics/programs.ts'
 import type { AdminSystem } from './system.ts'
@@ -17,6 +18,12 @@ export interface AdminOptions {
    * route returns 404.
    */
   readonly config?: (() => object) | undefined
+  /**
+   * Carries out `POST /api/v1/keys`. It must call `change` with a copy of the stored keys, save the result, and then apply
+   * it to the node, or else return the reason why it cannot. Default: the route returns 409, because a restart would undo
+   * the change.
+   */
+  readonly editKeys?: ((change: (keyring: AdminKeyring) => void) => string | undefined) | undefined
   /** Settings from a Mimir, Loki or Tempo configuration file that make lookups match its distributors. Default none. */
   readonly distributors?: DistributorSettings | undefined
   /**

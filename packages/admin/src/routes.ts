@@ -182,7 +182,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       GET: () => Response.json(encryptionKeysJson(started())),
       POST: async ({ req }) => {
         const node = started()
-        const action = await changeKeys(node, req.raw, maxBodyBytes)
+        const action = await changeKeys(options.editKeys, req.raw, maxBodyBytes)
         parts.logger().info?.('encryption key request', { action, keys: node.keyring.fingerprints() })
         return Response.json(encryptionKeysJson(node))
       },

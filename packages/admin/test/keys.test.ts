@@ -1,6 +1,7 @@
 // Tests key rotation through the API with a real keyring, including access control, and that no response reveals a key.
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
+import type { AdminOptions } from '../src/options.ts'
 import { type Call, problemType, setUp } from './fake-node.ts'
 
 /** Derives a random-looking key from a name, so that a leaked fragment can be detected. */
@@ -16,7 +17,8 @@ const path = '/api/v1/keys'
 function withKeys(keys: readonly Uint8Array[], options = {}) {
   const lines: unknown[][] = []
   const log = (...line: unknown[]) => void lines.push(line)
-  const { node, call } = setUp({ logger: { error: log, info: log }, ...options })
+  const editKeys: AdminOptions['editKeys'] = (change): undefined => void change(node.keyring)
+  const { node, call } = setUp({ logger: { error: log, info: log }, editKeys, ...options })
   for (const key of keys) node.keyring.add(key)
   const post = (body: unknown, more: Call = {}) => call(path, { method: 'POST', body, ...more })
   return { node, call, post, lines, names: () => node.keyring.fingerprints() }
@@ -51,9 +53,11 @@ describe('POST /api/v1/keys', () => {
     expect(await (await post({ remove: base64(third) })).json()).toEqual(listed(next))
   })
 
-  it('makes the first added key the primary key', async () => {
-    const { post } = withKeys([])
-    expect(await (await post({ add: base64(next) })).json()).toEqual(listed(next))
+  it.each([[[]], [[old]]])('refuses a change that nothing would save', async (keys) => {
+    const { post, names } = withKeys(keys, { editKeys: undefined })
+    const answer = await post({ add: base64(next) })
+    expect([answer.status, await problemType(answer)]).toEqual([409, 'encryption-keys-not-saved'])
+    expect(names()).toEqual(keys.map(fingerprint))
   })
 
   it.each([

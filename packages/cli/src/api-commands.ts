@@ -296,9 +296,7 @@ export async function keys(
   if (problem !== undefined)
     throw usage(`the key ${problem}${known === 'add' ? '' : ', and is not a fingerprint of 16 hex digits'}`)
   const answer = await client.json<KeysJson>('/api/v1/keys', { method: 'POST', body: JSON.stringify({ [known]: key }) })
-  // Once it has its first key, a member rejects all members without one.
-  const isFirst = known === 'add' && answer.keys.length === 1 && answer.verifyIncoming && !view.json
-  return keysText(answer, view) + (isFirst ? 'messages from members without this key are now rejected\n' : '')
+  return keysText(answer, view)
 }
 
 function keysText(answer: KeysJson, view: View): string {

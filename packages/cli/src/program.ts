@@ -137,7 +137,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .action(api((client, view, [ring, key], own: LookupOptions) => lookup(client, ring!, key, own, view)))
   program
     .command('keys')
-    .description('list encryption keys by fingerprint, or add, use or remove one')
+    .description('list encryption keys by fingerprint, or add, use or remove one and save the key file')
     .addArgument(keyAction())
     .argument('[secret]', 'a base64 key, or - for standard input; use and remove also accept a fingerprint')
     .action(api((client, view, [action, key]) => keys(client, action!, key, io.stdin ?? readStdin, view)))

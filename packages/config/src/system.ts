@@ -1,8 +1,24 @@
 /** Host access for the configuration: the host's name and addresses, random numbers and files. */
 import { randomBytes } from 'node:crypto'
-import { statSync } from 'node:fs'
+import {
+  accessSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  fsyncSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { BlockList, isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
+import { dirname } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { codeOf, listInterfaces, readFailure } from '@hearsay/runtime/internal'
 import { NotTextError } from '@hearsay/runtime/internal/files'
@@ -36,3 +52,55 @@ export const gunzipAtMost = (bytes: Uint8Array, maxBytes: number): Buffer =>
 
 /** Whether a path is a regular file. Throws if the path does not exist. */
 export const isRegularFile = (path: string): boolean => statSync(path).isFile()
+
+/** Returns why a file must not be replaced, as a phrase that follows its name. Throws if it may not be written. */
+export function whyNotReplaceable(file: string): string | undefined {
+  const stats = lstatSync(file)
+  // Whatever made the link, such as Kubernetes for a Secret, would restore it.
+  if (stats.isSymbolicLink()) return 'is a symbolic link'
+  // A rename ignores the permissions of the file that it replaces, and so does root.
+  if ((stats.mode & 0o222) === 0) return 'is read-only'
+  accessSync(file, constants.W_OK)
+  return undefined
+}
+
+/**
+ * Replaces a file atomically, keeping its mode and owner. Returns false if it no longer holds `before`. The content is
+ * first written to `lock`, so a concurrent writer fails with `EEXIST`.
+ */
+export function replaceUnchanged(file: string, lock: string, before: Buffer, after: Buffer): boolean {
+  const descriptor = openSync(lock, 'wx', 0o600)
+  let isReplaced = false
+  try {
+    try {
+      const { mode, uid, gid } = statSync(file)
+      const own = fstatSync(descriptor)
+      if (own.uid !== uid || own.gid !== gid) fchownSync(descriptor, uid, gid)
+      fchmodSync(descriptor, mode & 0o777)
+      writeFileSync(descriptor, after)
+      fsyncSync(descriptor)
+    } finally {
+      closeSync(descriptor)
+    }
+    if (!readFileSync(file).equals(before)) return false
+    renameSync(lock, file)
+    isReplaced = true
+  } finally {
+    if (!isReplaced) rmSync(lock, { force: true })
+  }
+  syncDirectory(dirname(file))
+  return true
+}
+
+/** Makes a rename survive a power failure. */
+function syncDirectory(path: string): void {
+  let descriptor: number | undefined
+  try {
+    descriptor = openSync(path, 'r')
+    fsyncSync(descriptor)
+  } catch {
+    // Windows and some network file systems cannot sync a directory. The file has been replaced regardless.
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor)
+  }
+}

@@ -1,7 +1,8 @@
 /** `/api/v1/keys`: lists and changes the encryption keys by fingerprint. Responses never contain key material. */
 
-import type { AdminNode } from '../admin-node.ts'
+import type { AdminKeyring, AdminNode } from '../admin-node.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
+import type { AdminOptions } from '../options.ts'
 
 export interface KeysJson {
   /** The primary key, which encrypts, followed by the other keys in the order they are tried for decryption. */
@@ -31,17 +32,22 @@ export function encryptionKeysJson({ keyring, encryption }: AdminNode): KeysJson
 /**
  * Adds a key, makes an installed key the primary, or removes a key, on this node only. The body has exactly one of
  * `add`, `use` and `remove`; the last two also accept a fingerprint. Removing an unknown key has no effect. Throws a
- * {@link ProblemError}, which never quotes the body.
+ * {@link ProblemError}, which never quotes the body, if the change is invalid or cannot be saved.
  */
-export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes: number): Promise<KeyAction> {
+export async function changeKeys(
+  editKeys: AdminOptions['editKeys'],
+  request: Request,
+  maxBodyBytes: number,
+): Promise<KeyAction> {
   const body = await readJson(request, maxBodyBytes).catch(withoutExcerpt)
   const { action, text } = parseAction(body)
-  const key = keyOf(node, action, text)
-  if (key) change(node, action, key)
-  else if (action === 'use')
-    throw new ProblemError('encryption-key-unknown', 'this node has no key with that fingerprint')
+  const refusal = editKeys ? editKeys((keyring) => change(keyring, action, text)) : KEYS_OF_PROGRAM
+  if (refusal !== undefined) throw new ProblemError('encryption-keys-not-saved', refusal)
   return action
 }
+
+const KEYS_OF_PROGRAM =
+  "the keys come from the program's encryptionKeys option, so a restart would undo the change; change that option and restart the program"
 
 function parseAction(body: unknown): { readonly action: KeyAction; readonly text: string } {
   const entries = typeof body === 'object' && body !== null && !Array.isArray(body) ? Object.entries(body) : []
@@ -57,7 +63,7 @@ function parseAction(body: unknown): { readonly action: KeyAction; readonly text
 }
 
 /** Resolves a base64 key or a fingerprint to the key's bytes. Returns `undefined` for an unknown fingerprint. */
-function keyOf({ keyring }: AdminNode, action: KeyAction, text: string): Uint8Array | undefined {
+function keyOf(keyring: AdminKeyring, action: KeyAction, text: string): Uint8Array | undefined {
   // Sixteen hex digits are also base64 of twelve bytes, but no key has twelve bytes.
   if (/^[0-9a-f]{16}$/.test(text)) {
     if (action === 'add') throw invalidKey(action, 'this is a fingerprint; adding needs the key itself')
@@ -72,9 +78,12 @@ function keyOf({ keyring }: AdminNode, action: KeyAction, text: string): Uint8Ar
   return key
 }
 
-function change({ keyring }: AdminNode, action: KeyAction, key: Uint8Array): void {
+function change(keyring: AdminKeyring, action: KeyAction, text: string): void {
+  const key = keyOf(keyring, action, text)
+  if (!key && action === 'use')
+    throw new ProblemError('encryption-key-unknown', 'this node has no key with that fingerprint')
   try {
-    keyring[action](key)
+    if (key) keyring[action](key)
   } catch (error) {
     throw asProblem(error, {
       UNKNOWN_KEY: 'encryption-key-unknown',

@@ -143,6 +143,7 @@ const kinds = {
   'encryption-key-invalid': { status: 400, title: 'Invalid encryption key' },
   'encryption-key-unknown': { status: 404, title: 'Encryption key not found' },
   'encryption-key-primary': { status: 409, title: 'The primary encryption key cannot be removed' },
+  'encryption-keys-not-saved': { status: 409, title: 'The change of keys cannot be saved' },
   'keyring-full': { status: 409, title: 'The keyring is full' },
   'store-full': { status: 507, title: 'The store has reached its key limit' },
   internal: { status: 500, title: 'Internal error' },

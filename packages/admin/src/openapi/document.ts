@@ -332,7 +332,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'POST /api/v1/keys': {
     id: 'changeEncryptionKeys',
     summary:
-      'Adds a key, makes a key primary, or removes a key; keys are base64, and the last two actions also accept a fingerprint',
+      'Adds a key, makes one primary or removes one, and saves the key file; takes base64 or, except to add, a fingerprint',
     body: {
       oneOf: [object({ add: encryptionKey }), object({ use: keyOrFingerprint }), object({ remove: keyOrFingerprint })],
     },
@@ -342,6 +342,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
       'encryption-key-invalid',
       'encryption-key-unknown',
       'encryption-key-primary',
+      'encryption-keys-not-saved',
       'keyring-full',
     ],
   },

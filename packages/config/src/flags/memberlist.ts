@@ -331,7 +331,7 @@ const encryption = flagGroup('Encryption', {
   'memberlist.encryption-key-file': {
     kind: text,
     isGuard: true,
-    help: 'File with one base64 key per line, used after the keys of -memberlist.encryption-key; reloaded when it changes and on SIGHUP',
+    help: 'File with one base64 key per line, used after the keys of -memberlist.encryption-key; reloaded when it changes and on SIGHUP, and rewritten by hearsay keys',
     check: fileProblem,
   },
   'memberlist.gossip-verify-incoming': {
