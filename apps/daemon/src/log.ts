@@ -1,6 +1,8 @@
 /** The daemon's logger. It writes one event per line, as logfmt, JSON or human-readable text. */
+
 import { styleText } from 'node:util'
 import type { Logger } from '@hearsay/node'
+import { escapeControls, MAX_PRINTED_LENGTH, printable, printableJson, truncated } from '@hearsay/runtime/internal'
 import { timestamp } from './process.ts'
 
 /** Log levels, in order of increasing severity. */
@@ -48,12 +50,12 @@ interface Event {
 const formats: Readonly<Record<LogFormat, (event: Event, colour: boolean) => string>> = {
   logfmt: ({ ts, level, message, fields }) =>
     pairs([['ts', ts], ['level', level], ['msg', message], ...Object.entries(fields)]),
-  json: ({ ts, level, message, fields }) => json({ ...fields, ts, level, msg: message }),
+  json: ({ ts, level, message, fields }) => json({ ...boundedFields(fields), ts, level, msg: truncated(message) }),
   pretty({ ts, level, message, fields }, colour) {
     const name = level.toUpperCase().padEnd(5)
     const rest = pairs(Object.entries(fields))
     const time = ts.slice(11, 23)
-    const text = quoteControls(message)
+    const text = printable(message)
     // The caller decides on colours, because `styleText` would check stdout, and the log goes to stderr.
     const paint = (style: Style, part: string): string =>
       colour ? styleText(style, part, { validateStream: false }) : part
@@ -75,9 +77,18 @@ const pairs = (entries: readonly (readonly [string, unknown])[]): string =>
  * Formats a logfmt value, quoting it as a JSON string if it contains spaces, quotes, line breaks or control characters.
  */
 function logfmtValue(value: unknown): string {
-  const text = plain(value)
-  return text !== '' && /^[^\s"=\\\p{C}]+$/u.test(text) ? text : quoteControls(JSON.stringify(text))
+  const text = truncated(plain(value))
+  return text !== '' && /^[^\s"=\\\p{C}]+$/u.test(text) ? text : printableJson(text)
 }
+
+/** Replaces each value that is too long with the start of its text. */
+const boundedFields = (fields: Fields): Fields =>
+  Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => {
+      const text = plain(value)
+      return [name, text.length > MAX_PRINTED_LENGTH ? truncated(text) : value]
+    }),
+  )
 
 function plain(value: unknown): string {
   if (typeof value === 'string') return value
@@ -87,7 +98,7 @@ function plain(value: unknown): string {
 
 function json(value: unknown): string {
   try {
-    return quoteControls(
+    return escapeControls(
       JSON.stringify(value, (_, inner: unknown) => {
         if (inner instanceof Error) return inner.message
         if (inner instanceof Uint8Array) return Buffer.from(inner).toString('base64')
@@ -98,7 +109,3 @@ function json(value: unknown): string {
     return '"unprintable"'
   }
 }
-
-/** Escapes line breaks and control characters, including those that JSON leaves unescaped. */
-const quoteControls = (text: string): string =>
-  text.replace(/[\p{Cc}\u2028\u2029]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -2,7 +2,7 @@
 
 import { type Config, parseConfig, problemLines } from '@hearsay/config'
 import { configNotes, configYaml } from '@hearsay/config/internal'
-import { codeOf } from '@hearsay/runtime/internal'
+import { codeOf, printable, printableLines } from '@hearsay/runtime/internal'
 import { type Daemon, runDaemon } from './daemon.ts'
 import { isLoss, StartError } from './errors.ts'
 import type { MainIo } from './io.ts'
@@ -67,12 +67,12 @@ export async function untilSignalled(
     return 0
   } catch (error) {
     if (isLoss(error)) {
-      io.stderr(`WRITES_UNCONFIRMED: ${error.message}\n`)
+      io.stderr(`WRITES_UNCONFIRMED: ${printable(error.message)}\n`)
       return 1
     }
     if (!(error instanceof StartError)) throw error
     if (codeOf(error.cause) === 'ABORTED') return 0
-    io.stderr(`${error.message}\n`)
+    io.stderr(`${printableLines(error.message)}\n`)
     return error.exitCode
   } finally {
     ignore()

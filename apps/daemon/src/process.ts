@@ -1,6 +1,6 @@
 /** Access to the current process: standard streams, exit status, time and version. */
 import { fstatSync, writeFileSync } from 'node:fs'
-import { nodeClock } from '@hearsay/runtime/internal'
+import { nodeClock, printable, printableLines } from '@hearsay/runtime/internal'
 import manifest from '../package.json' with { type: 'json' }
 import type { CommandIo } from './io.ts'
 import { serviceManager } from './service-manager.ts'
@@ -71,8 +71,8 @@ const hasColours = (stream: { readonly isTTY?: boolean | undefined }): boolean =
 export async function exitWith(program: string, work: Promise<number>): Promise<void> {
   const status = await work.catch((error: unknown) => {
     const { message, stack } = error instanceof Error ? error : new Error(String(error))
-    const details = process.env.HEARSAY_DEBUG ? `\n${stack}` : ''
-    process.stderr.write(`${program}: ${message.split('\n')[0]}${details}\n`)
+    const details = process.env.HEARSAY_DEBUG ? `\n${printableLines(stack ?? '')}` : ''
+    process.stderr.write(`${program}: ${printable(message.split('\n')[0])}${details}\n`)
     return 1
   })
   // Flush first, because exiting discards output that a slow pipe reader has not consumed yet.

@@ -4,6 +4,7 @@ import { exitCodes, printable } from '@hearsay/cli'
 import { nodeOptions, parseConfig, problemLines } from '@hearsay/config'
 import { warnIgnored, watchKeys, withOwnIdentity } from '@hearsay/config/internal'
 import { createNode, type HearsayNode, type MemberEvent, type UserEvent } from '@hearsay/node'
+import { printableJson } from '@hearsay/runtime/internal'
 import { joinFailure, loggerOf, startError } from './daemon.ts'
 import type { MainIo } from './io.ts'
 import { check, untilSignalled } from './main.ts'
@@ -32,7 +33,7 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
   // Only hearsayd joins a ring.
   if (config.values['ring.key'] !== '') warnIgnored({ ...config, ignored: ['-ring.key'] }, log)
   const show = (event: object, line: string) =>
-    io.stdout(asJson ? `${JSON.stringify({ at: timestamp(), ...event })}\n` : `${line}\n`)
+    io.stdout(asJson ? `${printableJson({ at: timestamp(), ...event })}\n` : `${line}\n`)
   const showMember = ({ type, member, evidence }: MemberEvent) => {
     const { name, address, status: state, incarnation } = member
     const by = evidence.accuser === undefined ? '' : `, accused by ${evidence.accuser}`

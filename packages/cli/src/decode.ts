@@ -1,5 +1,7 @@
 /** `hearsay decode`: prints a packet or a stream as an annotated dump. */
+
 import { decodeKey, keyProblems, mergeKeys, readKeyFile } from '@hearsay/config/internal'
+import { printableJson } from '@hearsay/runtime/internal'
 import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
 import { MAX_LABEL_BYTES } from '@hearsay/wire/internal'
@@ -40,7 +42,7 @@ export function decode(given: readonly string[], options: DecodeFlags, io: CliIo
     return exitCodes.usage
   }
   const dump = dumpAs(bytes, flags, keys)
-  if (flags.json) io.stdout(`${JSON.stringify(toJson(dump))}\n`)
+  if (flags.json) io.stdout(`${printableJson(toJson(dump))}\n`)
   else {
     io.stdout(formatDump(dump, { colour: io.stdoutColour ?? false, problems: false }))
     for (const problem of dump.problems) io.stderr(`hearsay: ${formatProblem(problem)}\n`)

@@ -1,5 +1,7 @@
 /** `hearsay kv backup` and `hearsay kv restore`. */
+
 import { type BackupJson, counted, type RestoreJson } from '@hearsay/admin/internal'
+import { printableJson } from '@hearsay/runtime/internal'
 import type { Client } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { jsonLine, printable, type View } from './output.ts'
@@ -13,8 +15,8 @@ export async function kvBackup(client: Client, view: View): Promise<string> {
   const { keys, ...header } = await client.json<BackupJson>('/api/v1/backup', { signal })
   for (const key of header.unreadable)
     view.warn(`${key} is not in the backup, because its codec is not declared; use a member that declares it`)
-  const lines = Object.entries(keys).map(([key, saved]) => `\n${JSON.stringify(key)}:${JSON.stringify(saved)}`)
-  const text = `${JSON.stringify(header).slice(0, -1)},"keys":{${lines.join()}\n}}\n`
+  const lines = Object.entries(keys).map(([key, saved]) => `\n${printableJson(key)}:${printableJson(saved)}`)
+  const text = `${printableJson(header).slice(0, -1)},"keys":{${lines.join()}\n}}\n`
   return text.replace(/[\u007f-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 

@@ -1,5 +1,7 @@
 /** Output of commands: tables and JSON. */
+
 import { styleText } from 'node:util'
+import { printable, printableJson } from '@hearsay/runtime/internal'
 
 export type Colour = 'red' | 'green' | 'yellow' | 'gray'
 
@@ -46,12 +48,7 @@ export function colourOfState(state: string): Colour | undefined {
   return /^left$/i.test(state) ? 'gray' : 'yellow'
 }
 
-/** Escapes control characters and line breaks, so that text from the network is safe to print in a terminal. */
-export const printable = (value: unknown): string =>
-  String(value ?? '').replace(
-    /[\p{Cc}\p{Cf}\u2028\u2029]/gu,
-    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
+export { printable }
 
 const width = (text: string): number => [...text].length
 
@@ -63,14 +60,14 @@ export interface View {
   readonly warn: (message: string) => void
 }
 
-export const jsonLine = (answer: unknown): string => `${JSON.stringify(answer)}\n`
+export const jsonLine = (answer: unknown): string => `${printableJson(answer)}\n`
 
 /** Target line width of {@link prettyJson}. */
 const WIDTH = 100
 
 /** Formats a value as indented JSON. Arrays of primitives, such as tokens, are packed several items to a line. */
 export function prettyJson(value: unknown, indent = ''): string {
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
+  if (typeof value !== 'object' || value === null) return printableJson(value)
   const inner = `${indent}  `
   if (Array.isArray(value)) {
     if (value.length === 0) return '[]'
@@ -81,7 +78,7 @@ export function prettyJson(value: unknown, indent = ''): string {
     return `[\n${lines.map((line) => inner + line).join(',\n')}\n${indent}]`
   }
   const members = Object.entries(value).map(
-    ([name, item]) => `${inner}${JSON.stringify(name)}: ${prettyJson(item, inner)}`,
+    ([name, item]) => `${inner}${printableJson(name)}: ${prettyJson(item, inner)}`,
   )
   return members.length === 0 ? '{}' : `{\n${members.join(',\n')}\n${indent}}`
 }

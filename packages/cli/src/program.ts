@@ -2,6 +2,7 @@
 
 import { MAX_BACKUP_BYTES } from '@hearsay/admin/internal'
 import { productNames, profileNames, readToken } from '@hearsay/config/internal'
+import { printableLines } from '@hearsay/runtime/internal'
 import { Argument, Command, CommanderError, Option } from 'commander'
 import {
   followEvents,
@@ -45,7 +46,7 @@ export async function runCli(argv: readonly string[], io: CliIo): Promise<number
     // Commander has written its message already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
     if (!(error instanceof CommandError)) throw error
-    io.stderr(`hearsay: ${error.message}\n`)
+    io.stderr(`hearsay: ${printableLines(error.message)}\n`)
     return error.exitCode
   }
 }

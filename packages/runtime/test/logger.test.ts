@@ -1,15 +1,8 @@
 // Tests that a repeated warning is logged once a minute, and that a peer cannot flood the log with new subjects.
 
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import {
-  LOG_PERIOD_MS,
-  type Logger,
-  loggerOf,
-  MAX_LOGGED_SUBJECTS,
-  MAX_LOSS_WARNINGS,
-  type ProblemFields,
-  ThrottledLogger,
-} from '../src/logger.ts'
+import { type Logger, loggerOf, type ProblemFields, ThrottledLogger } from '../src/logger.ts'
+import { LOG_PERIOD_MS, MAX_LOGGED_SUBJECTS, MAX_LOSS_WARNINGS, REPEAT_WARNING_MS } from '../src/process-warnings.ts'
 
 function setUp() {
   const clock = { time: 0, now: () => clock.time }
@@ -37,6 +30,17 @@ it('ThrottledLogger throttles subjects beyond its limit together until older sub
   clock.time = LOG_PERIOD_MS
   logger.warn('new', 'it happened', { subject: 'new', code })
   expect(lines.at(-1)).toEqual({ subject: 'new' })
+})
+
+it('ThrottledLogger logs another code while it is full, and reports the counts of evicted subjects', () => {
+  const { clock, lines, logger } = setUp()
+  for (const _ of [1, 2]) logger.warn('first', 'it happened', { code })
+  for (let subject = 0; subject < 1000; subject++) logger.warn(`${subject}`, 'it happened', { code })
+  logger.warn('label', 'the label differs', { label: 'x', code: 'HEARSAY_LABEL_MISMATCH' })
+  expect(lines.at(-1)).toEqual({ label: 'x' })
+  clock.time = LOG_PERIOD_MS
+  logger.warn('new', 'it happened', { code })
+  expect(lines.at(-1)).toEqual({ otherWarningsSuppressed: 1 })
 })
 
 describe('the logger option', () => {
@@ -92,6 +96,58 @@ describe('the logger option', () => {
     lose()
     lose()
     expect(warned.mock.calls.map(([text]) => text)).toEqual(['undelivered', 'lost (suppressed=3)', 'lost'])
+  })
+
+  it('still reports new warnings after a flood of different errors, and counts those that it suppressed', () => {
+    const warned = spyOnWarnings()
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+    const logger = loggerOf(undefined)
+    for (let error = 0; error < 1000; error++) logger.error('a listener threw', { error: `${error}`, code })
+    expect(warned.mock.lastCall?.[1]).toMatchObject({ detail: expect.stringContaining('are suppressed') })
+    warned.mockClear()
+    logger.warn('the label differs', { code: 'HEARSAY_LABEL_MISMATCH' })
+    now.mockReturnValue(LOG_PERIOD_MS)
+    logger.error('a listener threw', { error: 'new', code })
+    expect(warned.mock.calls.map(([text]) => text)).toEqual([
+      'the label differs',
+      `a listener threw (error=new, suppressed=${1000 - MAX_LOGGED_SUBJECTS})`,
+    ])
+  })
+
+  it('emits a recurring warning again after an hour, with the number of repeats', () => {
+    const warned = spyOnWarnings()
+    const now = vi.spyOn(performance, 'now')
+    const logger = loggerOf(undefined)
+    for (const time of [0, 1, REPEAT_WARNING_MS - 1, REPEAT_WARNING_MS]) {
+      now.mockReturnValue(time)
+      logger.warn('it happened', { code })
+    }
+    expect(warned.mock.calls.map(([text]) => text)).toEqual(['it happened', 'it happened (repeated=2)'])
+  })
+
+  it.each(['\n', '\r', '\x1b', '\x7f', '\x85', '\x9b', '\u2028', '\u2029', '\u202e', '\u2066', '\u{e0041}', '\ud800'])(
+    'escapes control character %# in the message, the fields and the stack trace',
+    (control) => {
+      const warned = spyOnWarnings()
+      const text = `a${control}b`
+      const error = `Error: ${text}\n    at run (main.js:1:1)`
+      loggerOf(undefined).warn(text, { key: text, keys: [text], error, code })
+      const [message, options] = warned.mock.lastCall!
+      expect(message).toMatch(/^[ -~]+$/)
+      expect(JSON.parse(/key=(".*?")/.exec(String(message))![1]!)).toBe(text)
+      expect(options).toMatchObject({ detail: '    at run (main.js:1:1)' })
+    },
+  )
+
+  it('quotes a value that imitates a field, and truncates long text', () => {
+    const warned = spyOnWarnings()
+    const logger = loggerOf(undefined)
+    logger.warn('it happened', { key: 'a, peer=b', code })
+    expect(warned.mock.lastCall?.[0]).toBe('it happened (key="a, peer=b")')
+    const long = 'x'.repeat(100_000)
+    logger.warn(long, { key: long, error: long, code })
+    expect(String(warned.mock.lastCall?.[0]).length).toBeLessThan(7000)
+    expect(warned.mock.lastCall?.[0]).toContain('… (100000 characters)')
   })
 
   it('disables logging when it is false', () => {

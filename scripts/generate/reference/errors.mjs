@@ -28,7 +28,7 @@ export function errorsPage({ checker, exports }, problems) {
     '',
     '## Warnings',
     '',
-    'Every logged warning and error has a `code`. Without a `logger`, they are emitted as process warnings (`HearsayWarning`): a loss of data or messages up to ten times a minute for each code, and anything else once for each peer and error.',
+    'Every logged warning and error has a `code`. Without a `logger`, they are emitted as process warnings (`HearsayWarning`): a loss of data or messages up to ten times a minute for each code, and anything else once an hour for each peer and error. See [the default log](../observability.md#the-default-log).',
     '',
     ...table(warnings),
     ...errorClasses().flatMap(({ name, from, summary, codes }) => [

@@ -2,6 +2,7 @@
 
 import { ByteReader, DecodeError, decodeText } from '@hearsay/encoding'
 import { readBytes, readKey, readMapHeader, skipValue } from '@hearsay/encoding/internal'
+import { controlCharacters } from '@hearsay/runtime/internal'
 import { canonicalIp, formatAddress } from '../address.ts'
 import type { DropReason } from '../drop.ts'
 import type { LabelMode } from '../label.ts'
@@ -287,8 +288,7 @@ export function quoted(text: string): string {
 }
 
 /** Escapes invisible and control characters. */
-export const escapeControlCharacters = (text: string): string =>
-  text.replace(/[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/gu, escaped)
+export const escapeControlCharacters = (text: string): string => text.replace(controlCharacters, escaped)
 
 function escaped(character: string): string {
   const point = character.codePointAt(0)!
