@@ -1,5 +1,7 @@
 /** Formats the tour's output as sentences or as JSON lines. */
+
 import { styleText } from 'node:util'
+import { printable } from '@hearsay/node/internal'
 import { duration } from './cluster.ts'
 import type { Settings } from './settings.ts'
 
@@ -41,7 +43,7 @@ export function textPrinter(write: (line: string) => void, hasColours: boolean):
   const paint = (style: Parameters<typeof styleText>[0], text: string) => (hasColours ? styleText(style, text) : text)
   return {
     chapter: (title, explanation) => write(`\n${paint('bold', title)}\n${paint('dim', `  ${explanation}`)}`),
-    event: (event) => write(`  ${describeEvent(event, (text) => paint('cyan', text))}`),
+    event: (event) => write(`  ${describeEvent(event, (text) => paint('cyan', printable(text)))}`),
   }
 }
 
@@ -50,14 +52,14 @@ function describeEvent(event: TourEvent, highlight: (text: string) => string): s
   const count = (value: number, noun: string): string =>
     highlight(`${value.toLocaleString('en-US')} ${noun}${value === 1 ? '' : 's'}`)
   const lastMs = event.lastAfterMs ?? event.afterMs
-  let text = event.what
+  let text = printable(event.what)
   if (event.holders) text = `${highlight(event.holders.map((has) => (has ? '●' : '○')).join(' '))}  ${text}`
   if (accuser !== undefined) text += `, as reported by ${highlight(accuser)}`
   if (instances !== undefined)
     text += ` (${typeof instances === 'number' ? count(instances, 'instance') : highlight(instances)}${hash === undefined ? '' : `; hash ${highlight(hash)}`})`
   if (lastMs !== undefined) text += ` after ${highlight(duration(lastMs))}`
   if (firstAfterMs !== undefined) text += ` (the first after ${highlight(duration(firstAfterMs))})`
-  if (wrong !== undefined) text += `, which is wrong: ${wrong}`
+  if (wrong !== undefined) text += `, which is wrong: ${printable(wrong)}`
   return `${text}.`
 }
 

@@ -1,9 +1,11 @@
 /** The interactive demo: draws the cluster in the terminal and handles key presses. */
+
 import { once } from 'node:events'
 import { emitKeypressEvents } from 'node:readline'
 import type { ReadStream, WriteStream } from 'node:tty'
-import { stripVTControlCharacters, styleText } from 'node:util'
+import { inspect, stripVTControlCharacters, styleText } from 'node:util'
 import type { MemberStatus } from '@hearsay/node'
+import { printable } from '@hearsay/node/internal'
 import { Cluster, duration, type LogLine, type ShownMember } from './cluster.ts'
 import { describeSettings } from './output.ts'
 import type { Settings } from './settings.ts'
@@ -127,7 +129,9 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
   const rest = members.length - shown.length
   const table = shown.map((member) => row(member, members, member.name === selected, paint))
   const logRows = Math.max(1, rows - FIXED_ROWS - shown.length)
-  const log = scene.lines.slice(-logRows).map(({ at, text }) => `${paint('dim', duration(at).padStart(9))}  ${text}`)
+  const log = scene.lines
+    .slice(-logRows)
+    .map(({ at, text }) => `${paint('dim', duration(at).padStart(9))}  ${printable(text)}`)
   const up = members.filter(({ condition }) => condition === 'running').length
   const help = keys.map(([key, does]) => `${paint('bold', key)} ${does}`).join('   ')
   return [
@@ -146,6 +150,10 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
   ].map((line) => fit(line, columns))
 }
 
+/** The demo writes the names of colours, but a client of the HTTP API can write any value. */
+const isStyle = (value: unknown): value is Style & string =>
+  typeof value === 'string' && Object.keys(inspect.colors).includes(value)
+
 function row(
   member: ShownMember,
   all: readonly ShownMember[],
@@ -157,7 +165,7 @@ function row(
     .filter((other) => other.name !== name && other.condition !== 'killed' && other.condition !== 'starting')
     .map(({ statuses }) => paint(...signs[statuses.get(name) ?? 'unknown']))
   const state = `${condition}${side > 0 ? ` ${'◀▶'[side - 1]}` : ''}`.padEnd(10)
-  const shownValue = value ? paint(value as Style, value.padEnd(8)) : '–'.padEnd(8)
+  const shownValue = isStyle(value) ? paint(value, value.padEnd(8)) : printable(value || '–').padEnd(8)
   const text = `${name.padEnd(6)} ${condition === 'running' ? state : paint(condition === 'killed' ? 'red' : 'yellow', state)}${condition === 'killed' ? ' '.repeat(8) : shownValue} ${seen.join(all.length > 20 ? '' : ' ')}`
   return isSelected ? `${paint('bold', '▸')} ${text}` : `  ${text}`
 }

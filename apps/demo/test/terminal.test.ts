@@ -41,6 +41,14 @@ describe('the terminal frame', () => {
     expect(drawn.join('\n')).toContain('▸ n2')
   })
 
+  it('shows a value and a log line from outside as text', () => {
+    const members = [member('ada', { value: '\x1b[2J' })]
+    const scene = { members, lines: [{ at: 0, text: 'a\nb' }], selected: 'ada', isAutomatic: false, page: undefined }
+    const drawn = frame(scene, { columns: 80, rows: 24, hasColours: true }).join('\n')
+    expect(drawn).toContain(String.raw`\u001b[2J`)
+    expect(drawn).toContain(String.raw`a\u000ab`)
+  })
+
   it('shows the status that each running member has for the others', () => {
     const members = [
       member('ada', { statuses: new Map([['bob', 'dead']]) }),

@@ -1,6 +1,7 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
 export { seedProblem } from '@hearsay/membership/internal'
+export { printable } from '@hearsay/runtime/internal'
 export { decodeTags } from '@hearsay/serf'
 export { unsupportedTls } from '@hearsay/transport'
 export { advertiseAddressProblem, ipProblem, portRangeProblems, toldIpProblem } from '@hearsay/transport/internal'

@@ -70,12 +70,28 @@ export interface ReadyJson {
 export function readiness(node: AdminNode | undefined, requiresJoin: boolean): ReadyJson {
   if (!node) return { ready: false, joined: false, seeds: [] }
   const seeds = node.seeds()
-  const problems = problemsOf(node)
+  const problems = problemsOf(node)?.map(withoutApplicationData)
   const { joined } = node
   const triedAll = joined || seeds.every((seed) => seed.outcome !== 'pending')
   const mayBeAlone = !requiresJoin && seeds.every(({ code }) => code !== 'NAME_IN_USE')
   return { ready: triedAll && (joined || mayBeAlone), joined, seeds, ...(problems && { problems }) }
 }
+
+/** The problems whose messages name only members and addresses. Others can name a key, a topic or a file. */
+const networkProblems: ReadonlySet<MemberProblem['code']> = new Set([
+  'HEARSAY_CLOCK_SKEW',
+  'HEARSAY_LINK_BROKEN',
+  'HEARSAY_MEMBER_ISOLATED',
+  'HEARSAY_MEMBER_UNREACHABLE',
+  'HEARSAY_NAME_IN_USE',
+  'HEARSAY_REJOIN_DECLINED',
+] as const)
+
+/** Returns a problem as `/ready` shows it, which needs no token. */
+const withoutApplicationData = ({ code, message }: MemberProblem): MemberProblem => ({
+  code,
+  message: networkProblems.has(code) ? message : 'see the log or the live page for details',
+})
 
 /** Returns the problems that a node reports, or `undefined` if there are none. */
 export function problemsOf(node: AdminNode): readonly MemberProblem[] | undefined {

@@ -2,9 +2,10 @@
 import type { HistogramCounts } from '@hearsay/kv'
 import type { AdminNode, AdminNodeMetrics } from '../admin-node.ts'
 import type { RingFacts } from '../checks/facts.ts'
+import type { MeasuredRings } from './labels.ts'
 
 /** The counters of a node at one scrape, read once for all metrics. */
-export interface Snapshot extends AdminNodeMetrics {
+export interface Snapshot extends AdminNodeMetrics, MeasuredRings {
   readonly node: AdminNode
   readonly rings: readonly RingFacts[]
 }

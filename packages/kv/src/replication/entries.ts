@@ -65,6 +65,8 @@ export class EntryTable {
   readonly byKey = new Map<string, Entry>()
   /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
+  /** Tombstones dropped from all values, including those of keys that have been purged since. */
+  tombstonesRemoved = 0
   /** For each class of reserved capacity, the stored keys that belong to it. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
   readonly decoded: DecodedStates = new DecodedStates(this.byKey)
@@ -343,6 +345,7 @@ export class EntryTable {
   }
 
   #countTombstones(key: string, { remainingCount, removedCount }: Trimmed<unknown>): void {
+    this.tombstonesRemoved += removedCount
     const known = this.tombstones.get(key)
     if (known === undefined && remainingCount + removedCount === 0) return
     this.tombstones.set(key, { remainingCount, removedTotal: (known?.removedTotal ?? 0) + removedCount })

@@ -16,6 +16,9 @@ import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../replicati
 import { rulesOf } from '../rules/resolve.ts'
 import { WatcherIndex } from './watcher-index.ts'
 
+/** Prefixes whose overflowed watches are counted individually. Further ones are counted under `_OTHER`. */
+export const MAX_COUNTED_PREFIXES = 100
+
 /**
  * Unread changes that a watcher may hold beyond one for each key in the store. Only changes of purged keys can exceed
  * that number, and the watch then fails with WATCH_OVERFLOW.
@@ -143,7 +146,8 @@ export class Subscribers {
         push: (note) => {
           pending.add(note, this.#system.wallNow())
           if (pending.size <= this.#machine.size + MAX_UNREAD_PURGED_KEYS) return true
-          this.dropped.set(name, (this.dropped.get(name) ?? 0) + pending.size)
+          const counted = this.dropped.has(name) || this.dropped.size < MAX_COUNTED_PREFIXES ? name : '_OTHER'
+          this.dropped.set(counted, (this.dropped.get(counted) ?? 0) + pending.size)
           pending = new PendingChanges()
           const message = `the watch of ${shown(name)} has more than ${MAX_UNREAD_PURGED_KEYS} unread changes of purged keys. Watch again, and reread the keys.`
           stream.fail(new KvError('WATCH_OVERFLOW', message))

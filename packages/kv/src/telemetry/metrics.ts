@@ -49,9 +49,11 @@ export interface KvMetrics {
   readonly keysPurged: number
   /** Tombstones inside values, by key. */
   readonly valueTombstones: ReadonlyMap<string, KeyTombstones>
+  /** Tombstones dropped from all values, including those of keys that have been purged since. */
+  readonly tombstonesRemoved: number
   /** Total size in bytes of values with undeclared types. */
   readonly foreignBytes: number
-  /** Unread changes of watches that failed with WATCH_OVERFLOW, by prefix. */
+  /** Unread changes of watches that failed with WATCH_OVERFLOW, by prefix. Those beyond 100 share `_OTHER`. */
   readonly watchPrefixDroppedNotifications: ReadonlyMap<string, number>
   readonly pendingKeyNotifications: number
   readonly watchers: number

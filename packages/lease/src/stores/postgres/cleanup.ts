@@ -1,7 +1,7 @@
 /** Deletes the rows of leases that are no longer used. It runs after releases, so an idle store costs nothing. */
 
 import type { ProblemLogger } from '@hearsay/runtime'
-import { messageOf, nodeClock, TimeLimit } from '@hearsay/runtime/internal'
+import { messageOf, nodeClock, REPEAT_WARNING_MS, TimeLimit } from '@hearsay/runtime/internal'
 import { Silence } from '../silence.ts'
 import type { ExecuteOptions } from './database.ts'
 import { DUPLICATE_OBJECT, INSUFFICIENT_PRIVILEGE, LOCK_NOT_AVAILABLE, PoolEndedError, sqlStateOf } from './errors.ts'
@@ -52,7 +52,7 @@ export class Cleanup {
   #sweptAt = Number.NEGATIVE_INFINITY
   #isSweeping = false
   #isInstallDenied = false
-  readonly #reported = new Set<'setup' | 'failure'>()
+  readonly #reportedAt = new Map<'setup' | 'failure', number>()
 
   constructor(table: Table, logger: Pick<ProblemLogger, 'warn'>) {
     this.#table = table
@@ -141,8 +141,9 @@ export class Cleanup {
   }
 
   #warn(kind: 'setup' | 'failure', remedy: string, error?: string): void {
-    if (this.#reported.has(kind)) return
-    this.#reported.add(kind)
+    const now = nodeClock.now()
+    if (now - (this.#reportedAt.get(kind) ?? Number.NEGATIVE_INFINITY) < REPEAT_WARNING_MS) return
+    this.#reportedAt.set(kind, now)
     const table = this.#table.givenName
     const message = `the rows of unused leases cannot be deleted from the table ${table}: ${remedy}`
     this.#logger.warn(message, { table, ...(error && { error }), code: 'HEARSAY_LEASE_CLEANUP_FAILED' })
