@@ -16,6 +16,18 @@ function setUp(format: LogFormat, options: { level?: 'debug' | 'info' | 'warn' |
 }
 
 describe('log formats', () => {
+  it.each(['logfmt', 'json', 'pretty'] as const)(
+    '%s escapes bidirectional controls and truncates long text',
+    (format) => {
+      const { log, lines } = setUp(format)
+      const long = 'x'.repeat(100_000)
+      log.warn(`\u202e${long}`, { key: 'a\u2066b', error: long, keys: [long] })
+      expect(lines[0]).not.toMatch(/\p{Cf}/u)
+      expect(lines[0]).toContain(String.raw`a\u2066b`)
+      expect(lines[0]!.length).toBeLessThan(7000)
+    },
+  )
+
   it('logfmt is key=value, quoted only where needed', () => {
     const { log, lines } = setUp('logfmt')
     log.warn('a seed could not be joined', { seed: 'a:1', reason: 'no "answer"', count: 3, empty: '', none: undefined })

@@ -22,9 +22,9 @@ it('keys, watches, topics and presence groups of 1,000 users add no series and n
   const use = async (user: string) => {
     node.kv.watch(`cart/${user}`)
     await node.kv.update(`cart/${user}`, orSet, (set) => set.add('a').add('b'))
-    await node.kv.update(`cart/${user}`, orSet, (set) => void set.delete('a'))
-    await node.subscribe(`inbox/${user}`, () => {})
-    await node.publish(`inbox/${user}`, 'hello')
+    await node.kv.update(`cart/${user}`, orSet, (set) => set.delete('a'))
+    await node.topic(`inbox/${user}`).subscribe(() => {})
+    await node.topic(`inbox/${user}`).publish('hello')
     node.presence(`room/${user}`).track(user, {})
   }
   await use('first')
