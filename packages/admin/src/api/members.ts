@@ -1,5 +1,7 @@
 /** Members: `GET /api/v1/members`, `GET /api/v1/events` and `GET /ready`. */
+
 import type { Evidence, Member, MemberEvent, MemberProblem } from '@hearsay/membership'
+import { networkProblemCodes } from '@hearsay/runtime/internal'
 import type { AdminNode, SeedStatus } from '../admin-node.ts'
 import type { EventLog } from '../http/event-stream.ts'
 import type { AdminSystem } from '../system.ts'
@@ -77,20 +79,10 @@ export function readiness(node: AdminNode | undefined, requiresJoin: boolean): R
   return { ready: triedAll && (joined || mayBeAlone), joined, seeds, ...(problems && { problems }) }
 }
 
-/** The problems whose messages name only members and addresses. Others can name a key, a topic or a file. */
-const networkProblems: ReadonlySet<MemberProblem['code']> = new Set([
-  'HEARSAY_CLOCK_SKEW',
-  'HEARSAY_LINK_BROKEN',
-  'HEARSAY_MEMBER_ISOLATED',
-  'HEARSAY_MEMBER_UNREACHABLE',
-  'HEARSAY_NAME_IN_USE',
-  'HEARSAY_REJOIN_DECLINED',
-] as const)
-
 /** Returns a problem as `/ready` shows it, which needs no token. */
 const withoutApplicationData = ({ code, message }: MemberProblem): MemberProblem => ({
   code,
-  message: networkProblems.has(code) ? message : 'see the log or the live page for details',
+  message: networkProblemCodes.has(code) ? message : 'see the log or the live page for details',
 })
 
 /** Returns the problems that a node reports, or `undefined` if there are none. */
