@@ -75,8 +75,8 @@ groups:
         annotations:
           summary: "{{ $value }} keys differ between members of {{ $labels.job }}"
           description: >-
-            Anti-entropy keeps finding the same differences. A member may have a full store, or lack a value type: look
-            for HEARSAY_VALUE_REFUSED in the logs.
+            Anti-entropy keeps finding the same differences. A member may have a full store, or a key may hold two kinds
+            of ring: look for HEARSAY_VALUE_REFUSED in the logs.
 
       - alert: RingInstancesSilent
         expr: max by (job, name) (ring_members{state="Unhealthy"}) > 0

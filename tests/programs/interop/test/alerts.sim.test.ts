@@ -2,7 +2,7 @@
 // evaluate the metrics that they exported meanwhile.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { defineKey, lastWriterMap, register } from '@hearsay/kv'
+import { lastWriterMap, register } from '@hearsay/kv'
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { afterEach, expect, it } from 'vitest'
 import { RecordedCluster } from '../src/recorded-metrics.ts'
@@ -106,12 +106,15 @@ it('GossipSlow fires when the network delay is 6 s, within the probe timeout', (
     { minutes: 45, propagationDelayTracker: {}, tuning: { probe: { intervalMs: 40_000, timeoutMs: 20_000 } } },
   ))
 
-it('StoresDisagree fires when only one member has declared the type of a key', () =>
+it('StoresDisagree fires when a key becomes two kinds of ring on the two sides of a partition', () =>
   alertsAfter(
     ['StoresDisagree'],
-    ([a]) => {
-      const type = { ...register<number>(), codecId: 'example.number' }
-      return cluster.finish(a!.kv.key(defineKey('key', { type })).update((state) => state.set(1)))
+    async ([a, b, c, d]) => {
+      cluster.cut([a!, b!], [c!, d!])
+      await cluster.finish(a!.ring('key').join())
+      c!.partitionRing('key').own({ partition: 0, instanceId: 'c' })
+      await cluster.minutes(0.25)
+      cluster.network.heal()
     },
     { minutes: 35 },
   ))
