@@ -21,7 +21,11 @@ it('the multi-process program of deployment.md uses a valid port range, and leav
   }
   const onSignal = new Map<string, () => Promise<void>>()
   const statusesAtExit: unknown[] = []
-  const worker = { once: onSignal.set.bind(onSignal), exit: () => statusesAtExit.push(node?.members()[0]?.status) }
+  const worker = {
+    env: {},
+    once: onSignal.set.bind(onSignal),
+    exit: () => statusesAtExit.push(node?.members()[0]?.status),
+  }
   const AsyncFunction = (async () => {}).constructor as FunctionConstructor
   await AsyncFunction('createNode', 'process', program)(startInMemory, worker)
   await onSignal.get('SIGINT')!()
@@ -41,11 +45,16 @@ it('the Kubernetes program of deployment.md joins the service of the manifest, a
     return node
   }
   const onSignal = new Map<string, () => Promise<void>>()
-  const pod = { env: { POD_NAME: 'flags-0', POD_NAMESPACE: 'shop' }, once: onSignal.set.bind(onSignal) }
+  const key = new Uint8Array(32).fill(7)
+  const pod = {
+    env: { POD_NAME: 'flags-0', POD_NAMESPACE: 'shop', CLUSTER_KEY: Buffer.from(key).toString('base64') },
+    once: onSignal.set.bind(onSignal),
+  }
   const AsyncFunction = (async () => {}).constructor as FunctionConstructor
   await AsyncFunction('createNode', 'process', program)(startInMemory, pod)
 
   expect(node?.name).toBe('flags-0')
+  expect(node?.keyring.keys()).toEqual([key])
   const [, seed = ''] = /--join=(\S+)/.exec(read('examples/feature-flags/kubernetes.yaml'))!
   expect(seeds).toEqual([seed.replace('$(POD_NAMESPACE)', 'shop')])
   await onSignal.get('SIGTERM')!()

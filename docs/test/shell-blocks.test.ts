@@ -33,7 +33,7 @@ const inlineCommands = pages.flatMap(({ file, tokens }) => {
 })
 
 const PROGRAMS =
-  'bun cd cp curl docker git hearsay hearsayd install kill mkdir node npm npx pnpm sed sleep sort systemctl yarn'
+  'bun cd cp curl docker git hearsay hearsayd install kill kubectl mkdir node npm npx pnpm sed sleep sort systemctl yarn'
 
 /** A stub reports its call on stderr. It prints two words, because the shells split variables differently. */
 const stub = (name: string) => `${name}() { printf '%s\\n' "called ${name}$(printf ' <%s>' "$@")" >&2; echo one two; }`

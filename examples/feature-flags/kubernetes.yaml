@@ -1,4 +1,5 @@
 # Three replicas of the service that find each other by one name. What each line is for: docs/deployment.md
+# That page also has the command that creates the Secret `flags`.
 apiVersion: v1
 kind: Service
 metadata:
@@ -45,6 +46,8 @@ spec:
             - --data-dir=/data
             - --join=dns+flags.$(POD_NAMESPACE).svc.cluster.local:7946
           env:
+            - name: CLUSTER_KEY
+              valueFrom: { secretKeyRef: { name: flags, key: cluster-key } }
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE

@@ -1,4 +1,5 @@
 # hearsayd as a container. The folder of the build is the one that `npm run pack` fills: docs/deployment.md has the commands.
+# Pass the cluster's key in HEARSAY_MEMBERLIST_ENCRYPTION_KEY when you run it. Without one, other members cannot reach it.
 
 FROM node:22-bookworm-slim AS install
 WORKDIR /opt/hearsay

@@ -53,7 +53,7 @@ const argumentsOf = (line: string): string[] =>
     .replaceAll('/etc/mimir/mimir.yaml', mimir)
     .replaceAll('//10.0.0.7:8080/', `//127.0.0.1:${(server.address() as AddressInfo).port}/`)
     .replaceAll(/(?<==)\S*hearsay\.yaml/g, ours)
-    .replaceAll(/(?<==)gossip\.keys/g, keys)
+    .replaceAll(/(?<==)\S*gossip\.keys/g, keys)
     .match(/'[^']*'|\S+/g)!
     .slice(1)
     .map((word) => word.replace(/^'(.*)'$/, '$1'))

@@ -89,7 +89,8 @@ export interface HearsayNode extends MessagingMethods {
   sends(codecId: string): boolean
   /**
    * The encryption keys of this process. To rotate a key without losing messages, add the new key on every member, then
-   * use it on every member, then remove the old key. The next start uses `encryptionKeys`, so change their source first.
+   * use it on every member, then remove the old key. The next start uses `encryptionKeys`, so change their source
+   * first.
    */
   readonly keyring: Keyring
   /**

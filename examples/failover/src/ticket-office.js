@@ -19,9 +19,9 @@ export class TicketOffice {
   #clock
   #last = 0
 
-  constructor({ name, transport, system }) {
+  constructor({ name, transport, system, encryption }) {
     this.#clock = system
-    this.#list = new Memberlist({ name, transport, system })
+    this.#list = new Memberlist({ name, transport, system, encryption })
     this.#list.on('member', () => this.#checkLeader())
     this.#messaging = new Messaging(this.#list, { system })
     this.#messaging.handle('ticket', () => this.#next())

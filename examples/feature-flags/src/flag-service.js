@@ -19,6 +19,7 @@ if (values.help) {
   console.log(
     'flag-service --name NAME [--listen ADDRESS] [--http PORT] [--gossip PORT] [--join SEED]… [--data-dir DIRECTORY]',
   )
+  console.log('Beyond loopback, set CLUSTER_KEY to the same base64 key in every process.')
   process.exit(0)
 }
 
@@ -28,6 +29,8 @@ const node = await createNode({
   bindAddress: values.listen,
   bindPort: Number(values.gossip),
   join: values.join,
+  // Needed beyond loopback.
+  encryptionKeys: process.env.CLUSTER_KEY,
 })
 const flags = new Flags(node)
 

@@ -2,6 +2,12 @@
 import { createNode } from '@hearsay/node'
 
 const [, , job, worker] = process.argv
-const node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [worker], requireJoin: true })
+const node = await createNode({
+  bindAddress: '127.0.0.1',
+  bindPort: 0,
+  join: [worker],
+  requireJoin: true,
+  encryptionKeys: process.env.CLUSTER_KEY,
+})
 console.log(await node.ring('jobs').request(job, 'run', job))
 await node.leave()

@@ -29,6 +29,8 @@ const node = await createNode({
   bindAddress: '127.0.0.1',
   bindPort: Number(values.gossip),
   join: values.join,
+  // Needed beyond loopback.
+  encryptionKeys: process.env.CLUSTER_KEY,
 })
 const log = (event, fields = {}) => console.log(JSON.stringify({ at: Date.now(), by: node.name, event, ...fields }))
 

@@ -50,6 +50,8 @@ const node = await createNode({
   join: values.join.length > 0 ? values.join : ownAddress,
   // A process that served rooms before it had joined would load second copies of them.
   requireJoin: values.join.length > 0,
+  // Needed beyond loopback.
+  encryptionKeys: process.env.CLUSTER_KEY,
 })
 
 const rooms = await openRooms(node, database, rateLimit)

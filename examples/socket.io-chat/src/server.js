@@ -6,7 +6,13 @@ import { createAdapter } from '@hearsay/socket.io-adapter'
 import { Server } from 'socket.io'
 
 const [name, httpPort, gossipPort, ...join] = process.argv.slice(2)
-const node = await createNode({ name, bindAddress: '127.0.0.1', bindPort: Number(gossipPort), join })
+const node = await createNode({
+  name,
+  bindAddress: '127.0.0.1',
+  bindPort: Number(gossipPort),
+  join,
+  encryptionKeys: process.env.CLUSTER_KEY,
+})
 
 const page = readFileSync(new URL('page.html', import.meta.url))
 const server = createServer((_request, response) => {

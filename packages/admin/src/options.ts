@@ -19,9 +19,9 @@ export interface AdminOptions {
    */
   readonly config?: (() => object) | undefined
   /**
-   * Carries out `POST /api/v1/keys`. It must call `change` with a copy of the stored keys, save the result, and then apply
-   * it to the node, or else return the reason why it cannot. Default: the route returns 409, because a restart would undo
-   * the change.
+   * Carries out `POST /api/v1/keys`. It must call `change` with a copy of the stored keys, save the result, and then
+   * apply it to the node, or else return the reason why it cannot. Default: the route returns 409, because a restart
+   * would undo the change.
    */
   readonly editKeys?: ((change: (keyring: AdminKeyring) => void) => string | undefined) | undefined
   /** Settings from a Mimir, Loki or Tempo configuration file that make lookups match its distributors. Default none. */
