@@ -2,6 +2,7 @@
 // and both demos in tests/programs/terminal/demo.mjs. Ends with "N passed, N failed".
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +16,10 @@ const work = mkdtempSync(join(tmpdir(), 'hearsay-readme-'))
 const [clone, project] = [join(work, 'a clone'), join(work, 'my-service')]
 run('git', ['clone', '--quiet', root, clone], root)
 const blocks = readFileSync(join(clone, 'README.md'), 'utf8').matchAll(/^```\w+\n(.*?)^```$/gms)
-const [first, install, server, startA, startB, printed, publish, ...untested] = Array.from(blocks, ([, code]) => code)
+const [first, install, server, startA, startB, printed, keygen, publish, ...untested] = Array.from(
+  blocks,
+  ([, code]) => code,
+)
 
 await check('the README has no command that is not tested', () => {
   assert.deepEqual(first.trim().split('\n'), ['npm run demo -- --once', 'npm run demo', 'npm test'])
@@ -27,6 +31,9 @@ await check('docs/getting-started.md installs in the same way', () =>
   assert.ok(
     readFileSync(join(clone, 'docs/getting-started.md'), 'utf8').includes(install.replaceAll('my-service', 'workers')),
   ),
+)
+await check('the command generates a key of 32 bytes', () =>
+  assert.equal(Buffer.from(execFileSync('bash', ['-ec', keygen], { encoding: 'utf8' }), 'base64').length, 32),
 )
 await check('the install works from a clone', () => run('bash', ['-ec', install], clone))
 await check('two replicas share members, a counter and a ring, and then leave', () => {
