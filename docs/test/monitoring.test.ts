@@ -22,7 +22,9 @@ beforeAll(async () => {
   const node = await createNode({ name: 'a', transport: memoryNetwork(), propagationDelayTracker: {} })
   closing.push(() => node.close())
   await node.ring('workers').join()
-  metrics = await (await createAdmin(node).fetch(new Request('http://localhost/metrics'))).text()
+  metrics = await (
+    await createAdmin(node, { apiToken: 'unused' }).fetch(new Request('http://localhost/metrics'))
+  ).text()
 })
 afterAll(() => Promise.all(closing.map((close) => close())))
 

@@ -45,7 +45,7 @@ console.log(answer)
 const typed = `import { createAdmin } from '@hearsay/admin'
 import { createNode, memoryNetwork } from '@hearsay/node'
 void createNode({ name: process.env.NAME, transport: memoryNetwork() }).then((node) => {
-  createAdmin(node)
+  createAdmin(node, { apiToken: 'unused' })
   return node.close()
 })
 `

@@ -29,6 +29,23 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'update-keeps-the-deadline' },
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
+  {
+    changeset: 'http-api-needs-the-token',
+    error: /AdminOptionsError: apiToken: is required/,
+    edits: [
+      ...['packages/admin/README.md', 'examples/rooms/src/server.js', 'docs/test/monitoring.test.ts'].map((file) => ({
+        file,
+        before: 'createAdmin(node)',
+        after: "createAdmin(node, { apiToken: 's3cret' })",
+      })),
+      {
+        file: 'packages/admin/README.md',
+        before: '/api/v1/members`)',
+        after: "/api/v1/members`, { headers: { authorization: 'Bearer s3cret' } })",
+      },
+      { file: 'packages/admin/README.md', before: ', { remoteAddress: env.incoming.socket.remoteAddress }', after: '' },
+    ],
+  },
   { changeset: 'http-refuses-unknown-parameters' },
   { changeset: 'incompatible-members' },
   { changeset: 'key-changes-are-saved' },

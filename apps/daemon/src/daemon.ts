@@ -1,8 +1,6 @@
 /** The daemon: a node, its HTTP API, and its own instance in a hash ring. */
 
-import { isIP, isIPv6 } from 'node:net'
-import { type Admin, createAdmin } from '@hearsay/admin'
-import { type HttpServer, serveHttp } from '@hearsay/admin/internal'
+import { isIPv6 } from 'node:net'
 import { type Config, nodeOptions, problemLines } from '@hearsay/config'
 import {
   effectiveConfig,
@@ -24,7 +22,8 @@ import {
   spreadMinimizingTokens,
 } from '@hearsay/node'
 import { droppable, isAccessDenied, nodeClock } from '@hearsay/runtime/internal'
-import { isLoss, listenError, StartError } from './errors.ts'
+import { type ApiServer, serveApi } from './api-server.ts'
+import { isLoss, StartError } from './errors.ts'
 import type { DaemonIo } from './io.ts'
 import { createLogger } from './log.ts'
 import { type RingStores, ringStoresOf } from './ring-stores.ts'
@@ -38,6 +37,10 @@ export interface ReadyLine {
   readonly memberlist: string
   /** The bound HTTP address, as `http://ip:port`. */
   readonly http: string
+  /** The file that holds the token of the HTTP API. Omitted if a generated token could not be saved. */
+  readonly tokenFile?: string | undefined
+  /** The address of the live page. If the token was generated, it signs one browser in within ten minutes. */
+  readonly page: string
 }
 
 /** A running daemon. */
@@ -65,22 +68,10 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
   let instance: RingInstance | undefined
   let keySource: KeySource | undefined
   const { failed, onJoinFailed } = joinFailure(values['memberlist.abort-if-join-fails'])
-  const metricsOf = values['server.metrics-of']
-  const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values
-  const admin = createAdmin(() => node, {
-    metricsOf: metricsOf === 'none' ? undefined : metricsOf,
-    apiToken: config.apiToken,
-    // Clients address the daemon by the name that it listens on.
-    allowedHosts: [...values['server.allowed-hosts'], ...(host === '' || isIP(host) ? [] : [host])],
-    readyRequiresJoin: values['server.ready-requires-join'],
+  const http = await serveApi(() => node, config, log, {
     whyNotReady: () => instance?.whyNotReady(),
     config: () => effectiveConfig(config),
     editKeys: (change) => (keySource ? keySource.edit(change) : 'the daemon is still starting; repeat the command'),
-    distributors: config.servers,
-    logger: log,
-  })
-  const http = await serveHttp(host, port, admin).catch((error: NodeJS.ErrnoException) => {
-    throw listenError(error, host, port)
   })
   const stores = ringStoresOf(config, log)
   try {
@@ -95,7 +86,7 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
     for (const { key, ...options } of config.rings) node.ring(key, options)
     instance = joinRing(node, stores, config, isNamedAfterHost(requested, config), log)
   } catch (error) {
-    admin.close()
+    http.drain()
     await node?.close()
     stores.close()
     await http.close()
@@ -103,7 +94,15 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
   }
   const started = node
   const { name, address: memberlist } = started
-  const ready: ReadyLine = { ready: true, name, pid: process.pid, memberlist, http: http.url }
+  const ready: ReadyLine = {
+    ready: true,
+    name,
+    pid: process.pid,
+    memberlist,
+    http: http.url,
+    tokenFile: http.tokenFile,
+    page: http.page(),
+  }
   const members = node.members().length
   log.info('ready', { name, memberlist, http: http.url, profile: config.profile, members, joined: node.joined })
   io.stdout(`${JSON.stringify(ready)}\n`)
@@ -121,7 +120,7 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
         stores.beginShutdown()
         io.notify?.('STOPPING=1', 'STATUS=leaving the cluster')
       }
-      stopping ??= stop(started, admin, http, log).finally(stores.close)
+      stopping ??= stop(started, http, log).finally(stores.close)
       return stopping
     },
   }
@@ -153,9 +152,9 @@ export function joinFailure(isFatal: boolean): {
   return { failed: droppable(failed), onJoinFailed: (error) => fail(error) }
 }
 
-async function stop(node: HearsayNode, admin: Admin, http: HttpServer, log: Logger): Promise<void> {
+async function stop(node: HearsayNode, http: ApiServer, log: Logger): Promise<void> {
   log.info('leaving', { name: node.name })
-  admin.close()
+  http.drain()
   let loss: Error | undefined
   try {
     await node.leave()

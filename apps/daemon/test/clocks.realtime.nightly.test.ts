@@ -2,6 +2,7 @@
 // processes.
 import { execFile } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import {
   type DaemonProcess,
   eventually,
@@ -24,7 +25,7 @@ const kv = ({ ready }: DaemonProcess, args: string[], input = '') =>
   })
 
 const read = async ({ ready }: DaemonProcess, key: string): Promise<string | undefined> => {
-  const response = await fetch(`${ready.http}/api/v1/kv/${key}`)
+  const response = await fetchApi(`${ready.http}/api/v1/kv/${key}`)
   const text = await response.text()
   return response.ok ? text : undefined
 }

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Config, nodeOptions, parseConfig, problemLines } from '@hearsay/config'
 import { afterAll, describe, expect, it } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { createLogger } from '../src/log.ts'
 import { main } from '../src/main.ts'
@@ -164,10 +165,10 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     const instance = { addr: '10.0.0.1:9095', timestamp, state: 'ACTIVE', tokens: [1] }
     for (const key of ['collectors%2Fring', 'collectors%2Fother']) {
       const body = JSON.stringify({ ingesters: { 'i-1': instance } })
-      expect((await fetch(`${http}/api/v1/kv/${key}?codec=ringDesc`, { method: 'PUT', body })).status).toBe(201)
+      expect((await fetchApi(`${http}/api/v1/kv/${key}?codec=ringDesc`, { method: 'PUT', body })).status).toBe(201)
     }
     const instancesOf = async (key: string) => {
-      const { instances } = (await (await fetch(`${http}/api/v1/rings/${key}`)).json()) as { instances: object[] }
+      const { instances } = (await (await fetchApi(`${http}/api/v1/rings/${key}`)).json()) as { instances: object[] }
       return instances
     }
     expect(await instancesOf('collectors%2Fring')).toMatchObject([{ id: 'i-1', healthy: true }])

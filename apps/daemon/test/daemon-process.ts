@@ -3,12 +3,15 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 
 const home = join(import.meta.dirname, '..')
 // The bundle is placed inside the package, so that its dependencies resolve.
 const bundle = join(home, 'node_modules', '.cache', `bundle-${process.pid}`)
 const children: ChildProcess[] = []
+/** A killed daemon leaves its token file behind. */
+const tokenFiles: string[] = []
 
 /** Builds the bundle before a file's tests, and kills any remaining daemons after them. */
 export function useBundle(): void {
@@ -18,6 +21,7 @@ export function useBundle(): void {
   }, 60_000)
   afterAll(() => {
     for (const child of children) child.kill('SIGKILL')
+    for (const file of tokenFiles) rmSync(file, { force: true })
     rmSync(bundle, { recursive: true, force: true })
   })
 }
@@ -69,7 +73,9 @@ async function startAfter(script: string | undefined, ...flags: string[]) {
     })
     void ended.then((status) => reject(new Error(`ended with ${status}: ${err}`)))
   })
-  return { child, ended, ready: JSON.parse(line) as ReadyLine, output: () => ({ out, err }) }
+  const ready = JSON.parse(line) as ReadyLine
+  if (ready.tokenFile && ready.page.includes('?code=')) tokenFiles.push(ready.tokenFile)
+  return { child, ended, ready, output: () => ({ out, err }) }
 }
 
 /** A daemon process returned by {@link start}. */
@@ -85,4 +91,4 @@ export async function eventually<T>(ask: () => Promise<T>, holds: (answer: T) =>
 }
 
 /** Fetches a URL and parses the response as JSON. */
-export const json = async <T>(url: string): Promise<T> => (await (await fetch(url)).json()) as T
+export const json = async <T>(url: string): Promise<T> => (await (await fetchApi(url)).json()) as T

@@ -1,7 +1,10 @@
 // Tests the daemon's readiness, shutdown and startup errors in-process, with real loopback sockets and fake signals.
+
+import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { createNode } from '@hearsay/node'
 import { afterEach, describe, expect, it } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
@@ -41,6 +44,8 @@ describe('a daemon', () => {
       pid: process.pid,
       memberlist: expect.stringMatching(/^127\.0\.0\.1:[1-9]\d*$/),
       http: expect.stringMatching(/^http:\/\/127\.0\.0\.1:[1-9]\d*$/),
+      tokenFile: expect.stringMatching(/\.token$/),
+      page: expect.stringContaining(`${ready.http}/?code=`),
     })
     expect((await fetch(`${ready.http}/live`)).status).toBe(200)
     const answer = await fetch(`${ready.http}/ready`)
@@ -51,7 +56,7 @@ describe('a daemon', () => {
   it('serves its configuration with defaults applied and keys masked', async () => {
     const key = 'MDEyMzQ1Njc4OWFiY2RlZg=='
     const { ready } = await start('-memberlist.nodename=solo', `-memberlist.encryption-key=${key}`)
-    const text = await (await fetch(`${ready.http}/api/v1/config`)).text()
+    const text = await (await fetchApi(`${ready.http}/api/v1/config`)).text()
     expect(text).not.toContain(key.slice(0, 8))
     expect(JSON.parse(text)).toMatchObject({
       profile: 'local',
@@ -108,7 +113,11 @@ describe('a daemon', () => {
     const port = Number(new URL(ready.http).port)
     const client = () => connect({ port, host: '127.0.0.1', allowHalfOpen: true }).on('error', () => {})
     const clients = Array.from({ length: 600 }, client)
-    for (const client of clients) if (text) client.write(text)
+    const authorized = text.replace(
+      'Host:',
+      `Authorization: Bearer ${readFileSync(ready.tokenFile!, 'utf8').trim()}\r\nHost:`,
+    )
+    for (const client of clients) if (text) client.write(authorized)
     await Promise.all(clients.map((client) => client.connecting && new Promise((done) => client.once('connect', done))))
     expect((await fetch(`${ready.http}/live`, { signal: AbortSignal.timeout(30_000) })).status).toBe(200)
     for (const client of clients) client.destroy()
@@ -136,7 +145,7 @@ describe('a daemon', () => {
 
   it('ends an open event stream when it leaves, instead of waiting for it', async () => {
     const { io, done, ready } = await start()
-    const stream = await fetch(`${ready.http}/api/v1/events`)
+    const stream = await fetchApi(`${ready.http}/api/v1/events`)
     io.signals.emit('SIGTERM')
     await stream.text()
     expect(await done).toBe(0)
@@ -348,7 +357,7 @@ describe('hearsay run', () => {
     expect(lines[1]).toMatchObject({ event: 'join', name: 'first', state: 'alive' })
     io.signals.emit('SIGTERM')
     expect(await done).toBe(0)
-    const { members } = (await (await fetch(`${ready.http}/api/v1/members`)).json()) as {
+    const { members } = (await (await fetchApi(`${ready.http}/api/v1/members`)).json()) as {
       members: { name: string; state: string }[]
     }
     expect(members.find(({ name }) => name === 'second')?.state).toBe('left')

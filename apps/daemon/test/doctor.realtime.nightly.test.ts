@@ -5,6 +5,7 @@ import { createAdmin } from '@hearsay/admin'
 import { serveHttp } from '@hearsay/admin/internal'
 import { createNode, type HearsayNode, type NodeOptions, ringDesc } from '@hearsay/node'
 import { expect, it, onTestFinished } from 'vitest'
+import { apiToken, TOKEN_FILE } from '../../../tests/kit/processes/http-api.ts'
 import { command } from '../src/command.ts'
 import { FakeIo } from './fake-io.ts'
 
@@ -91,11 +92,11 @@ it('doctor quotes arbitrary instance IDs safely in suggested shell commands', as
 
 it('forget uses a daemon when no seed is given, unless a connection option is set', async () => {
   const node = await start('one')
-  const admin = createAdmin(node)
+  const admin = createAdmin(node, { apiToken })
   const server = await serveHttp('127.0.0.1', 0, admin)
   onTestFinished(() => server.close().then(() => admin.close()))
   await addStale(node, ['gone'])
-  const forget = ['forget', 'workers', 'gone', '--http', server.url]
+  const forget = ['forget', 'workers', 'gone', '--http', server.url, '--token-file', TOKEN_FILE]
   expect(await hearsay(...forget, '--label=prod')).toMatchObject({
     status: 2,
     err: expect.stringContaining('specify a member'),
@@ -112,7 +113,7 @@ it('forget uses a daemon when no seed is given, unless a connection option is se
 
 it('hearsay events shows the source address of a suspicion', async () => {
   const watcher = await start('watcher', { tuning: { probe: { intervalMs: 3_600_000 } } })
-  const admin = createAdmin(watcher)
+  const admin = createAdmin(watcher, { apiToken })
   const server = await serveHttp('127.0.0.1', 0, admin)
   onTestFinished(() => server.close().then(() => admin.close()))
   const victim = await start('victim', { join: [watcher.address] })
@@ -123,6 +124,8 @@ it('hearsay events shows the source address of a suspicion', async () => {
   await expect.poll(() => accuser.members().length, { timeout: 30_000 }).toBe(3)
   await victim.close()
   await expect
-    .poll(async () => (await hearsay('events', 'victim', '--http', server.url)).out, { timeout: 30_000 })
+    .poll(async () => (await hearsay('events', 'victim', '--http', server.url, '--token-file', TOKEN_FILE)).out, {
+      timeout: 30_000,
+    })
     .toMatch(new RegExp(`accused by accuser, .*received from ${accuser.address}`))
 }, 90_000)

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { expect } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { type DaemonProcess, eventually, json, program, start } from './daemon-process.ts'
 
 export const keyOf = (name: string, sizeBytes = 32) => createHash('sha256').update(name).digest().subarray(0, sizeBytes)
@@ -33,13 +34,13 @@ export async function gossips(from: DaemonProcess, to: DaemonProcess): Promise<v
   const ingesters = {
     i: { addr: '10.0.0.1:1', timestamp: Math.floor(Date.now() / 1000), state: 'ACTIVE', tokens: [1] },
   }
-  const put = await fetch(`${from.ready.http}/api/v1/kv/${name}?codec=ringDesc`, {
+  const put = await fetchApi(`${from.ready.http}/api/v1/kv/${name}?codec=ringDesc`, {
     method: 'PUT',
     body: JSON.stringify({ ingesters }),
   })
   expect(put.status).toBe(201)
   await eventually(
-    () => fetch(`${to.ready.http}/api/v1/kv/${name}`),
+    () => fetchApi(`${to.ready.http}/api/v1/kv/${name}`),
     ({ status }) => status === 200,
   )
 }

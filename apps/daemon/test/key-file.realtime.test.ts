@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { Keyring } from '@hearsay/node'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import { KeyFile } from '../../../packages/config/src/key-file.ts'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { createLogger } from '../src/log.ts'
@@ -47,9 +48,9 @@ async function start(...flags: string[]) {
   await Promise.race([io.until(({ out }) => out.includes('\n')), done])
   const { http } = JSON.parse(io.out) as ReadyLine
   const post = async (body: object) =>
-    (await fetch(`${http}/api/v1/keys`, { method: 'POST', body: JSON.stringify(body) })).status
+    (await fetchApi(`${http}/api/v1/keys`, { method: 'POST', body: JSON.stringify(body) })).status
   const keys = async () =>
-    ((await (await fetch(`${http}/api/v1/keys`)).json()) as { keys: { fingerprint: string }[] }).keys.map(
+    ((await (await fetchApi(`${http}/api/v1/keys`)).json()) as { keys: { fingerprint: string }[] }).keys.map(
       ({ fingerprint }) => fingerprint,
     )
   const lines = (text: string) => io.logLines.filter((line) => line.includes(text))

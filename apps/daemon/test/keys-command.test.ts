@@ -16,6 +16,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
@@ -83,7 +84,7 @@ describe('hearsay keys', () => {
 
   it('with --json prints the API’s own JSON on one line', async () => {
     const { out } = await hearsay(['keys', 'add', base64(two), '--json'])
-    expect(out).toBe(await (await fetch(`${url}/api/v1/keys`)).text().then((text) => `${text}\n`))
+    expect(out).toBe(await (await fetchApi(`${url}/api/v1/keys`)).text().then((text) => `${text}\n`))
     expect(JSON.parse(out)).toEqual({
       keys: [
         { fingerprint: nameOf(one), primary: true },

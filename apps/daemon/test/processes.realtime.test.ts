@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } fr
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import { eventually, json, program, start, useBundle } from './daemon-process.ts'
 
 useBundle()
@@ -26,13 +27,13 @@ describe('two daemons', () => {
       zone: 'a',
       registered_timestamp: 1_700_000_000,
     }
-    const put = await fetch(`${first.ready.http}/api/v1/kv/collectors%2Fring?codec=ringDesc`, {
+    const put = await fetchApi(`${first.ready.http}/api/v1/kv/collectors%2Fring?codec=ringDesc`, {
       method: 'PUT',
       body: JSON.stringify({ ingesters: { 'i-1': instance } }),
     })
     expect(put.status).toBe(201)
     const answer = await eventually(
-      () => fetch(`${second.ready.http}/api/v1/kv/collectors%2Fring`),
+      () => fetchApi(`${second.ready.http}/api/v1/kv/collectors%2Fring`),
       ({ status }) => status === 200,
     )
     expect(await answer.json()).toEqual({ ingesters: { 'i-1': instance } })
@@ -125,7 +126,7 @@ describe('a daemon', () => {
       const first = await start('first', `-data-dir=${directory}`)
       const { http } = first.ready
       const body = JSON.stringify({ ingesters: { i: { timestamp: Math.floor(Date.now() / 1000), state: 'ACTIVE' } } })
-      expect((await fetch(`${http}/api/v1/kv/ring?codec=ringDesc`, { method: 'PUT', body })).status).toBe(201)
+      expect((await fetchApi(`${http}/api/v1/kv/ring?codec=ringDesc`, { method: 'PUT', body })).status).toBe(201)
       await eventually(
         async () => (existsSync(snapshot) ? readFileSync(snapshot, 'latin1') : ''),
         (bytes) => bytes.includes('ringDesc'),

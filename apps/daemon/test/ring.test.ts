@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseConfig } from '@hearsay/config'
 import { afterEach, describe, expect, it } from 'vitest'
+import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
 import { FakeIo } from './fake-io.ts'
@@ -29,7 +30,7 @@ async function start(...flags: string[]) {
   await Promise.race([io.until(({ out }) => out.includes('\n')), done])
   const { http, memberlist } = JSON.parse(io.out || '{}') as ReadyLine
   // biome-ignore lint/suspicious/noExplicitAny: what is asked for is looked at in the tests
-  const get = async (path: string): Promise<any> => (await fetch(http + path)).json()
+  const get = async (path: string): Promise<any> => (await fetchApi(http + path)).json()
   return { io, done, stop, get, http, memberlist }
 }
 const problems = (...flags: string[]) => {
@@ -71,7 +72,7 @@ describe('-ring.key', () => {
       const { http, get } = await start('-memberlist.nodename=a', '-ring.key=collectors/ring', ...flags)
       const send = async (method: string, path: string, body: object) => {
         const headers = { 'content-type': 'application/json' }
-        return (await fetch(`${http}/api/v1/${path}`, { method, headers, body: JSON.stringify(body) })).status
+        return (await fetchApi(`${http}/api/v1/${path}`, { method, headers, body: JSON.stringify(body) })).status
       }
       const aged = (seconds: number) => ({
         addr: `127.0.0.2:${seconds}`,

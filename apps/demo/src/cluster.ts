@@ -2,6 +2,8 @@
  * The cluster of the interactive demo: its member processes, their membership views, and the faults that the user can
  * inject.
  */
+
+import { randomBytes } from 'node:crypto'
 import type { MemberStatus } from '@hearsay/node'
 import { MemberProcess } from './member-process.ts'
 import { type MemberOptions, type Notice, now } from './messages.ts'
@@ -50,7 +52,7 @@ const foundDead = (name: string): string => `all members have declared ${name} d
 
 export class Cluster {
   readonly log: EventLog
-  /** The URL of the live page. */
+  /** The URL of the live page, which signs a browser in. */
   page: string | undefined
   /** Whether all initial members have started. */
   isComplete = false
@@ -58,6 +60,8 @@ export class Cluster {
   readonly #settings: Settings
   readonly #onChange: () => void
   #pageServer: ClusterMember | undefined
+  /** Shared by the members, so that a browser stays signed in when another one takes over the live page. */
+  readonly #apiToken = randomBytes(12).toString('base64url')
   #valueCount = 0
   #isClosed = false
 
@@ -211,7 +215,9 @@ export class Cluster {
 
   async #servePage(port: number): Promise<void> {
     this.#pageServer = this.#running()[0]
-    const answer = await this.#pageServer?.process.request({ do: 'serve-page', port }).catch(() => undefined)
+    const answer = await this.#pageServer?.process
+      .request({ do: 'serve-page', port, apiToken: this.#apiToken })
+      .catch(() => undefined)
     if (answer) this.page = answer.report.page
     this.#onChange()
   }

@@ -84,7 +84,7 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
       // Blocks the event loop, so that the process handles no I/O.
       return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
     case 'serve-page':
-      page = `${(await serveHttp('127.0.0.1', command.port, createAdmin(node))).url}/`
+      page = `${(await serveHttp('127.0.0.1', command.port, createAdmin(node, { apiToken: command.apiToken }))).url}/?token=${command.apiToken}`
       return
     case 'leave':
       await node.leave()

@@ -29,7 +29,7 @@ export type Command =
   /** Block the event loop for `forMs`, like a process that is swapped out. */
   | { readonly do: 'stall'; readonly forMs: number }
   /** Serve the live page. Port 0 selects a free port. */
-  | { readonly do: 'serve-page'; readonly port: number }
+  | { readonly do: 'serve-page'; readonly port: number; readonly apiToken: string }
   /** Leave the ring and the cluster, then exit. */
   | { readonly do: 'leave' }
 

@@ -15,7 +15,7 @@ const loseState: Provoke = async (node, options) => {
 
 const failRequest: Provoke = async (node, options) => {
   let started: HearsayNode | undefined
-  const admin = createAdmin(() => started, options)
+  const admin = createAdmin(() => started, { ...options, apiToken: 'unused' })
   started = node
   vi.spyOn(node, 'metrics').mockImplementation(() => expect.unreachable())
   await admin.fetch(new Request('http://localhost/metrics'))

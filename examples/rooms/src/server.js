@@ -1,4 +1,5 @@
 /** One replica: `node server.js --help`. */
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { parseArgs } from 'node:util'
@@ -62,7 +63,8 @@ addRoomRoutes(app, rooms, node.name)
 const url = await app.listen({ host: '127.0.0.1', port: Number(values.http) })
 
 // The live page has its own port, so that exposing the chat does not expose the cluster.
-const admin = createAdmin(node)
+// Without ADMIN_TOKEN, nobody can sign in to it.
+const admin = createAdmin(node, { apiToken: process.env.ADMIN_TOKEN || randomUUID() })
 const adminServer = createServer(requestListener(admin)).listen(0, '127.0.0.1')
 await once(adminServer, 'listening')
 const { port } = /** @type {import('node:net').AddressInfo} */ (adminServer.address())

@@ -1,5 +1,6 @@
 /** Stands in for a deployment platform: keeps three replicas running behind a load balancer. */
 import { fork } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
@@ -7,6 +8,10 @@ import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+
+// The replicas inherit one token, so that the live page stays signed in during a deploy.
+const adminToken = randomUUID()
+process.env.ADMIN_TOKEN = adminToken
 
 /** @typedef {{ url: string, livePage: string, gossip: string, isOutdated?: true, stop(): Promise<void> }} Replica */
 
@@ -40,7 +45,7 @@ const livePage = await proxy(0, () => [...replicas][0]?.livePage)
 while (!isStopping && replicas.size < REPLICA_COUNT) await startReplica()
 if (!isStopping) {
   console.log(
-    `\nChat:      ${chat}\nLive page: ${livePage}\nDatabase:  ${process.env.DATABASE_URL ? 'PostgreSQL' : values.data}`,
+    `\nChat:      ${chat}\nLive page: ${livePage}/?token=${adminToken}\nDatabase:  ${process.env.DATABASE_URL ? 'PostgreSQL' : values.data}`,
   )
   console.log('Press Enter for a rolling deploy, or kill -9 a replica. Ctrl-C stops everything.\n')
 }

@@ -33,7 +33,7 @@ export interface Looking {
 
 /** Serves the node's page, and opens it. */
 export async function look(browser: Browser, node: AdminNode, system?: AdminSystem): Promise<Looking> {
-  const admin = createAdmin(node, { config: () => ({}), system })
+  const admin = createAdmin(node, { apiToken: 's3cret', config: () => ({}), system })
   const server = createServer(requestListener(admin)).listen(0, '127.0.0.1')
   await new Promise((resolve) => server.once('listening', resolve))
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
@@ -43,7 +43,7 @@ export async function look(browser: Browser, node: AdminNode, system?: AdminSyst
   page.on('pageerror', (error) => faults.push(error.message))
   page.on('console', (message) => message.type() === 'error' && faults.push(message.text()))
   page.on('request', (request) => request.url().startsWith(origin) || faults.push(`asked ${request.url()}`))
-  await page.goto(origin)
+  await page.goto(admin.signInLink(origin))
   return {
     page,
     faults,

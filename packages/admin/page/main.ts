@@ -49,8 +49,15 @@ function connect(): void {
   stream.addEventListener('error', () => {
     connection(false)
     // Browsers do not reconnect after a response that is not an event stream, such as a 503 while the node starts.
-    if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(connect, 2000)
+    if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(reconnect, 2000)
   })
+}
+
+/** Reloads the page if the session has ended, which shows the sign-in form. A stream does not reveal its status. */
+async function reconnect(): Promise<void> {
+  const response = await fetch('./', { method: 'HEAD' }).catch(() => undefined)
+  if (response?.status === 401) location.reload()
+  else if (!document.hidden) connect()
 }
 
 // Browsers limit the connections per server, so a hidden page closes its stream.

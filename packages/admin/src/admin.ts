@@ -5,7 +5,6 @@ import {
   brandError,
   type Checks,
   hasMethods,
-  isInstance,
   loggerOf,
   loggerOfNode,
   mustWithoutValue as must,
@@ -14,9 +13,10 @@ import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { logEvents } from './api/members.ts'
-import { type AccessOptions, type ConnectionInfo, checkHost, checkWrite } from './http/access.ts'
+import { accessControl } from './http/access.ts'
+import { Credentials } from './http/credentials.ts'
 import { EventLog, EventStreams } from './http/event-stream.ts'
-import { type AdminEnv, ProblemError, problemResponse } from './http/requests.ts'
+import { ProblemError, problemResponse } from './http/requests.ts'
 import { registerAll } from './metrics/metrics.ts'
 import { metricsPrograms } from './metrics/programs.ts'
 import type { AdminOptions } from './options.ts'
@@ -26,25 +26,28 @@ import { hostSystem } from './system.ts'
 
 /** The HTTP handler returned by {@link createAdmin}. */
 export interface Admin {
-  /** Handles a request. Never rejects. Without `remoteAddress`, the caller is treated as remote. */
-  readonly fetch: (request: Request, info?: ConnectionInfo) => Promise<Response>
+  /** Handles a request. Never rejects. */
+  readonly fetch: (request: Request) => Promise<Response>
+  /**
+   * Returns a link that signs one browser in within ten minutes, and does not contain the token. `url` is the address
+   * of the live page. A new link replaces the previous one. Without `apiToken`, the link is just the address.
+   */
+  signInLink(url: string): string
   /** Call before the node leaves. Ends all event streams and makes `/ready` return 503. */
   close(): void
 }
-
-/** Paths that are exempt from the `Host` check, because probes and scrapers use service names. */
-const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
 
 /**
  * Creates the handler for a node's HTTP API, metrics and pages.
  *
  * `node` may be a function that returns `undefined` while the node is starting. Until the node exists, `/live` succeeds
- * and other requests get 503. Throws `AdminOptionsError` for invalid options.
+ * and other requests get 503. Throws `AdminOptionsError` for invalid options, and if there is neither `apiToken` nor
+ * `authorize`.
  */
-export function createAdmin(node: AdminNode | (() => AdminNode | undefined), options: AdminOptions = {}): Admin {
-  assertOptions(options, checks, (message) => new AdminOptionsError(message))
-  const access: AccessOptions = { apiToken: options.apiToken, allowedHosts: options.allowedHosts ?? [] }
+export function createAdmin(node: AdminNode | (() => AdminNode | undefined), options: AdminOptions): Admin {
+  assertValidOptions(options)
   const system = options.system ?? hostSystem
+  const credentials = options.apiToken === undefined ? undefined : new Credentials(options.apiToken, system)
   let knownNode = typeof node === 'function' ? undefined : node
   const currentNode = (): AdminNode | undefined => {
     if (typeof node === 'function') knownNode = node()
@@ -59,6 +62,7 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
   let closed = false
   const ownLogger = loggerOf<'error'>(options.logger)
   const app = router({
+    access: accessControl(credentials, options),
     node: currentNode,
     options: { ...options },
     // The node may not exist yet, and the error to log may come from the function that returns it.
@@ -77,10 +81,16 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
     isClosed: () => closed,
   })
   return {
-    async fetch(request, info = {}) {
-      const response = await answer(app, request, info, access)
+    async fetch(request) {
+      const response = await answer(app, request)
       for (const [name, value] of commonHeaders) if (!response.headers.has(name)) response.headers.set(name, value)
       return response
+    },
+    signInLink(url) {
+      const link = new URL(url)
+      if (!link.pathname.endsWith('/')) link.pathname += '/'
+      if (credentials) link.searchParams.set('code', credentials.newCode())
+      return link.href
     },
     close() {
       closed = true
@@ -94,23 +104,25 @@ export function createAdmin(node: AdminNode | (() => AdminNode | undefined), opt
 const commonHeaders = [
   ['cache-control', 'no-store'],
   ['x-content-type-options', 'nosniff'],
-  ['referrer-policy', 'no-referrer'],
+  // Keeps paths and queries out of `Referer`. With `no-referrer`, browsers would submit forms with `Origin: null`.
+  ['referrer-policy', 'strict-origin'],
   ['content-security-policy', "default-src 'none'; frame-ancestors 'none'"],
 ] as const
 
-async function answer(
-  app: Hono<AdminEnv>,
-  request: Request,
-  info: ConnectionInfo,
-  access: AccessOptions,
-): Promise<Response> {
+async function answer(app: Hono, request: Request): Promise<Response> {
   try {
-    if (!openPaths.has(new URL(request.url).pathname)) checkHost(request, access)
-    return await app.fetch(request, { mayWrite: () => checkWrite(request, info, access) })
-  } catch (error) {
-    if (isInstance(error, ProblemError)) return problemResponse(error)
+    return await app.fetch(request)
+  } catch {
     return problemResponse(new ProblemError('internal', 'the request failed with an internal error'))
   }
+}
+
+function assertValidOptions(options: AdminOptions = {}): void {
+  assertOptions(options, checks, (message) => new AdminOptionsError(message))
+  if (options.apiToken === undefined && options.authorize === undefined)
+    throw new AdminOptionsError(
+      'apiToken: is required; call createAdmin(node, { apiToken: process.env.ADMIN_TOKEN }) with that variable set, or pass authorize: (request) => boolean',
+    )
 }
 
 /** The options of `createAdmin` are invalid. Fix: correct each problem that the message lists. */
@@ -125,7 +137,11 @@ export class AdminOptionsError extends Error {
 
 /** Option validators. Their messages omit the value, which may be a secret. */
 const checks: Checks<AdminOptions> = {
-  apiToken: must('a non-empty string', (value) => typeof value === 'string' && value !== ''),
+  apiToken: must(
+    'a non-empty string of visible ASCII characters',
+    (value) => typeof value === 'string' && /^[\x21-\x7e]+$/.test(value),
+  ),
+  authorize: must('a function', (value) => typeof value === 'function'),
   allowedHosts: must(
     'an array of host names',
     (value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),

@@ -1,7 +1,6 @@
 export { type Admin, AdminOptionsError, createAdmin } from './admin.ts'
 export type * from './admin-node.ts'
 export type { DistributorSettings } from './api/lookup-settings.ts'
-export type { ConnectionInfo } from './http/access.ts'
 export { type MetricRegistry, registerMetrics } from './metrics/metrics.ts'
 export type { MetricsProgram } from './metrics/programs.ts'
 export type { AdminOptions } from './options.ts'

@@ -19,30 +19,22 @@ export interface ListenerOptions {
 /** A request listener for `node:http`. */
 export type NodeListener = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
-/**
- * Adapts the handler to `node:http` and passes it the peer's address. Mount it before body parsers, because it reads
- * the body itself.
- */
+/** Adapts the handler to `node:http`. Mount it before body parsers, because it reads the body itself. */
 export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: ListenerOptions = {}): NodeListener {
-  const listener = getRequestListener(
-    (request, env) => {
-      const { remoteAddress } = (env.incoming as IncomingMessage).socket
-      return admin.fetch(request, remoteAddress === undefined ? {} : { remoteAddress })
-    },
-    {
-      overrideGlobalObjects: false,
-      errorHandler: (error) =>
-        problemResponse(
-          error instanceof RequestError
-            ? new ProblemError('request-malformed', error.message)
-            : new ProblemError('internal', 'the request failed with an internal error'),
-        ),
-    },
-  )
+  const listener = getRequestListener((request) => admin.fetch(request), {
+    overrideGlobalObjects: false,
+    errorHandler: (error) =>
+      problemResponse(
+        error instanceof RequestError
+          ? new ProblemError('request-malformed', error.message)
+          : new ProblemError('internal', 'the request failed with an internal error'),
+      ),
+  })
   return async (request, response) => {
-    const path = (request.url ?? '').slice(prefix.length) || '/'
+    const path = (request.url ?? '').slice(prefix.length).replace(/^(?=\?|$)/, '/')
     const place = segmentWithoutSlash(request, path)
-    if (place !== undefined) return void response.writeHead(308, { location: `./${place}/` }).end()
+    if (place !== undefined)
+      return void response.writeHead(308, { location: `./${place}/${path.replace(/^[^?]*/, '')}` }).end()
     // Load balancers send HTTP/1.0 health checks without a Host header, so there is no host name to validate.
     if (request.httpVersion === '1.0') request.headers.host ??= 'localhost'
     response.setTimeout(IDLE_MS, () => response.destroy())

@@ -5,9 +5,17 @@ import type { AdminSystem } from './system.ts'
 
 /** Options of `createAdmin`. */
 export interface AdminOptions {
-  /** Bearer token required for write requests. Default none: writes are accepted from loopback only. */
+  /**
+   * The token that every route but `/live`, `/ready` and `/metrics` requires. Programs send it as a bearer token, and
+   * browsers sign in with it. Required, unless `authorize` is set.
+   */
   readonly apiToken?: string | undefined
-  /** Host names accepted in the `Host` header, in addition to `localhost` and IP addresses. Default none. */
+  /**
+   * Admits a request without the token by returning `true`, for example after checking the application's own session.
+   * It must not read the body. Default none.
+   */
+  readonly authorize?: ((request: Request) => boolean | Promise<boolean>) | undefined
+  /** Restricts the `Host` header to these names, `localhost` and IP addresses. Default: any name. */
   readonly allowedHosts?: readonly string[] | undefined
   /** Makes `/ready` return 503 until the node has joined a seed. Default false. */
   readonly readyRequiresJoin?: boolean | undefined

@@ -1,6 +1,6 @@
 /** The route table: every path that the handler serves, and the function that handles it. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { Hono } from 'hono'
+import { Hono, type MiddlewareHandler } from 'hono'
 import type { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { backup, MAX_BACKUP_BYTES, restore } from './api/backup.ts'
@@ -14,7 +14,6 @@ import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
 import { assertKnownInForm, ignoredParameter, readForm } from './http/parameters.ts'
 import {
-  type AdminEnv,
   DEFAULT_MAX_BODY_BYTES,
   type Handlers,
   keyOf,
@@ -35,6 +34,7 @@ type AdminLogger = Pick<ProblemLogger, 'error'> & Partial<Pick<ProblemLogger, 'i
 
 /** The dependencies of the route handlers. */
 interface Parts {
+  readonly access: MiddlewareHandler
   readonly node: () => AdminNode | undefined
   readonly options: Omit<AdminOptions, 'logger'>
   logger(): AdminLogger
@@ -47,8 +47,9 @@ interface Parts {
 }
 
 /** Creates the router for the API, the probes and the pages, including its 404 and error handlers. */
-export function router(parts: Parts): Hono<AdminEnv> {
-  const app = new Hono<AdminEnv>({ strict: true })
+export function router(parts: Parts): Hono {
+  const app = new Hono({ strict: true })
+  app.use(parts.access)
   for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, checked(path, handlers))
   app.notFound(({ req }) => {
     const hint = /^(\/api\/v1)?\/(kv|rings)\/.+\/./.test(req.path) ? '; write a slash in a key as %2F' : ''

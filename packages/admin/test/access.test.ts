@@ -1,119 +1,152 @@
-// Tests access control against cross-origin writes, DNS rebinding and remote clients, varying one property of the
-// request at a time.
+// Tests who may use the handler: the token, signing in, cross-origin writes, `authorize` and host names.
 import { describe, expect, it } from 'vitest'
-import { type Call, halves, problemType, setUp } from './fake-node.ts'
+import { createAdmin } from '../src/admin.ts'
+import { openapi } from '../src/openapi/document.ts'
+import type { AdminOptions } from '../src/options.ts'
+import { hostSystem } from '../src/system.ts'
+import { apiToken, type Call, caller, FakeNode, halves, problemType, setUp } from './fake-node.ts'
 
-const put = (call: Call = {}): Call => ({ method: 'PUT', body: halves(), ...call })
 const path = '/api/v1/kv/ring?codec=ringDesc'
+const put = (headers: Record<string, string>): Call => ({ method: 'PUT', body: halves(), headers })
 
-describe('writes without a configured token', () => {
-  it.each(['127.0.0.1', '127.8.9.10', '::1', '::ffff:127.0.0.1'])('are accepted from %s', async (from) => {
-    expect((await setUp().call(path, put({ from }))).status).toBe(201)
+/** Creates a handler with a clock that the test sets, and a client that does not send the token. */
+function withoutToken(options: AdminOptions = { apiToken }) {
+  const clock = { nowMs: Date.now() }
+  const node = new FakeNode()
+  const admin = createAdmin(node, { ...options, system: { ...hostSystem, wallNowMs: () => clock.nowMs as never } })
+  const call = (to: string, how: Call = {}) =>
+    caller(admin)(to, { ...how, headers: { authorization: '', ...how.headers } })
+  const link = () => admin.signInLink('http://127.0.0.1:8080').replace('http://127.0.0.1:8080', '')
+  const signIn = async (headers = {}) =>
+    cookieOf(await call('/', { method: 'POST', body: `token=${options.apiToken}`, headers }))
+  return { node, clock, call, link, signIn }
+}
+
+const cookieOf = (response: Response): string => response.headers.get('set-cookie')?.split(';')[0] ?? ''
+
+describe('without the token', () => {
+  const open = ['/live', '/ready', '/metrics']
+  const pages = ['/', '/memberlist', '/rings/a', '/assets/page.js', '/nowhere', '/live/', '//live', '/LIVE']
+  const closed = [...Object.keys(openapi.paths).filter((each) => !open.includes(each)), ...pages]
+
+  it.each(closed)('%s is refused', async (route) => {
+    const { call } = withoutToken()
+    for (const method of ['GET', 'HEAD', 'PUT', 'POST', 'DELETE', 'OPTIONS']) {
+      const { status, headers } = await call(route.replace('{key}', 'a'), { method })
+      expect([method, status, headers.get('www-authenticate')]).toEqual([method, 401, 'Bearer'])
+    }
   })
 
-  it.each([null, '10.0.0.9', '::ffff:10.0.0.9', '128.0.0.1', '::2', '127.0.0.1.example.com', ''])(
-    'are rejected from %s',
-    async (from) => {
-      const { call, node } = setUp()
-      const response = await call(path, put({ from }))
-      expect([response.status, await problemType(response)]).toEqual([403, 'loopback-only'])
+  it.each(open)('%s is served', async (route) => expect((await withoutToken().call(route)).status).toBe(200))
+
+  it.each(['Bearer wrong', 'Bearer s3cre', 'Bearer s3crett', 'Basic s3cret', 'Bearer ', 's3cret'])(
+    'a write with the Authorization header %s is refused',
+    async (authorization) => {
+      const { call, node } = withoutToken()
+      expect(await problemType(await call(path, put({ authorization })))).toBe('token-required')
       expect(node.kv.entry('ring')).toBeUndefined()
     },
   )
 
-  it.each(['forwarded', 'x-forwarded-for', 'x-real-ip', 'via', 'x-forwarded-host'])(
-    'are rejected when a proxy forwarded them with %s',
-    async (header) => {
-      const response = await setUp().call(path, put({ headers: { [header]: '127.0.0.1' } }))
-      expect(await problemType(response)).toBe('loopback-only')
+  it('a browser gets a form that posts to the live page', async () => {
+    const response = await withoutToken().call('/rings/a', { headers: { accept: 'text/html' } })
+    expect([response.status, await response.text()]).toEqual([401, expect.stringContaining('action="../"')])
+  })
+})
+
+it('the token works through a proxy, under any host name', async () => {
+  const headers = { host: 'gossip.example', 'x-forwarded-for': '10.0.0.9' }
+  expect((await setUp().call(path, put(headers))).status).toBe(201)
+})
+
+describe('a sign-in link', () => {
+  it('works once, and neither it nor the cookie is the token', async () => {
+    const { call, link } = withoutToken()
+    const address = link()
+    const response = await call(address)
+    const cookie = cookieOf(response)
+    expect([response.status, response.headers.get('location')]).toEqual([303, './'])
+    expect(address + cookie).not.toContain(apiToken)
+    expect((await call('/api/v1/members', { headers: { cookie } })).status).toBe(200)
+    expect((await call(address)).status).toBe(401)
+    expect((await call(address, { headers: { cookie } })).status).toBe(303)
+  })
+
+  it('expires after ten minutes', async () => {
+    const { call, link, clock } = withoutToken()
+    const address = link()
+    clock.nowMs += 600_000
+    expect((await call(address)).status).toBe(401)
+  })
+})
+
+describe('a session', () => {
+  it.each(['/?token=', '/?token=wrong', '/?code=', `/?code=${apiToken}`, `/memberlist?token=${apiToken}`])(
+    'does not begin with %s',
+    async (address) => {
+      const response = await withoutToken().call(address)
+      expect([response.status, cookieOf(response)]).toEqual([401, ''])
     },
   )
 
-  it('are restricted for DELETE too', async () => {
-    const response = await setUp().call('/api/v1/kv/ring', { method: 'DELETE', from: '10.0.0.9' })
-    expect(response.status).toBe(403)
+  it('ends after 12 hours, and cannot be extended', async () => {
+    const { call, signIn, clock } = withoutToken()
+    const cookie = await signIn()
+    clock.nowMs += 12 * 3_600_000
+    for (const sent of [cookie, cookie.replace('=', '=9')])
+      expect((await call('/', { headers: { cookie: sent } })).status).toBe(401)
+  })
+
+  it('is valid on the members with the same token', async () => {
+    const headers = { cookie: await withoutToken().signIn() }
+    expect((await withoutToken().call('/', { headers })).status).toBe(200)
+    expect((await withoutToken({ apiToken: 'other' }).call('/', { headers })).status).toBe(401)
+  })
+
+  it.each([
+    [{ origin: 'http://127.0.0.1:8080' }, 201],
+    [{ origin: 'http://proxy.example' }, 201],
+    [{ origin: 'https://other-proxy.example', 'sec-fetch-site': 'same-origin' }, 201],
+    [{ origin: 'http://127.0.0.1:9999', 'sec-fetch-site': 'same-site' }, 403],
+    [{ origin: 'http://127.0.0.1:9999' }, 403],
+    [{ origin: 'http://evil.example' }, 403],
+    [{ origin: 'null' }, 403],
+  ])('that began behind a proxy answers a write with %j with %d', async (headers, status) => {
+    const { call, signIn } = withoutToken()
+    const cookie = await signIn({ origin: 'http://proxy.example' })
+    expect((await call(path, put({ ...headers, cookie }))).status).toBe(status)
   })
 })
 
-describe('with a configured token', () => {
-  it.each(['10.0.0.9', '127.0.0.1', null])('authenticated writes are accepted from %s', async (from) => {
-    const { call } = setUp({ apiToken: 's3cret' })
-    expect((await call(path, put({ from, headers: { authorization: 'Bearer s3cret' } }))).status).toBe(201)
+describe('authorize', () => {
+  it.each([
+    [() => true, 201],
+    [async () => true, 201],
+    [async () => false, 403],
+    [() => 'false', 403],
+    [() => Promise.reject(new Error('no database')), 500],
+  ])('%s results in %d', async (authorize, status) => {
+    const { call } = withoutToken({ authorize: authorize as never, logger: false })
+    expect((await call(path, put({}))).status).toBe(status)
   })
 
-  it.each([undefined, 'Bearer wrong', 'Bearer s3cre', 'Bearer s3crett', 'Basic s3cret', 'Bearer ', 's3cret'])(
-    'writes are rejected with the Authorization header %s, even from loopback',
-    async (authorization) => {
-      const { call } = setUp({ apiToken: 's3cret' })
-      const response = await call(path, put(authorization === undefined ? {} : { headers: { authorization } }))
-      expect([response.status, response.headers.get('www-authenticate')]).toEqual([401, 'Bearer'])
-      expect(await problemType(response)).toBe('token-required')
-    },
+  it('does not admit a write from another origin', async () => {
+    const { call } = withoutToken({ authorize: () => true })
+    expect(await problemType(await call(path, put({ origin: 'http://evil.example' })))).toBe('origin-refused')
+  })
+})
+
+describe('allowedHosts', () => {
+  const statusOf = async (route: string, host: string) =>
+    (await setUp({ allowedHosts: ['OK.example'] }).call(route, { headers: { host } })).status
+
+  it.each(['localhost', 'LOCALHOST:1', '10.1.2.3:8080', '[::1]:8080', 'ok.example'])('accepts %s', async (host) =>
+    expect(await statusOf('/api/v1/members', host)).toBe(200),
   )
 
-  it('reads need no authentication', async () => {
-    expect((await setUp({ apiToken: 's3cret' }).call('/api/v1/members', { from: '10.0.0.9' })).status).toBe(200)
-  })
-})
-
-describe('the Host check', () => {
-  const passing = [
-    'localhost',
-    'localhost:8080',
-    'LOCALHOST:1',
-    '10.1.2.3:8080',
-    '[::1]:8080',
-    '[2001:db8::1]',
-    'ok.example',
-  ]
-  it.each(passing)('accepts %s', async (host) => {
-    const { call } = setUp({ allowedHosts: ['OK.example'] })
-    expect((await call('/api/v1/members', { headers: { host } })).status).toBe(200)
-  })
-
-  const refused = [
-    'evil.example',
-    'localhost.evil.example',
-    'ok.example.evil',
-    '127.0.0.1.nip.io',
-    'a@127.0.0.1',
-    'x y',
-    '1.2.3.4.5',
-  ]
-  it.each(refused)('rejects %s', async (host) => {
-    const { call } = setUp({ allowedHosts: ['ok.example'] })
-    for (const route of ['/', '/memberlist', '/api/v1/members', '/api/v1/kv', '/nowhere']) {
-      const response = await call(route, { headers: { host } })
-      expect([response.status, await problemType(response)]).toEqual([421, 'host-refused'])
-    }
-  })
-
-  it('exempts the probe and metrics routes', async () => {
-    const { call } = setUp()
-    for (const route of ['/live', '/ready', '/metrics'])
-      expect((await call(route, { headers: { host: 'node-1.gossip.svc' } })).status).toBe(200)
-  })
-
-  it('rejects writes to an unknown host name, with or without a token', async () => {
-    const { call } = setUp({ apiToken: 't' })
-    const headers = { host: 'evil.example', authorization: 'Bearer t' }
-    expect((await call(path, put({ headers }))).status).toBe(421)
-  })
-})
-
-describe('the Origin check', () => {
-  it('accepts same-origin writes', async () => {
-    const headers = { origin: 'http://127.0.0.1:8080', host: '127.0.0.1:8080' }
-    expect((await setUp().call(path, put({ headers }))).status).toBe(201)
-  })
-
-  it.each(['http://evil.example', 'http://127.0.0.1:9999', 'http://localhost:8080', 'null', 'http://127.0.0.1'])(
-    'rejects writes from %s',
-    async (origin) => {
-      const { call } = setUp({ apiToken: 't' })
-      const headers = { origin, host: '127.0.0.1:8080', authorization: 'Bearer t' }
-      const response = await call(path, put({ headers }))
-      expect([response.status, await problemType(response)]).toEqual([403, 'origin-refused'])
-    },
+  it.each(['evil.example', 'localhost.evil.example', 'ok.example.evil', 'a@127.0.0.1', 'x y', '1.2.3.4.5'])(
+    'rejects %s, except for the probes',
+    async (host) =>
+      expect([await statusOf('/api/v1/members', host), await statusOf('/live', host)]).toEqual([421, 200]),
   )
 })

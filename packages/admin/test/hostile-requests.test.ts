@@ -8,7 +8,7 @@ import { requestListener } from '../src/node.ts'
 import { FakeNode, halves } from './fake-node.ts'
 
 const node = new FakeNode()
-const server = createServer(requestListener(createAdmin(node, { allowedHosts: ['ok.example'] })))
+const server = createServer(requestListener(createAdmin(node, { authorize: () => true, allowedHosts: ['ok.example'] })))
 beforeAll(async () => {
   await once(server.listen(0, '127.0.0.1'), 'listening')
 })
@@ -144,11 +144,9 @@ describe('a body', () => {
   ])('that is not a valid value (%#) is rejected', async (body, kind) => expectProblem(await sized(body), 400, kind))
 })
 
-it('duplicate or spoofed Origin and forwarding headers do not grant write access', async () => {
+it('duplicate or spoofed Origin headers do not grant write access', async () => {
   const change = (...headers: string[]) =>
     send(['DELETE /api/v1/kv/ring HTTP/1.1', 'Host: localhost', 'Connection: close', ...headers, '', ''].join('\r\n'))
   expectProblem(await change('Origin: http://localhost', 'Origin: http://evil.example'), 403, 'origin-refused')
   expectProblem(await change('Origin: null'), 403, 'origin-refused')
-  expectProblem(await change('X-Forwarded-For: 127.0.0.1'), 403, 'loopback-only')
-  expectProblem(await change('Forwarded: for=127.0.0.1'), 403, 'loopback-only')
 })

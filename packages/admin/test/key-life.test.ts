@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { growOnlySet } from '../../kv/test/grow-only-set.ts'
 import { VirtualSystem } from '../../kv/test/virtual-system.ts'
 import { createAdmin } from '../src/admin.ts'
-import { caller, FakeNode, halves } from './fake-node.ts'
+import { apiToken, caller, FakeNode, halves } from './fake-node.ts'
 
 const HOUR_MS = 3_600_000
 let system: VirtualSystem
@@ -18,7 +18,7 @@ afterEach(() => vi.restoreAllMocks())
 function start(writer = 'a') {
   const node = new FakeNode()
   const kv = new KvStore({ system, writer, types: [node.kv.type('ringDesc')!] })
-  const call = caller(createAdmin(Object.assign(node, { kv, bootId: writer })))
+  const call = caller(createAdmin(Object.assign(node, { kv, bootId: writer }), { apiToken }))
   const put = (body: unknown, headers = {}) => call(`${url}?codec=hearsay.register`, { method: 'PUT', body, headers })
   const backUp = async () => (await call('/api/v1/backup')).text()
   const restore = (body: unknown) => call('/api/v1/restore', { method: 'POST', body })

@@ -145,24 +145,13 @@ describe('an encryption key', () => {
 })
 
 describe('changing keys', () => {
-  it.each([
-    ['from a remote address', { from: '10.0.0.9' }, 'loopback-only'],
-    ['through a proxy', { headers: { 'x-forwarded-for': '127.0.0.1' } }, 'loopback-only'],
-    ['from another origin', { headers: { origin: 'https://example.com' } }, 'origin-refused'],
-    ['from a page without an origin', { headers: { origin: 'null' } }, 'origin-refused'],
-    ['through an unknown host name', { headers: { host: 'rebound.example' } }, 'host-refused'],
-  ])('%s is refused', async (_, how, type) => {
+  it('requires the token', async () => {
     const { post, names } = withKeys([old])
-    expect(await problemType(await post({ add: base64(next) }, how))).toBe(type)
+    expect(await problemType(await post({ add: base64(next) }, { headers: { authorization: '' } }))).toBe(
+      'token-required',
+    )
     expect(names()).toEqual([fingerprint(old)])
-  })
-
-  it('requires the token if there is one', async () => {
-    const { post, names } = withKeys([old], { apiToken: 's3cret' })
-    expect(await problemType(await post({ add: base64(next) }))).toBe('token-required')
-    expect(names()).toEqual([fingerprint(old)])
-    const headers = { authorization: 'Bearer s3cret' }
-    expect((await post({ add: base64(next) }, { headers, from: '10.0.0.9' })).status).toBe(200)
+    expect((await post({ add: base64(next) })).status).toBe(200)
   })
 
   it('rejects other HTTP methods', async () => {

@@ -3,7 +3,7 @@ import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { halves, problemType, setUp } from './fake-node.ts'
+import { authorized, halves, problemType, setUp } from './fake-node.ts'
 
 const ring = '/api/v1/kv/collectors%2Fring'
 const put = (body: unknown, headers: Record<string, string> = {}) => ({ method: 'PUT', body, headers })
@@ -179,9 +179,10 @@ describe('PUT /api/v1/kv/{key}', () => {
     const request = new Request(`http://127.0.0.1${ring}?codec=ringDesc`, {
       method: 'PUT',
       body,
+      headers: authorized,
       duplex: 'half',
     } as RequestInit)
-    const response = await admin.fetch(request, { remoteAddress: '127.0.0.1' })
+    const response = await admin.fetch(request)
     expect(response.status).toBe(413)
     expect(pulled).toBeLessThan(5)
   })

@@ -64,8 +64,8 @@ describe('/memberlist with a parameter', () => {
     expect([refused.status, refused.headers.get('allow')]).toEqual([405, 'POST'])
     expect((await call('/memberlist?deleteMessages=false')).status).toBe(200)
     expect((await call('/memberlist', { method: 'POST' })).status).toBe(400)
-    const foreign = { method: 'POST', headers: { origin: 'http://evil.example' } }
-    expect((await call('/memberlist?deleteMessages=true', foreign)).status).toBe(403)
+    const stranger = { method: 'POST', headers: { authorization: '' } }
+    expect((await call('/memberlist?deleteMessages=true', stranger)).status).toBe(401)
     expect(node.kv.history.messages.received).toHaveLength(2)
     const response = await call('/memberlist?deleteMessages=true', { method: 'POST' })
     expect([response.status, response.headers.get('location')]).toEqual([302, '?deleteMessages=false'])

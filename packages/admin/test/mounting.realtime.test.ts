@@ -1,4 +1,4 @@
-// Tests the handler under a path prefix in common server frameworks: reads, loopback-only writes, streams and relative
+// Tests the handler under a path prefix in common server frameworks: the token, signing in, streams and relative
 // links.
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
@@ -11,7 +11,10 @@ import { Hono } from 'hono'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type Admin, createAdmin } from '../src/admin.ts'
 import { requestListener } from '../src/node.ts'
-import { FakeNode, halves } from './fake-node.ts'
+import { apiToken, authorized, FakeNode, halves } from './fake-node.ts'
+
+const send = (url: string | URL, init: RequestInit = {}) =>
+  fetch(url, { ...init, headers: { ...authorized, ...init.headers } })
 
 const closing: (() => unknown)[] = []
 afterEach(async () => {
@@ -33,12 +36,9 @@ const mounts: Readonly<Record<string, (admin: Admin) => Promise<string>>> = {
     return `${await listening(createServer(requestListener(admin)).listen(0, '127.0.0.1'))}/`
   },
   async hono(admin) {
-    const app = new Hono<{ Bindings: { incoming: { socket: { remoteAddress?: string } } } }>()
+    const app = new Hono()
     app.get('/', ({ text }) => text('the application'))
-    app.mount('/gossip', (request, env) => {
-      const { remoteAddress } = env.incoming.socket
-      return admin.fetch(request, remoteAddress === undefined ? {} : { remoteAddress })
-    })
+    app.mount('/gossip', admin.fetch)
     return `${await listening(serve({ fetch: app.fetch, port: 0, hostname: '127.0.0.1' }) as Server)}/gossip/`
   },
   async express(admin) {
@@ -70,29 +70,48 @@ const mounts: Readonly<Record<string, (admin: Admin) => Promise<string>>> = {
 describe.each(Object.entries(mounts))('the handler mounted in %s', (_name, mount) => {
   const start = async () => {
     const node = new FakeNode()
-    const admin = createAdmin(node)
+    const admin = createAdmin(node, { apiToken })
     closing.push(() => admin.close())
     return { node, page: await mount(admin) }
   }
 
-  it('serves reads and accepts writes from loopback', async () => {
+  it('serves reads and writes only with the token', async () => {
     const { node, page } = await start()
-    const members = await fetch(new URL('api/v1/members', page))
+    const members = await send(new URL('api/v1/members', page))
     expect([members.status, await members.json()]).toMatchObject([200, { members: [{ name: 'node-1' }] }])
     const body = JSON.stringify(halves())
     const headers = { 'content-type': 'application/json' }
     const url = new URL('api/v1/kv/collectors%2Fring?codec=ringDesc', page)
-    expect((await fetch(url, { method: 'PUT', headers, body })).status).toBe(201)
+    expect((await send(url, { method: 'PUT', headers, body })).status).toBe(201)
     expect(node.kv.entry('collectors/ring')?.version).toBe(1)
-    const forwarded = { ...headers, 'x-forwarded-for': '10.0.0.9' }
-    expect((await fetch(url, { method: 'PUT', headers: forwarded, body })).status).toBe(403)
-    const nowhere = await fetch(new URL('nowhere', page))
+    expect((await fetch(url, { method: 'PUT', headers, body })).status).toBe(401)
+    expect((await fetch(url)).status).toBe(401)
+    const nowhere = await send(new URL('nowhere', page))
     expect([nowhere.status, nowhere.headers.get('content-type')]).toEqual([404, 'application/problem+json'])
+  })
+
+  it('serves no data under another spelling of a path', async () => {
+    const { port, pathname } = new URL((await start()).page)
+    const paths = [
+      'live/../api/v1/members',
+      'live/%2e%2e/api/v1/members',
+      '%61pi/v1/members',
+      'api/v1/members?/live',
+      'api/v1/members#/../../../live',
+      'rings/x\\..\\..\\api\\v1\\kv',
+      'metrics/',
+      '/api/v1/kv',
+    ]
+    for (const path of paths) {
+      const socket = connect(Number(port), '127.0.0.1')
+      socket.write(`GET ${pathname}${path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n`)
+      expect([path, (await socket.toArray()).join('').split(' ')[1]]).toEqual([path, '401'])
+    }
   })
 
   it('streams events without buffering', async () => {
     const { page } = await start()
-    const { body } = await fetch(new URL('api/v1/events', page))
+    const { body } = await send(new URL('api/v1/events', page))
     const reader = body!.getReader()
     expect(new TextDecoder().decode((await reader.read()).value)).toBe('retry: 2000\n\n')
     await reader.cancel()
@@ -100,25 +119,26 @@ describe.each(Object.entries(mounts))('the handler mounted in %s', (_name, mount
 
   it('serves a page whose relative links resolve', async () => {
     const { page } = await start()
-    const html = await (await fetch(page)).text()
+    const html = await (await send(page)).text()
     const links = [...html.matchAll(/(?:href|src)="(?!data:)([^"]+)"/g)].map(([, link]) => new URL(link!, page))
     expect(links.length).toBeGreaterThan(2)
-    for (const link of links) expect([String(link), (await fetch(link)).status]).toEqual([String(link), 200])
+    for (const link of links) expect([String(link), (await send(link)).status]).toEqual([String(link), 200])
   })
 })
 
 describe.each(['express', 'fastify'])('the handler mounted in %s', (name) => {
   it('serves the page without a trailing slash', async () => {
-    const page = await mounts[name]!(createAdmin(new FakeNode()))
-    const response = await fetch(page.slice(0, -1))
+    const page = await mounts[name]!(createAdmin(new FakeNode(), { apiToken }))
+    const response = await send(page.slice(0, -1))
     expect([response.status, response.url]).toEqual([200, page])
+    expect((await send(`${page.slice(0, -1)}?a=b`)).url).toBe(`${page}?a=b`)
   })
 })
 
 describe('event stream clients that do not read', () => {
   it('each cause at most one event to be buffered', async () => {
     const node = new FakeNode()
-    const admin = createAdmin(node)
+    const admin = createAdmin(node, { apiToken })
     closing.push(() => admin.close())
     const { port, hostname } = new URL(await mounts['node:http']!(admin))
     // The number of serialized events shows how much is buffered for the clients.
@@ -139,7 +159,7 @@ describe('event stream clients that do not read', () => {
     await write(0)
     const clients = Array.from({ length: 10 }, () => {
       const socket = connect(Number(port), hostname)
-      socket.write('GET /api/v1/kv/ring/watch HTTP/1.1\r\nhost: localhost\r\n\r\n')
+      socket.write(`GET /api/v1/kv/ring/watch HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${apiToken}\r\n\r\n`)
       socket.pause()
       return socket
     })

@@ -6,6 +6,7 @@ it('createAdmin refuses invalid and unknown options', () => {
   const wrong = {
     apiTokn: 's3cret',
     apiToken: 5,
+    authorize: true,
     allowedHosts: 'a.example',
     readyRequiresJoin: 'no',
     whyNotReady: 'never',
@@ -21,5 +22,14 @@ it('createAdmin refuses invalid and unknown options', () => {
 })
 
 it('createAdmin accepts an option that is undefined', () => {
-  expect(() => createAdmin(() => undefined, { apiToken: undefined } as never)).not.toThrow()
+  expect(() => createAdmin(() => undefined, { apiToken: 't', authorize: undefined })).not.toThrow()
 })
+
+it.each([undefined, {}, { apiToken: undefined }, { apiToken: '' }, { apiToken: ' ' }, { apiToken: 's3cret\n' }])(
+  'createAdmin refuses %j, which has no usable token',
+  (options) => {
+    expect(() => createAdmin(() => undefined, options as never)).toThrow(
+      expect.objectContaining({ code: 'OPTION_INVALID', message: expect.stringMatching(/^apiToken: /) }),
+    )
+  },
+)

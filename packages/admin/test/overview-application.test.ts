@@ -9,14 +9,14 @@ import type { OverviewJson } from '../src/overview/overview.ts'
 import { Rate } from '../src/overview/recent.ts'
 import { recentRequests } from '../src/overview/requests.ts'
 import { MAX_HOST_POLLS, MAX_SHOWN_HOSTS, MAX_SHOWN_STATES, ShardedStates } from '../src/overview/sharded-states.ts'
-import { caller } from './fake-node.ts'
+import { apiToken, caller } from './fake-node.ts'
 import { ManualSystem } from './manual-system.ts'
 
 it('the overview of a member that uses every feature matches the OpenAPI document', async () => {
   const node = await createNode({ name: 'a', transport: memoryNetwork() })
   onTestFinished(() => node.close())
   const system = new ManualSystem()
-  const call = caller(createAdmin(node, { system }))
+  const call = caller(createAdmin(node, { apiToken, system }))
   const read = async () => ((await (await call('/api/v1/overview')).json()) as OverviewJson).application!
   expect(await read()).toEqual({})
   await shardedState(node, 'rooms', { load: () => ({}), methods: { touch() {} } })
@@ -93,7 +93,7 @@ it('the overview has the errors and p99 of local sharded calls', async () => {
   const load = (): Promise<{ posts: number }> => Promise.reject(new Error('the database is down'))
   const rooms = await shardedState(node, 'rooms', { load, logger: false, methods: { touch() {} } })
   const system = new ManualSystem()
-  const call = caller(createAdmin(node, { system }))
+  const call = caller(createAdmin(node, { apiToken, system }))
   await call('/api/v1/overview')
   await expect(rooms.for('lobby').touch()).rejects.toMatchObject({ code: 'LOAD_FAILED' })
   system.pass(1000)

@@ -1,4 +1,5 @@
 /** The client of a daemon's HTTP API. */
+import { savedTokens, TOKEN_ID_HEADER, tokenId } from '@hearsay/admin/internal'
 import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
@@ -14,6 +15,12 @@ interface RequestOptions {
   readonly body?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal
+}
+
+/** Where requests are sent, and with which token. */
+interface Target {
+  readonly base: string
+  readonly token: string | undefined
 }
 
 /** The daemon refused a request. */
@@ -45,8 +52,12 @@ export const isUsableKey = (key: string): boolean => !/^\.{0,2}$/.test(key)
 export class Client {
   readonly #base: string
   readonly #token: string | undefined
+  #target: Target | undefined
 
-  /** `url` is the daemon's address, such as `http://127.0.0.1:8080`. `token` is the bearer token for writes. */
+  /**
+   * `url` is the daemon's address, such as `http://127.0.0.1:8080`. Without `token`, the client looks for the one that
+   * the daemon has generated.
+   */
   constructor(url: string, token: string | undefined) {
     this.#base = baseUrl(url)
     this.#token = token
@@ -54,16 +65,19 @@ export class Client {
 
   /** Sends a request and resolves with the response. Rejects unless the status is 2xx. */
   async request(path: string, options: RequestOptions = {}): Promise<Response> {
-    const response = await fetch(this.#base + path, {
+    const signal = options.signal ?? AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
+    this.#target ??= await this.#findTarget(signal)
+    const { base, token } = this.#target
+    const response = await fetch(base + path, {
       ...options,
       headers: {
         accept: 'application/json',
-        ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
+        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
         ...(options.body === undefined ? {} : { 'content-type': 'application/json' }),
         ...options.headers,
       },
       redirect: 'error',
-      signal: options.signal ?? AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
+      signal,
     }).catch((error: unknown) => {
       throw this.#unreachable(error, options.method ?? 'GET')
     })
@@ -128,6 +142,17 @@ export class Client {
       throw new CommandError(`${this.#base} closed the stream; check that hearsayd is running, and repeat the command`)
   }
 
+  /** A saved token is used only if the server identifies it as its own: another program may have taken the port. */
+  async #findTarget(signal: AbortSignal): Promise<Target> {
+    for (const { origin, token } of this.#token === undefined ? savedTokens(this.#base) : []) {
+      const response = await fetch(origin, { method: 'HEAD', redirect: 'manual', signal }).catch((error: unknown) => {
+        if (signal.aborted) throw this.#unreachable(error, 'GET')
+      })
+      if (response?.headers.get(TOKEN_ID_HEADER) === tokenId(token)) return { base: origin, token }
+    }
+    return { base: this.#base, token: this.#token }
+  }
+
   async #openStream(path: string, signal: AbortSignal, lastId: string | undefined): Promise<Response> {
     const opening = new AbortController()
     const timeout = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
@@ -150,8 +175,11 @@ export class Client {
         `${this.#base} responded with status ${status}; check that this is the address of hearsayd`,
       )
     const kind = String(problem.type).replace(/^urn:hearsay:problem:/, '')
-    const isWrongToken = kind === 'token-required' && this.#token !== undefined
-    const text = isWrongToken ? 'the daemon rejected the token; check --token-file' : (remedies.get(kind) ?? message)
+    const tokenProblem =
+      this.#token === undefined
+        ? 'the daemon requires its token: run this command as its user on its machine, or pass the tokenFile of its ready line with --token-file'
+        : 'the daemon rejected the token; check --token-file'
+    const text = kind === 'token-required' ? tokenProblem : message
     return new RefusedError(printable(text), status, kind, problem)
   }
 
@@ -189,15 +217,6 @@ function baseUrl(text: string): string {
     )
   return url.href.replace(/\/+$/, '')
 }
-
-/** Replacement messages, in terms of CLI options, for problems whose message refers to the HTTP API. */
-const remedies: ReadonlyMap<string, string> = new Map([
-  ['token-required', "writes require the daemon's bearer token: pass the file that contains it with --token-file"],
-  [
-    'loopback-only',
-    'the daemon accepts writes only from its own machine: run this command there, or configure a token with -server.api-token-file',
-  ],
-])
 
 function exitCodeOf(status: number, kind: string): number {
   if (status === 404) return exitCodes.notFound

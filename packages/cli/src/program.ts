@@ -79,7 +79,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
       'URL or HOST:PORT of the daemon; also $HEARSAY_HTTP',
       io.environment?.HEARSAY_HTTP || 'http://127.0.0.1:8080',
     )
-    .option('--token-file <file>', 'file containing the bearer token for writes; also $HEARSAY_TOKEN_FILE')
+    .option('--token-file <file>', "file containing the daemon's API token; also $HEARSAY_TOKEN_FILE")
     .option('--json', "print the API's JSON instead of a table")
     .addHelpText(
       'after',

@@ -35,7 +35,7 @@ export interface Config {
   readonly kvstore?: KvstoreSettings | undefined
   /** Files whose `multi_kv_config` reconfigures the `multi` store at run time. Empty if that store is not used. */
   readonly runtimeConfigFiles?: readonly string[] | undefined
-  /** The bearer token required for writes, if any. It is a secret: never log it. */
+  /** The configured token of the HTTP API, if any. It is a secret: never log it. */
   readonly apiToken: string | undefined
   /** The encryption keys. They are secrets: never log them. */
   readonly keys: ConfiguredKeys

@@ -1,86 +1,93 @@
-/** Access control. It protects against remote clients, and against web pages that are open in an operator's browser. */
-import { createHash, timingSafeEqual } from 'node:crypto'
+/** Access control: who may use a route, and how a browser signs in. */
+import type { MiddlewareHandler } from 'hono'
+import type { AdminOptions } from '../options.ts'
+import { signInPage } from '../page/sign-in-page.ts'
+import type { Credentials } from './credentials.ts'
+import { readForm } from './parameters.ts'
 import { ProblemError } from './requests.ts'
 
-export interface AccessOptions {
-  /** Bearer token required for write requests. Without one, writes are accepted from loopback only. */
-  readonly apiToken?: string | undefined
-  /** Host names accepted in the `Host` header, in addition to `localhost` and IP addresses. */
-  readonly allowedHosts: readonly string[]
-}
+/** Maximum size of the sign-in form, which is read before the client is known. */
+const MAX_SIGN_IN_BYTES = 16 * 1024
 
-export interface ConnectionInfo {
-  /** IP address of the connection's peer. If omitted, the peer is treated as remote. */
-  readonly remoteAddress?: string
-}
-
-/** Headers that proxies add. If one is present, the connection's peer is not the real client. */
-const forwardingHeaders = [
-  'forwarded',
-  'via',
-  'x-forwarded-for',
-  'x-forwarded-host',
-  'x-forwarded-proto',
-  'x-real-ip',
-  'x-client-ip',
-  'true-client-ip',
-  'cf-connecting-ip',
-]
+/** The paths of probes and scrapers, which need no credentials. */
+const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
 
 /**
- * Throws a {@link ProblemError} if the request's host name is not allowed. IP addresses are always accepted. Without
- * this check, any web page could read the API by pointing its own name at this address (DNS rebinding).
+ * Creates the middleware that precedes every route. It compares the path that the router matches, so that no other
+ * spelling of a path reaches a route unchecked. `credentials` is `undefined` if there is no token.
  */
-export function checkHost(request: Request, options: AccessOptions): void {
-  const host = request.headers.get('host') ?? new URL(request.url).host
-  const name = hostName(host)
-  if (name !== undefined && (isIpLiteral(name) || name === 'localhost' || isAllowed(name, options))) return
-  throw new ProblemError(
-    'host-refused',
-    `the host name ${JSON.stringify(name ?? host)} is not allowed; use an IP address, or allow the name with -server.allowed-hosts`,
-  )
-}
-
-/** Throws a {@link ProblemError} unless the client is allowed to write. */
-export function checkWrite(request: Request, info: ConnectionInfo, options: AccessOptions): void {
-  checkOrigin(request)
-  if (options.apiToken !== undefined) {
-    if (!holdsToken(request, options.apiToken))
-      throw new ProblemError(
-        'token-required',
-        'send the token as "Authorization: Bearer TOKEN"',
-        {},
-        { 'www-authenticate': 'Bearer' },
-      )
-    return
-  }
-  const forwarded = forwardingHeaders.some((header) => request.headers.has(header))
-  if (forwarded || !isLoopback(info.remoteAddress))
+export function accessControl(
+  credentials: Credentials | undefined,
+  { authorize, allowedHosts = [] }: Pick<AdminOptions, 'authorize' | 'allowedHosts'>,
+): MiddlewareHandler {
+  return async ({ req: { raw: request, path } }, next) => {
+    if (openPaths.has(path)) return next()
+    assertAllowedHost(request, allowedHosts)
+    // A page of another site cannot set this header, so its origin needs no check.
+    if (credentials?.isToken(bearerToken(request))) return next()
+    const session = credentials?.sessionOf(request)
+    if (credentials && path === '/') {
+      const response = await signIn(request, credentials, session !== undefined)
+      if (response) return response
+    }
+    if (session || (await authorize?.(request)) === true) {
+      if (!isRead(request)) assertSameOrigin(request, session?.origin)
+      return next()
+    }
+    if (!credentials) throw new ProblemError('access-denied', 'the application did not authorize this request')
+    if (request.headers.get('accept')?.includes('text/html')) return signInPage(request.url)
     throw new ProblemError(
-      'loopback-only',
-      forwarded
-        ? 'this request came through a proxy; to accept such writes, set a token with -server.api-token-file'
-        : 'to accept writes from other machines, set a token with -server.api-token-file',
+      'token-required',
+      'send the token as "Authorization: Bearer TOKEN"',
+      {},
+      { 'www-authenticate': 'Bearer' },
     )
+  }
 }
 
-/** Whether an address is in 127.0.0.0/8 or is ::1. The IPv4-mapped form that dual-stack sockets report also counts. */
-export function isLoopback(address: string | undefined): boolean {
-  if (address === undefined) return false
-  const plain = address.toLowerCase().replace(/^::ffff:(?=\d+\.)/, '')
-  return plain === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(plain)
+const isRead = ({ method }: Request): boolean => method === 'GET' || method === 'HEAD'
+
+const bearerToken = ({ headers }: Request): string =>
+  /^bearer +(\S+)$/i.exec(headers.get('authorization') ?? '')?.[1] ?? ''
+
+/** Handles the sign-in form or a sign-in link. Resolves with `undefined` if the request is neither. */
+async function signIn(request: Request, credentials: Credentials, isSignedIn: boolean): Promise<Response | undefined> {
+  const isForm = request.method === 'POST'
+  if (!isForm && request.method !== 'GET') return undefined
+  const given = isForm ? await readForm(request, MAX_SIGN_IN_BYTES) : new URL(request.url).searchParams
+  const [token, code] = [given.get('token'), given.get('code')]
+  if (token === null && code === null) return undefined
+  // The redirect takes the secret out of the address bar.
+  const headers = new Headers({ location: './' })
+  if (token === null ? credentials.redeem(code ?? '') : credentials.isToken(token.trim()))
+    headers.set('set-cookie', credentials.sessionCookie(request))
+  else if (!isSignedIn)
+    return signInPage(request.url, token === null ? 'This link was used already, or has expired.' : 'Invalid token.')
+  return new Response(null, { status: 303, headers })
 }
 
-/** Rejects cross-origin writes. Browsers send the page's origin, and only this server's own pages may write. */
-function checkOrigin(request: Request): void {
+/**
+ * Throws a {@link ProblemError} if a page of another origin sent the request. A browser adds cookies to such a request
+ * too. `signInOrigin` is the origin of the sign-in form, which identifies this server behind a proxy that replaces
+ * `Host`.
+ */
+function assertSameOrigin(request: Request, signInOrigin: string | undefined): void {
   const origin = request.headers.get('origin')
-  if (origin === null) return
-  const host = request.headers.get('host') ?? new URL(request.url).host
-  // The scheme is not compared, since a proxy in front may use TLS.
-  const own = URL.canParse(origin) && canonicalHost(new URL(origin).host) === canonicalHost(host)
-  if (!own)
+  // Browsers send this header only to HTTPS and loopback addresses.
+  const site = request.headers.get('sec-fetch-site')
+  const isOwn =
+    site === null
+      ? origin === null || origin === signInOrigin || isOriginOf(origin, hostOf(request))
+      : site === 'same-origin'
+  if (!isOwn)
     throw new ProblemError('origin-refused', `cross-origin writes from ${JSON.stringify(origin)} are not allowed`)
 }
+
+/** The scheme is not compared, since a proxy in front may use TLS. */
+const isOriginOf = (origin: string, host: string): boolean =>
+  URL.canParse(origin) && canonicalHost(new URL(origin).host) === canonicalHost(host)
+
+const hostOf = (request: Request): string => request.headers.get('host') ?? new URL(request.url).host
 
 const canonicalHost = (host: string): string =>
   host
@@ -88,13 +95,18 @@ const canonicalHost = (host: string): string =>
     .replace(/\.(?=:|$)/, '')
     .replace(/:(80|443)$/, '')
 
-function holdsToken(request: Request, token: string): boolean {
-  const given = /^bearer +([\x21-\x7e]+)$/i.exec(request.headers.get('authorization') ?? '')?.[1]
-  // Digests have equal lengths, so they can be compared in constant time.
-  return given !== undefined && timingSafeEqual(digest(given), digest(token))
+/** Throws a {@link ProblemError} if host names are restricted, and the request has another one. */
+function assertAllowedHost(request: Request, allowedHosts: readonly string[]): void {
+  if (allowedHosts.length === 0) return
+  const host = hostOf(request)
+  const name = hostName(host)
+  if (name !== undefined && (isIpLiteral(name) || ['localhost', ...allowedHosts].map(canonicalHost).includes(name)))
+    return
+  throw new ProblemError(
+    'host-refused',
+    `the host name ${JSON.stringify(name ?? host)} is not allowed; use an IP address, or allow the name with -server.allowed-hosts`,
+  )
 }
-
-const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
 /**
  * Returns the host name from a Host header, in lower case and with IPv6 brackets, or `undefined` if the header is
@@ -107,6 +119,3 @@ function hostName(host: string): string | undefined {
 
 // The URL parser has normalized every notation of an IPv4 address.
 const isIpLiteral = (name: string): boolean => /^\d+\.\d+\.\d+\.\d+$/.test(name) || /^\[[0-9a-f:.]+\]$/.test(name)
-
-const isAllowed = (name: string, { allowedHosts }: AccessOptions): boolean =>
-  allowedHosts.some((allowed) => allowed.toLowerCase().replace(/\.$/, '') === name)

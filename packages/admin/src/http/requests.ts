@@ -3,28 +3,14 @@ import { brandError } from '@hearsay/runtime/internal'
 import type { Context, Hono } from 'hono'
 import { findInexact } from './inexact-json.ts'
 
-export interface AdminEnv {
-  readonly Bindings: {
-    /** Throws a {@link ProblemError} unless the client is allowed to write. */
-    readonly mayWrite: () => void
-  }
-}
-
-type Handler = (context: Context<AdminEnv>) => Response | Promise<Response>
+type Handler = (context: Context) => Response | Promise<Response>
 
 /** The handlers of a resource, by HTTP method. */
 export type Handlers = Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', Handler>>>
 
-/**
- * Registers a resource. Every method except GET requires write permission. HEAD is handled like GET, and other methods
- * get 405.
- */
-export function route(app: Hono<AdminEnv>, path: string, handlers: Handlers): void {
-  for (const [method, handler] of Object.entries(handlers))
-    app.on(method, path, (context) => {
-      if (method !== 'GET') context.env.mayWrite()
-      return handler(context)
-    })
+/** Registers a resource. HEAD is handled like GET, and other methods get 405. */
+export function route(app: Hono, path: string, handlers: Handlers): void {
+  for (const [method, handler] of Object.entries(handlers)) app.on(method, path, handler)
   const allow = Object.keys(handlers).flatMap((method) => (method === 'GET' ? ['GET', 'HEAD'] : [method]))
   app.all(path, ({ req }) => {
     throw new ProblemError(
@@ -114,8 +100,8 @@ const kinds = {
   'method-not-allowed': { status: 405, title: 'Method not allowed' },
   'host-refused': { status: 421, title: 'Host name not allowed' },
   'origin-refused': { status: 403, title: 'Cross-origin writes are not allowed' },
-  'token-required': { status: 401, title: 'Writes require the bearer token' },
-  'loopback-only': { status: 403, title: 'Writes are accepted from loopback only' },
+  'token-required': { status: 401, title: 'The bearer token is required' },
+  'access-denied': { status: 403, title: 'The request is not authorized' },
   'not-started': { status: 503, title: 'The node is still starting' },
   'too-many-streams': { status: 503, title: 'Too many event streams are open' },
   'request-malformed': { status: 400, title: 'Malformed request' },

@@ -15,7 +15,7 @@ interface OperationParts {
   readonly body?: Schema
   /** Problem kinds specific to this operation, in addition to those implied by its method, key and body. */
   readonly problems?: readonly ProblemKind[]
-  /** Whether the operation is exempt from the checks of `Host` and of the query. */
+  /** Whether the operation needs no token, and is exempt from the checks of `Host` and of the query. */
   readonly isOpen?: boolean
   /** Whether the operation is available while the node is starting. */
   readonly isEarly?: boolean
@@ -35,7 +35,7 @@ interface Parameter {
   readonly required?: boolean
 }
 
-const ofWrites: readonly ProblemKind[] = ['origin-refused', 'token-required', 'loopback-only']
+const ofAccess: readonly ProblemKind[] = ['token-required', 'access-denied', 'host-refused']
 const ofBodies: readonly ProblemKind[] = ['json-malformed', 'body-too-large']
 
 /** Builds an OpenAPI operation object. */
@@ -43,9 +43,9 @@ function operation(method: string, parts: OperationParts): object {
   const { id, summary, answers, parameters = [], body, problems = [] } = parts
   const isWrite = method !== 'GET'
   const kinds: readonly ProblemKind[] = [
-    ...(parts.isOpen ? [] : (['host-refused', 'query-invalid'] as const)),
+    ...(parts.isOpen ? [] : ([...ofAccess, 'query-invalid'] as const)),
     ...(parts.isEarly ? [] : (['not-started'] as const)),
-    ...(isWrite ? ofWrites : []),
+    ...(isWrite ? (['origin-refused'] as const) : []),
     ...(body === undefined ? [] : ([...ofBodies, 'value-invalid'] as const)),
     ...(parts.key === undefined ? [] : (['path-malformed'] as const)),
     ...problems,
@@ -58,7 +58,7 @@ function operation(method: string, parts: OperationParts): object {
     ...(body === undefined
       ? {}
       : { requestBody: { required: true, content: { 'application/json': { schema: body } } } }),
-    ...(isWrite ? { security: [{}, { token: [] }] } : {}),
+    security: parts.isOpen ? [] : [{ token: [] }],
     responses: { ...answers, ...refusals(kinds) },
   }
 }
@@ -404,7 +404,7 @@ export const openapi = {
     version: '1',
     description: [
       'Inspects and changes a member of a gossip cluster: its member list, its key-value store and its hash rings.',
-      'Writes require the bearer token if one is configured. Otherwise they are accepted from loopback only.',
+      'Every route but /live, /ready and /metrics requires the bearer token.',
       'A request under /api with an unknown parameter or field is refused.',
       'Every error response is `application/problem+json` with a stable `type`.',
     ].join(' '),

@@ -101,7 +101,7 @@ describe.each(['PostgreSQL', 'SQLite'])('rooms on %s', (kind) => {
       rooms.deploy()
       await expect.poll(exits).toEqual(['0', '0', '0'])
     })
-    expect((await fetch(`${rooms.livePage}/ready`)).status).toBe(200)
+    expect((await fetch(new URL('ready', rooms.livePage))).status).toBe(200)
   })
 
   it("shows every post once and in order through kill -9 of the room's holder and of a page's replica", async () => {

@@ -1,5 +1,6 @@
 /** Collects what each command, page and API route reports about the rings of one cluster, in comparable form. */
 import type { Finding, FindingJson, LookupJson, OverviewJson, RingJson, RingSummaryJson } from '@hearsay/admin/internal'
+import { fetchApi } from '../../../kit/processes/http-api.ts'
 import { hearsay } from './hearsay-command.ts'
 
 /** The IDs of the unhealthy instances, by ring key. */
@@ -45,7 +46,7 @@ export async function directReports(...connection: string[]): Promise<DirectRepo
 
 export async function daemonReports(url: string): Promise<DaemonReports> {
   const get = async <Json>(path: string): Promise<Json> =>
-    (await fetch(url + path, { headers: { accept: 'application/json' } })).json() as Promise<Json>
+    (await fetchApi(url + path, { headers: { accept: 'application/json' } })).json() as Promise<Json>
   const overview = await get<OverviewJson>('/api/v1/overview')
   const { rings } = await get<{ rings: RingSummaryJson[] }>('/api/v1/rings')
   const ofEachRing = async (read: (key: string) => Promise<ShownRing>): Promise<Unhealthy> =>

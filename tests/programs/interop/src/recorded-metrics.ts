@@ -44,7 +44,7 @@ export class RecordedCluster extends Simulation {
     const seeds = first ? [first.address] : []
     const node = await this.finish(createNode({ name, join: seeds, ...options, ...process.options }))
     this.#all.push(node)
-    if (isScraped) this.#running.set(name, createAdmin(node))
+    if (isScraped) this.#running.set(name, createAdmin(node, { apiToken: 'unused' }))
     return node
   }
 

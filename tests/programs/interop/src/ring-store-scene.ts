@@ -4,6 +4,7 @@ import { parseConfig, problemLines } from '@hearsay/config'
 import { type Daemon, runDaemon } from '@hearsay/daemon'
 import { InstanceDesc, InstanceState, Ring, type RingOptions, type RingStore, ringDesc } from '@hearsay/ring'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
+import { fetchApi } from '../../../kit/processes/http-api.ts'
 import runFolder from '../../../kit/processes/run-folder.ts'
 
 export const KEY = 'collectors/ring'
@@ -61,5 +62,5 @@ export async function startDaemon(
   }
   const daemon = await runDaemon(request.config, { stdout: write, stderr: write })
   onTestFinished(() => daemon.stop())
-  return { ...daemon, log: () => log, get: async (path) => (await fetch(daemon.ready.http + path)).text() }
+  return { ...daemon, log: () => log, get: async (path) => (await fetchApi(daemon.ready.http + path)).text() }
 }

@@ -41,11 +41,11 @@ async function brokenTrio({ onTestFinished }: TestContext, tls?: TlsOptions) {
 
 it.concurrent('doctor and the live page name a broken link until it heals', async (context) => {
   const { a, b, c, heal } = await brokenTrio(context)
-  const admin = createAdmin(a)
+  const admin = createAdmin(a, { authorize: () => true })
   context.onTestFinished(() => admin.close())
   const page = async () => {
     const { node, members } = (await (
-      await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'), { remoteAddress: '127.0.0.1' })
+      await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'))
     ).json()) as OverviewJson
     return verdict(node, members)
   }

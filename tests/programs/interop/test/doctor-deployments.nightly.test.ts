@@ -18,6 +18,7 @@ import { operations, ringDesc } from '@hearsay/ring'
 import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest'
 import { connectionOf } from '../../../../packages/cli/src/connection.ts'
 import { type DskitFlags, DskitPeer } from '../../../kit/go/dskit-peer.ts'
+import { fetchApi } from '../../../kit/processes/http-api.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { type Component, type Deployment, deployments } from '../src/grafana-deployments.ts'
 import { type DirectReports, daemonReports, directReports, replicasOf } from '../src/health-reports.ts'
@@ -295,7 +296,7 @@ describe.concurrent('all commands, pages and routes', () => {
     expect((await hearsay('forget', 'ring', 'ingester-0', `--http=${ready.http}`)).status).toBe(4)
     expect((await hearsay('ring', 'ring', `--http=${ready.http}`)).out).toMatch(/^assumed: a heartbeat timeout of 1/m)
     for (const route of ['rings', 'overview'])
-      expect(await (await fetch(`${ready.http}/api/v1/${route}`)).json()).toMatchObject({
+      expect(await (await fetchApi(`${ready.http}/api/v1/${route}`)).json()).toMatchObject({
         rings: [{ assumedHeartbeatTimeoutMs: expect.any(Number) }],
       })
   })
@@ -598,8 +599,8 @@ test.concurrent.for([
   const { address } = await deploy(context, deployment, changes, deployment.ingesters.zones.length)
   await using node = await createNode({ profile: 'mimir', bindAddress: '127.0.0.1', bindPort: 0, join: [address] })
   await waitFor('it has all rings', () => node.rings().length === 1 + deployment.others.length)
-  const admin = createAdmin(node)
+  const admin = createAdmin(node, { authorize: () => true })
   context.onTestFinished(() => admin.close())
-  const response = await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'), { remoteAddress: '127.0.0.1' })
+  const response = await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'))
   context.expect(((await response.json()) as OverviewJson).node.findings?.[0]?.code).toBe(code)
 })

@@ -451,9 +451,9 @@ test('the live page of a member that starts after a crash names the unhealthy in
   await register(go, { 'ingester-0': {}, 'ingester-1': {}, 'ingester-2': stale })
   await using node = await createNode({ profile: 'mimir', bindAddress: '127.0.0.1', bindPort: 0, join: [go.address] })
   await waitFor('it has both rings', () => node.rings().length === 2)
-  const admin = createAdmin(node)
+  const admin = createAdmin(node, { authorize: () => true })
   context.onTestFinished(() => admin.close())
-  const response = await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'), { remoteAddress: '127.0.0.1' })
+  const response = await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'))
   const overview = (await response.json()) as OverviewJson
   const { summary } = (await doctor(go.address)).findings[0]!
   expect(summary).toBe(`ingester-2 is unhealthy in ${RING}`)

@@ -13,7 +13,7 @@ import { ourNode } from '../src/our-node.ts'
 
 /** Parses the metric families of a scrape. A histogram is listed under its base name. */
 async function familiesOf(node: HearsayNode): Promise<Map<string, MetricFamily>> {
-  const admin = createAdmin(() => node)
+  const admin = createAdmin(() => node, { apiToken: 'unused' })
   const text = await (await admin.fetch(new Request('http://localhost/metrics'))).text()
   admin.close()
   const kinds = new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map(([, name, kind]) => [name!, kind!]))

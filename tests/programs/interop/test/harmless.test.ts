@@ -8,6 +8,7 @@ import { PartitionRing, type RingStore, ringDesc } from '@hearsay/ring'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
 import { StorePeer } from '../../../kit/go/store-peer.ts'
+import { fetchApi } from '../../../kit/processes/http-api.ts'
 import { temporaryFolder } from '../../../kit/processes/programs.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { ringServers } from '../../../kit/servers/ring-servers.ts'
@@ -144,7 +145,8 @@ describe('a ring that dskit gossips', () => {
     const command = async (force: boolean, ...argv: string[]) =>
       (await hearsay('forget', ...argv, ...(force ? ['--force'] : []))).status
     const post = async (path: string, body: string, type: string) =>
-      (await fetch(http + path, { method: 'POST', body, headers: { 'content-type': type }, redirect: 'manual' })).status
+      (await fetchApi(http + path, { method: 'POST', body, headers: { 'content-type': type }, redirect: 'manual' }))
+        .status
     const forget: Record<(typeof ways)[number], (instance: string, force: boolean) => Promise<number>> = {
       seed: (instance, force) => command(force, 'seed', instance, go.address),
       daemon: (instance, force) => command(force, 'daemon', instance, '--http', http),

@@ -7,6 +7,7 @@ import { createNode } from '@hearsay/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { lookupKey } from '../../../../packages/admin/src/api/lookup-key.ts'
 import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
+import { apiToken, TOKEN_FILE } from '../../../kit/processes/http-api.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { type CommandResult, hearsay } from '../src/hearsay-command.ts'
 import { RingOracle } from '../src/ring-oracle.ts'
@@ -41,7 +42,7 @@ beforeAll(async () => {
     })
   await go.watch(RING)
   const node = await createNode({ profile: 'mimir', bindAddress: '127.0.0.1', bindPort: 0, join: [go.address] })
-  const admin = createAdmin(node)
+  const admin = createAdmin(node, { apiToken })
   const server = await serveHttp('127.0.0.1', 0, admin)
   cleanUps.push(
     () => admin.close(),
@@ -55,7 +56,8 @@ afterAll(async () => {
   for (const cleanUp of cleanUps) await cleanUp()
 })
 
-const lookup = (...argv: string[]): Promise<CommandResult> => hearsay('lookup', '--http', url, ...argv)
+const lookup = (...argv: string[]): Promise<CommandResult> =>
+  hearsay('lookup', '--http', url, '--token-file', TOKEN_FILE, ...argv)
 const lookupJson = async (...argv: string[]): Promise<LookupJson> => JSON.parse((await lookup('--json', ...argv)).out)
 
 const sets: Record<string, string>[] = [

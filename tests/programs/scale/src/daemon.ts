@@ -1,5 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
+import { TOKEN_FILE } from '../../../kit/processes/http-api.ts'
 
 /** A running `hearsayd` process. */
 export interface Daemon {
@@ -16,9 +17,13 @@ export interface Daemon {
 /** Starts the bundle of this checkout on loopback. */
 export async function startDaemon(script: string): Promise<Daemon> {
   const flags = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
-  const child = spawn(process.execPath, [script, '-memberlist.nodename=daemon', ...flags], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
+  const child = spawn(
+    process.execPath,
+    [script, '-memberlist.nodename=daemon', `-server.api-token-file=${TOKEN_FILE}`, ...flags],
+    {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    },
+  )
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
   const { value, done } = await lines.next()
   if (done) throw new Error(`hearsayd ended with ${child.exitCode}`)

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { apiToken, TOKEN_FILE } from '../../../kit/processes/http-api.ts'
 
 /**
  * How long members may take to agree after a change. No longer than the push/pull interval, so that repair cannot stand
@@ -18,6 +19,7 @@ const AGREEMENT_MS = 30_000
 const WARNING_MS = 60_000
 const DAY_MS = 24 * 60 * 60 * 1000
 const KEY = 'week/days'
+const authorized = { authorization: `Bearer ${apiToken}` }
 const RING = 'week/ring'
 
 /** The result of one day. */
@@ -119,6 +121,7 @@ class Week {
     this.#written.set(name, this.#written.size)
     const response = await fetch(`${writer!.http}/api/v1/kv/${encodeURIComponent(KEY)}?codec=hearsay.lastWriterMap`, {
       method: 'PUT',
+      headers: authorized,
       body: JSON.stringify({ entries: { [name]: { value: this.#written.get(name) } } }),
     })
     if (!response.ok) throw new Error(`a change was refused: ${await response.text()}`)
@@ -171,6 +174,7 @@ class Week {
       `-memberlist.bind-port=${this.#port}`,
       ...seedList.map((seed) => `-memberlist.join=${seed}`),
       '-server.http-listen-port=0',
+      `-server.api-token-file=${TOKEN_FILE}`,
       `-ring.key=${RING}`,
       `-ring.instance-id=member-${name}`,
       `-data-dir=${join(this.#folder, `${name}-${host}`)}`,
@@ -197,7 +201,7 @@ class Week {
     const values = JSON.stringify([...this.#written].sort())
     for (const { name, http } of members) {
       const get = async <Answer>(path: string): Promise<Answer> =>
-        (await (await fetch(`${http}/api/v1/${path}`)).json()) as Answer
+        (await (await fetch(`${http}/api/v1/${path}`, { headers: authorized })).json()) as Answer
       const { members: records } = await get<{ readonly members: readonly Named[] }>('members')
       const known = JSON.stringify(records.flatMap(({ name, state }) => (state === 'alive' ? [name] : [])).sort())
       if (known !== wanted) return `member-${name} knows ${known}`

@@ -47,7 +47,7 @@ export const store: Collections = {
       const node = await replicatedKeys(size)
       await node.ring('workers').join()
       await write(node, 'few/key', 0)
-      const admin = createAdmin(node)
+      const admin = createAdmin(node, { apiToken: 'unused' })
       return {
         'write and merge': (turn) => write(node, `key-${editedIndex(turn, size)}`, turn),
         '`keys(prefix)` with one match': () => assert.equal(node.kv.keys('few/').length, 1),

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { createInterface } from 'node:readline'
 import { createNode } from '@hearsay/node'
@@ -22,7 +23,9 @@ const ready = await new Promise((resolve) =>
 )
 await until(() => node.members().some(({ name, status }) => name === 'daemon' && status === 'alive'))
 
-const [response] = await once(get(JSON.parse(ready).http, { agent: false }), 'response')
+const { http, tokenFile } = JSON.parse(ready)
+const headers = { authorization: `Bearer ${readFileSync(tokenFile, 'utf8').trim()}` }
+const [response] = await once(get(http, { agent: false, headers }), 'response')
 assert.equal(response.statusCode, 200)
 console.log('done')
 // Wine has no Ctrl-C without a console. The daemon ends with the process namespace.

@@ -59,7 +59,7 @@ export async function virtualCalls(stage: Stage, signal: AbortSignal): Promise<C
   const multiRings = multiRingStore({ stores: { a: a.kv, b: b.kv }, primary: 'a', logger })
   const leases = stage.own(createLeases({ store: memoryLeases(), logger, system }))
   const pool = stage.own(new ClientPool({ create: slowly, system }))
-  const admin = stage.own(createAdmin(a, { logger }))
+  const admin = stage.own(createAdmin(a, { authorize: () => true, logger }))
   const serf = await stage.node({ profile: 'serf' })
   const [list, peer, unstarted] = ['list', 'peer', 'unstarted'].map((name) =>
     stage.own(new Memberlist({ name, logger, ...stage.process() })),

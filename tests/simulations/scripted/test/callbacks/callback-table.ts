@@ -266,7 +266,7 @@ export const callbackRows: readonly CallbackRow[] = [
         }).run('lease', () => {}, { waitMs: 3000 }),
       'the logger of the admin API': ({ stage, a, bad }) =>
         stage
-          .own(createAdmin(a, { logger: loggerOf(bad), whyNotReady: fail }))
+          .own(createAdmin(a, { authorize: () => true, logger: loggerOf(bad), whyNotReady: fail }))
           .fetch(new Request('http://localhost/ready')),
       'a seed provider': ({ stage, bad }) => stage.node({ join: [bad] }),
       'the watch method of a seed provider': ({ stage, bad }) =>
@@ -389,9 +389,15 @@ export const callbackRows: readonly CallbackRow[] = [
         }),
       isClientError: ({ bad }) => doBatch({ ...batch, send: fail, isClientError: bad }),
       whyNotReady: ({ stage, a, bad }) =>
-        stage.own(createAdmin(a, { logger, whyNotReady: bad })).fetch(new Request('http://localhost/ready')),
+        stage
+          .own(createAdmin(a, { authorize: () => true, logger, whyNotReady: bad }))
+          .fetch(new Request('http://localhost/ready')),
+      authorize: ({ stage, a, bad }) =>
+        stage.own(createAdmin(a, { logger, authorize: bad })).fetch(new Request('http://localhost/api/v1/members')),
       'config of the admin API': ({ stage, a, bad }) =>
-        stage.own(createAdmin(a, { logger, config: bad })).fetch(new Request('http://localhost/api/v1/config')),
+        stage
+          .own(createAdmin(a, { authorize: () => true, logger, config: bad }))
+          .fetch(new Request('http://localhost/api/v1/config')),
       'the function of a ring store': ({ a, b, name, bad }) =>
         multiRingStore({ stores: { a: a.kv, b: b.kv }, primary: 'a', logger }).update(name, ringDesc, bad),
       'the ringStore option': ({ stage, bad }) => stage.node({ ringStore: bad }),

@@ -45,7 +45,7 @@ function service(seed = 1) {
 }
 
 async function readyStatus(node: HearsayNode): Promise<number> {
-  const admin = createAdmin(node, { readyRequiresJoin: true })
+  const admin = createAdmin(node, { authorize: () => true, readyRequiresJoin: true })
   const { status } = await admin.fetch(new Request('http://localhost/ready'))
   await admin.close()
   return status
