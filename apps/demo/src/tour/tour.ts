@@ -1,4 +1,6 @@
 /** The tour: seven chapters that start clusters, change them, and print what the members report. */
+
+import { randomUUID } from 'node:crypto'
 import type { MemberProcess } from '../member-process.ts'
 import type { Printer } from '../output.ts'
 import type { Settings } from '../settings.ts'
@@ -27,6 +29,6 @@ export async function runTour(printer: Printer, settings: Settings): Promise<Tou
   await failures(cluster)
   await directReplication(printer, settings, gossipMs)
   await leaveAndReturn(cluster)
-  const { report } = await cluster.member('ada').request({ do: 'serve-page', port: 0 })
+  const { report } = await cluster.member('ada').request({ do: 'serve-page', port: 0, apiToken: randomUUID() })
   return { members: cluster.members, agreed: await agreement(cluster), page: report.page }
 }
