@@ -22,6 +22,8 @@ export interface Break {
 export const BREAKS: readonly Break[] = [
   { changeset: 'deleted-keys-reject-writes' },
   { changeset: 'commands-refuse-surplus-arguments' },
+  { changeset: 'data-dir-belongs-to-one-cluster' },
+  { changeset: 'data-dir-is-private' },
   { changeset: 'dates-and-bytes-are-copied' },
   { changeset: 'only-the-argument-is-edited' },
   { changeset: 'set-always-writes' },

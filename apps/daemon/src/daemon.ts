@@ -300,6 +300,7 @@ export function startError(cause: unknown): StartError {
   let sentence = message ?? String(cause)
   if (code === 'DATA_DIR_UNUSABLE' || code === 'DATA_DIR_IN_USE')
     sentence = `-data-dir: ${message.replace(/^dataDir /, '')}; choose another directory`
+  else if (code === 'DATA_DIR_FOREIGN') sentence = `-data-dir: ${message.replace(/^dataDir /, '')}`
   else if (code === 'NAME_IN_USE') sentence = `${message} with -memberlist.nodename`
   else if (transportErrors[code])
     sentence = `cannot listen for members${address === undefined ? '' : ` on ${address}`}: ${transportErrors[code]}`

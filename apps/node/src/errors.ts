@@ -29,6 +29,11 @@ export type NodeErrorCode =
    * directory.
    */
   | 'DATA_DIR_IN_USE'
+  /**
+   * `dataDir` belongs to a cluster with another `label`, or its record of the label is corrupt. Fix: correct the label,
+   * or use an empty directory. If the data belongs in this cluster, delete `hearsay-cluster.json` from the directory.
+   */
+  | 'DATA_DIR_FOREIGN'
   /** The call was aborted; `cause` is the signal's reason. Fix: no action is needed. */
   | 'ABORTED'
   /**

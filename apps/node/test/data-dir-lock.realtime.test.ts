@@ -52,7 +52,7 @@ describe('the dataDir lock', () => {
     expect(error.message).toContain('give each node its own directory')
     expect(first.members()).toHaveLength(1)
     await first.close()
-    expect(await readdir(dataDir)).toEqual(['incarnation.json'])
+    expect((await readdir(dataDir)).sort()).toEqual(['hearsay-cluster.json', 'incarnation.json'])
     await start(options(dataDir))
   })
 
@@ -71,7 +71,7 @@ describe('the dataDir lock', () => {
     )
     expect(starts.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
     for (const each of starts) if (each.status === 'rejected') expect(each.reason.code).toBe('DATA_DIR_IN_USE')
-    expect((await readdir(dataDir)).sort()).toEqual(['in-use.json', 'incarnation.json'])
+    expect((await readdir(dataDir)).sort()).toEqual(['hearsay-cluster.json', 'in-use.json', 'incarnation.json'])
   })
 
   it('is taken over after three seconds from an unresponsive process in another container, or if the file is damaged', async () => {
@@ -106,7 +106,7 @@ describe('the dataDir lock', () => {
     await soon(() => expect(logger.error).toHaveBeenCalledWith(expect.stringContaining('dataDir'), expect.anything()))
     await node.kv.update('k', register, (value) => value.set(1))
     await node.close()
-    expect((await readdir(dataDir)).sort()).toEqual(['in-use.json', 'incarnation.json'])
+    expect((await readdir(dataDir)).sort()).toEqual(['hearsay-cluster.json', 'in-use.json', 'incarnation.json'])
     expect(await readFile(fileOf(dataDir), 'utf8')).toBe(left(elsewhere))
   })
 })

@@ -37,7 +37,7 @@ describe('a node with dataDir', () => {
     expect(await node.updateMeta(text('x'))).toBe('no-peers')
     await node.close()
     expect(await saved(dataDir)).toEqual({ incarnation: first + 1 })
-    expect(await readdir(dataDir)).toEqual(['incarnation.json'])
+    expect((await readdir(dataDir)).sort()).toEqual(['hearsay-cluster.json', 'incarnation.json'])
   })
 
   it('starts with a higher incarnation although the clock went back, so that others accept it at once', async () => {
@@ -155,4 +155,15 @@ it('a reader of the incarnation file always finds a complete number', async () =
   }
   await writes
   expect(await reader.load()).toBe(60)
+})
+
+it('a dataDir moves to another label only while labels are ignored', async () => {
+  const dataDir = await directory()
+  const under = (label: string) => ({ name: 'a', transport: memoryNetwork(), dataDir, label })
+  await (await start(under('staging'))).close()
+  const error = await failure(under('prod'))
+  expect(error).toMatchObject({ name: 'NodeError', code: 'DATA_DIR_FOREIGN' })
+  expect(error.message).toContain('the label "staging", but this member has the label "prod"')
+  await (await start({ ...under('prod'), labelMode: 'ignore' })).close()
+  await (await start(under('prod'))).close()
 })

@@ -94,7 +94,12 @@ describe('a node with dataDir', () => {
     const next = await start({ name: 'a', transport: memoryNetwork(), dataDir, logger })
     expect(next.kv.keys()).toEqual([])
     expect(lines.filter((line) => line.includes('is corrupt and was renamed'))).toHaveLength(1)
-    expect((await readdir(dataDir)).sort()).toEqual(['in-use.json', 'incarnation.json', 'store.snapshot.damaged'])
+    expect((await readdir(dataDir)).sort()).toEqual([
+      'hearsay-cluster.json',
+      'in-use.json',
+      'incarnation.json',
+      'store.snapshot.damaged',
+    ])
     await set(next, 'y')
     await next.close()
     expect(names(await start({ name: 'a', transport: memoryNetwork(), dataDir }))).toEqual(['y'])

@@ -1,10 +1,12 @@
 /** Crash-safe file operations. */
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
+import { codeOf, isAccessDenied } from '@hearsay/runtime/internal'
 import type { Disk } from './host.ts'
+import { DIRECTORY_MODE, replacementMode, trySetMode } from './modes.ts'
 
 /**
- * Creates a directory and its parents, tolerating concurrent creation. Node's `recursive` option can loop forever on
- * file systems that do not allow creating the directory.
+ * Creates a private directory and its parents, tolerating concurrent creation. Node's `recursive` option can loop
+ * forever on file systems that do not allow creating the directory.
  */
 export async function makeDirectory(disk: Disk, path: string): Promise<void> {
   try {
@@ -18,12 +20,38 @@ export async function makeDirectory(disk: Disk, path: string): Promise<void> {
 
 async function makeUnlessPresent(disk: Disk, path: string): Promise<void> {
   try {
-    await disk.mkdir(path)
+    await disk.mkdir(path, DIRECTORY_MODE)
   } catch (error) {
     if (isMissing(error)) throw error
     // The code is not always EEXIST: Windows reports EPERM for the root of a drive.
     const found = await disk.stat(path).catch(() => undefined)
     if (!found?.isDirectory()) throw error
+    return
+  }
+  // The umask may have removed permissions of the owner.
+  await trySetMode(disk, path, DIRECTORY_MODE)
+  await syncDirectory(disk, dirname(path))
+}
+
+/** The errors of platforms and volumes that cannot sync a directory, and of a directory that may not be read. */
+const UNSYNCABLE_CODES: readonly unknown[] = ['EACCES', 'EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EPERM']
+
+/** Makes the renames, creations and removals in a directory survive a power failure, where the platform allows it. */
+export async function syncDirectory(disk: Disk, path: string): Promise<void> {
+  try {
+    await syncDirectoryOrThrow(disk, path)
+  } catch (error) {
+    if (!UNSYNCABLE_CODES.includes(codeOf(error)) && !isAccessDenied(error)) throw error
+  }
+}
+
+/** Like {@link syncDirectory}, but also rejects where a directory cannot be synced. */
+export async function syncDirectoryOrThrow(disk: Disk, path: string): Promise<void> {
+  const directory = await disk.open(path, 'r')
+  try {
+    await directory.sync()
+  } finally {
+    await directory.close()
   }
 }
 
@@ -34,9 +62,9 @@ export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoExce
 export const DRAFT = '.new'
 
 /**
- * Replaces a file atomically: after a crash, either the old or the new file exists in full. Rejects with the file
- * system's error, in which case the old file is intact and the draft is removed, so that it does not occupy a full
- * disk.
+ * Replaces a file atomically with a private one: after a crash, either the old or the new file exists in full. Once it
+ * resolves, the new file survives a power failure. Rejects with the file system's error, in which case the draft is
+ * removed, so that it does not occupy a full disk.
  *
  * @param writerId Keeps the drafts of concurrent writers apart. Not needed in a locked directory.
  */
@@ -47,9 +75,12 @@ export async function replaceFile(
   writerId?: string,
 ): Promise<void> {
   const draft = writerId === undefined ? `${path}${DRAFT}` : `${path}.${writerId}${DRAFT}`
-  const file = await disk.open(draft, 'w')
+  const mode = await replacementMode(disk, path)
+  const file = await disk.open(draft, 'w', mode)
   try {
     try {
+      // The mode of `open` is subject to the umask, and does not apply to a draft that exists already.
+      await trySetMode(disk, draft, mode)
       await file.writeFile(content)
       // Without fsync, the rename could survive a power failure while the content is lost.
       await file.sync()
@@ -61,15 +92,7 @@ export async function replaceFile(
     await disk.rm(draft, { force: true }).catch(() => {})
     throw error
   }
-}
-
-/**
- * Removes the drafts that {@link replaceFile} left in a directory when its process was killed. Requires that there is
- * no other writer.
- */
-export async function removeDrafts(disk: Disk, directory: string): Promise<void> {
-  for (const name of await disk.readdir(directory))
-    if (name.endsWith(DRAFT)) await disk.rm(join(directory, name), { force: true }).catch(() => {})
+  await syncDirectory(disk, dirname(path))
 }
 
 /** Decodes the content of a text file, keeping any byte order mark. */

@@ -17,11 +17,16 @@ import {
   nonEmptyString,
   number,
   objectWith,
+  oneOf,
   required,
 } from '@hearsay/runtime/internal'
-import { IncarnationFile, StoreFile, TokensFile } from './data-files.ts'
+import { ClusterFile } from './cluster-file.ts'
+import { IncarnationFile, makeTokensPrivate, StoreFile, TokensFile } from './data-files.ts'
 import type { Disk, PersistenceSystem, Processes } from './host.ts'
+import type { KeptFile } from './kept-file.ts'
 import { DataDirLock } from './lock.ts'
+import { makeOwnFilesPrivate } from './own-files.ts'
+import { warnOfRepair } from './read-files.ts'
 import { nodeSystem } from './system.ts'
 
 /** Options of {@link DataDir}. */
@@ -30,6 +35,10 @@ export interface DataDirOptions {
   readonly path: string
   /** The member's name, which is reported to another process that finds the directory locked. */
   readonly name: string
+  /** The `label` of the member's `Memberlist`. The directory records it, and refuses another one. Default: none. */
+  readonly label?: string | undefined
+  /** The `labelMode` of the member's `Memberlist`. With `ignore`, the directory adopts a new label. Default `strict`. */
+  readonly labelMode?: 'strict' | 'stripped-by-proxy' | 'ignore' | undefined
   /** The store to restore and save. */
   readonly store: KvStore
   /** Interval in milliseconds between saves of a changed store. Default 5000. */
@@ -56,6 +65,8 @@ interface PartialSystem extends Omit<PersistenceSystem, 'disk' | 'processes'> {
 const checks: Checks<DataDirInit> = {
   path: required(nonEmptyString),
   name: required(nonEmptyString),
+  label: must('a string', (value) => typeof value === 'string'),
+  labelMode: oneOf('strict', 'stripped-by-proxy', 'ignore'),
   store: required(must('a KvStore', (value) => hasMethods(value, 'get', 'update'))),
   snapshotIntervalMs: number(0),
   logger: loggerWith('debug', 'info', 'warn', 'error'),
@@ -78,28 +89,47 @@ export class DataDir {
   readonly #disk: Disk
   readonly #storeFile: StoreFile
   readonly #lock: DataDirLock
+  readonly #cluster: ClusterFile
+  readonly #isLabelChanging: boolean
+  readonly #incarnation: IncarnationFile
+  readonly #tokens = new Map<string, TokensFile>()
+  #isAbandoned = false
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
   constructor(options: DataDirInit) {
     assertOptions(options, checks, configError('DataDir'))
-    const { path, name, store, snapshotIntervalMs = 5000 } = options
+    const { path, name, store, label = '', snapshotIntervalMs = 5000 } = options
     const system = completeSystem(options.system)
     const logger = loggerOf(options.logger)
-    this.incarnationStore = new IncarnationFile(path, logger, system.disk)
+    this.#incarnation = new IncarnationFile(path, logger, system.disk)
+    this.incarnationStore = this.#incarnation
+    this.#cluster = new ClusterFile(path, label, system.disk)
+    this.#isLabelChanging = options.labelMode === 'ignore'
     this.#path = path
     this.#logger = logger
     this.#disk = system.disk
-    this.#storeFile = new StoreFile(path, store, { snapshotIntervalMs, logger, system })
-    this.#lock = new DataDirLock(path, { name, logger, system }, () => this.#storeFile.abandon())
+    this.#storeFile = new StoreFile(path, store, {
+      snapshotIntervalMs,
+      logger,
+      system,
+      checkDirectory: () => this.#check(),
+    })
+    this.#lock = new DataDirLock(path, { name, logger, system }, () => this.#abandon())
   }
 
   /**
    * Locks the directory, restores the store and starts saving it periodically. If another process holds the lock,
-   * nothing is read and `holder` describes that process. Rejects with any file system error.
+   * nothing is read and `holder` describes that process. Rejects with the code `DATA_DIR_FOREIGN` if the directory
+   * belongs to a cluster with another label, and with any file system error.
    */
   async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
+    // The first check leaves a foreign directory untouched. The second sees what the lock's last holder has recorded.
+    await this.#cluster.admit(this.#isLabelChanging)
     const holder = await this.#lock.take()
     if (holder !== undefined) return { ok: false, holder }
+    if (!(await this.#cluster.admit(this.#isLabelChanging))) await this.#cluster.save()
+    await makeOwnFilesPrivate(this.#disk, this.#path)
+    await makeTokensPrivate(this.#disk, join(this.#path, 'tokens'))
     await this.#storeFile.open()
     return { ok: true }
   }
@@ -107,7 +137,10 @@ export class DataDir {
   /** Returns a value for the `tokenStore` option of a `Ring`. */
   tokenStore(ringKey: string, instanceId: string): TokenStore {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
-    return new TokensFile(path, instanceId, this.#logger, this.#disk, true)
+    const file = this.#tokens.get(path) ?? new TokensFile(path, instanceId, this.#logger, this.#disk, true)
+    this.#tokens.set(path, file)
+    if (this.#isAbandoned) file.kept.abandon()
+    return file
   }
 
   /**
@@ -117,6 +150,29 @@ export class DataDir {
   async close(): Promise<void> {
     await this.#storeFile.close()
     await this.#lock.release()
+  }
+
+  /** Writes again what another program has removed or changed, unless the directory is no longer this member's. */
+  async #check(): Promise<void> {
+    if (!(await this.#lock.verify())) return
+    const record = await this.#cluster.repair()
+    if (record === 'foreign') {
+      const what = 'dataDir now belongs to a cluster with another label; this node has stopped writing to the directory'
+      this.#logger.error(what, { file: this.#cluster.path, code: 'HEARSAY_DATA_DIR_TAKEN' })
+      return this.#abandon()
+    }
+    if (record === 'repaired') warnOfRepair(this.#logger, this.#cluster.path)
+    for (const file of this.#keptFiles()) if (await file.repair()) warnOfRepair(this.#logger, file.path)
+  }
+
+  #abandon(): void {
+    this.#isAbandoned = true
+    this.#storeFile.abandon()
+    for (const file of this.#keptFiles()) file.abandon()
+  }
+
+  #keptFiles(): KeptFile[] {
+    return [this.#incarnation, ...this.#tokens.values()].map(({ kept }) => kept)
   }
 }
 

@@ -6,17 +6,25 @@ import type { System } from '@hearsay/runtime'
  * `EEXIST`.
  */
 export interface Disk {
-  mkdir(path: string): Promise<unknown>
+  mkdir(path: string, mode?: number): Promise<unknown>
+  /** Without this method and `mode`, existing files keep their modes until they are replaced. */
+  chmod?: ((path: string, mode: number) => Promise<void>) | undefined
   readdir(path: string): Promise<string[]>
   rename(from: string, to: string): Promise<void>
   rm(path: string, options: { readonly force: true }): Promise<void>
   stat(
     path: string,
-  ): Promise<{ readonly size: number; readonly mtimeMs: number; readonly nlink?: number; isDirectory(): boolean }>
+  ): Promise<{
+    readonly size: number
+    readonly mtimeMs: number
+    readonly nlink?: number
+    readonly mode?: number
+    isDirectory(): boolean
+  }>
   /** Creates a hard link. Without this method, `nlink` or `writev`, each save writes the whole store. */
   link?: ((existingPath: string, newPath: string) => Promise<void>) | undefined
   readFile(path: string): Promise<Uint8Array>
-  open(path: string, flags: 'r' | 'r+' | 'w' | 'wx'): Promise<OpenFile>
+  open(path: string, flags: 'r' | 'r+' | 'w' | 'wx', mode?: number): Promise<OpenFile>
 }
 
 /** The subset of `FileHandle` that this package uses. */

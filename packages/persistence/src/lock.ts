@@ -8,9 +8,11 @@
 import { join } from 'node:path'
 import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, uuid } from '@hearsay/runtime/internal'
-import { makeDirectory, removeDrafts, textOf } from './atomic-files.ts'
+import { makeDirectory, textOf } from './atomic-files.ts'
 import type { OpenFile, PersistenceSystem, ProcessIdentity } from './host.ts'
-import { unlessMissing } from './read-files.ts'
+import { FILE_MODE, trySetMode } from './modes.ts'
+import { removeDrafts } from './own-files.ts'
+import { unlessMissing, warnOfRepair } from './read-files.ts'
 
 interface LockSettings {
   /** The node's name, which appears in the error of another node that finds the directory locked. */
@@ -57,6 +59,10 @@ export class DataDirLock {
   readonly #ending = new AbortController()
   #taking: Promise<string | undefined> | undefined
   #keeping: Promise<void> | undefined
+  #verifying: Promise<boolean> | undefined
+  /** The content of this holder's lock file. */
+  #text = ''
+  #isLost = false
 
   /** `onLost` is called when another process has taken over the lock because this one missed its heartbeats. */
   constructor(directory: string, settings: LockSettings, onLost: () => void) {
@@ -76,6 +82,37 @@ export class DataDirLock {
     return this.#taking
   }
 
+  /**
+   * Resolves with whether this process still holds the lock. A lock file that was removed or emptied is written again,
+   * and so is its directory. Rejects with the file system's error.
+   */
+  verify(): Promise<boolean> {
+    this.#verifying ??= this.#verify().finally(() => {
+      this.#verifying = undefined
+    })
+    return this.#verifying
+  }
+
+  async #verify(): Promise<boolean> {
+    const { logger } = this.#settings
+    while (!this.#isLost) {
+      const found = await this.#read()
+      if (found?.text.includes(this.#id)) return true
+      if (found && (holderOf(found) || isOfApplication(found))) {
+        this.#isLost = true
+        const what = 'another node has taken over the dataDir lock; this node has stopped writing to the directory'
+        logger?.error(what, { file: this.#path, code: 'HEARSAY_DATA_DIR_TAKEN' })
+        this.#onLost()
+        break
+      }
+      // An empty file may be the lock of a process that is about to fill it.
+      if (found) await pause(this.#system, READ_INTERVAL_MS)
+      else await makeDirectory(this.#system.disk, this.#directory)
+      if (await this.#write(this.#text, found)) warnOfRepair(logger, this.#path)
+    }
+    return false
+  }
+
   /** Releases the lock, and aborts a pending {@link take}. */
   async release(): Promise<void> {
     this.#ending.abort()
@@ -89,8 +126,13 @@ export class DataDirLock {
     const { signal } = this.#ending
     await makeDirectory(this.#system.disk, this.#directory)
     const text = `${JSON.stringify({ node: this.#settings.name, ...this.#system.processes.self(), since: new Date(this.#system.wallNow()).toISOString(), id: this.#id })}\n`
+    this.#text = text
     while (!signal.aborted) {
       const found = await this.#read()
+      if (found && isOfApplication(found))
+        throw Object.assign(new Error(`${this.#path} is another program's file, but the lock needs its name`), {
+          code: 'EEXIST',
+        })
       if (found && (await this.#isAlive(found))) return describeHolder((await this.#read()) ?? found)
       if (signal.aborted || !(await this.#write(text, found))) continue
       this.#keeping = this.#keep()
@@ -104,7 +146,7 @@ export class DataDirLock {
   async #write(text: string, found: LockFile | undefined): Promise<boolean> {
     if (!found) return this.#create(text)
     const draft = `${this.#path}.${this.#id}`
-    await this.#fill(await this.#system.disk.open(draft, 'w'), draft, text)
+    await this.#fill(await this.#system.disk.open(draft, 'w', FILE_MODE), draft, text)
     if ((await this.#read())?.text !== found.text) {
       await this.#system.disk.rm(draft, { force: true })
       return false
@@ -122,7 +164,7 @@ export class DataDirLock {
   async #create(text: string): Promise<boolean> {
     let file: OpenFile
     try {
-      file = await this.#system.disk.open(this.#path, 'wx')
+      file = await this.#system.disk.open(this.#path, 'wx', FILE_MODE)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
       throw error
@@ -137,6 +179,7 @@ export class DataDirLock {
    */
   async #fill(file: OpenFile, path: string, text: string): Promise<void> {
     try {
+      await trySetMode(this.#system.disk, path, FILE_MODE)
       await file.write(text, 0).catch(async () => {
         await removeDrafts(this.#system.disk, this.#directory)
         await file.write(text, 0)
@@ -168,15 +211,7 @@ export class DataDirLock {
       await pause(this.#system, WRITE_INTERVAL_MS, signal, false)
       if (signal.aborted) return
       try {
-        if (await this.#writeAgain()) continue
-        this.#settings.logger?.error(
-          'another node has taken over the dataDir lock; this node has stopped writing to the directory',
-          {
-            file: this.#path,
-            code: 'HEARSAY_DATA_DIR_TAKEN',
-          },
-        )
-        return this.#onLost()
+        if (!(await unlessMissing(this.#writeAgain())) && !(await this.verify())) return
       } catch {
         // Ignore a transient disk error. Saving the store logs it.
       }
@@ -185,7 +220,7 @@ export class DataDirLock {
 
   /**
    * Rewrites the lock file with the same content, because only a file's owner can set its modification time, and on
-   * some network volumes this process is not the owner. Returns false if another process holds the lock now.
+   * some network volumes this process is not the owner. Returns false if the file is no longer this holder's.
    */
   async #writeAgain(): Promise<boolean> {
     // Read and write through one handle, so that if another process replaces the file in between, the write goes to the
@@ -226,6 +261,16 @@ function holderOf({ text }: LockFile): Holder | undefined {
     return typeof holder?.pid === 'number' && typeof holder.place === 'string' ? (holder as Holder) : undefined
   } catch {
     return undefined
+  }
+}
+
+/** Whether a file is complete JSON that no holder wrote, as opposed to a lock file that a crash has damaged. */
+function isOfApplication({ text }: LockFile): boolean {
+  try {
+    const content: unknown = JSON.parse(text)
+    return typeof content === 'object' && Object.keys(content ?? {}).length > 0 && !('pid' in content!)
+  } catch {
+    return false
   }
 }
 

@@ -3,8 +3,9 @@
  * names with the file. The spare is a draft that nothing reads, so a crash at any point leaves a complete file.
  */
 import { dirname } from 'node:path'
-import { DRAFT, replaceFile } from './atomic-files.ts'
+import { DRAFT, replaceFile, syncDirectory, syncDirectoryOrThrow } from './atomic-files.ts'
 import type { Disk, OpenFile } from './host.ts'
+import { FILE_MODE, replacementMode } from './modes.ts'
 
 export interface Patch {
   readonly position: number
@@ -43,13 +44,15 @@ export class PatchedFile {
     await this.removeSpare()
     await replaceFile(disk, this.#path, content)
     if (!isPatchedNext || !disk.link) return
+    // A read-only file cannot become the spare.
+    if ((await replacementMode(disk, this.#path)) !== FILE_MODE) return
     this.#hasSpare = true
     try {
       // Some file systems have no hard links, and some platforms cannot sync a directory.
       if (!(await this.#use(this.#path, 'r', async (file) => file.writev !== undefined))) return
       await disk.link(this.#path, this.#link)
       await disk.rm(this.#link, { force: true })
-      await this.#syncDirectory()
+      await syncDirectoryOrThrow(disk, dirname(this.#path))
       await replaceFile(disk, this.#spare, content)
       this.#expected = await this.#inspect()
     } catch {
@@ -73,7 +76,7 @@ export class PatchedFile {
     }
   }
 
-  /** Applies patches to a file that {@link isPatchable}. After a file system error, the file is unchanged. */
+  /** Applies patches to a file that {@link isPatchable}. After an error, the file has all of them or none. */
   async patch(patches: readonly Patch[]): Promise<void> {
     this.#expected = undefined
     await this.#use(this.#spare, 'r+', async (file) => {
@@ -85,23 +88,19 @@ export class PatchedFile {
     await this.#disk.link!(this.#path, this.#link)
     await this.#disk.rename(this.#spare, this.#path)
     this.#pending = patches
-    try {
-      await this.#disk.rename(this.#link, this.#spare)
-      // Otherwise a power failure could undo the renames after the new spare has been written to.
-      await this.#syncDirectory()
-      this.#expected = await this.#inspect()
-    } catch {
-      // The file is saved, and the next save replaces it as a whole.
-    }
+    // If this fails, the file is still saved, and the next save replaces it as a whole.
+    const hasSpare = await this.#disk.rename(this.#link, this.#spare).then(
+      () => true,
+      () => false,
+    )
+    // Otherwise a power failure could undo the renames, even after the new spare has been written to.
+    await syncDirectory(this.#disk, dirname(this.#path))
+    if (hasSpare) this.#expected = await this.#inspect().catch(() => undefined)
   }
 
   async #inspect(): Promise<string> {
     const stats = [await this.#disk.stat(this.#path), await this.#disk.stat(this.#spare)]
-    return stats.map(({ size, mtimeMs }) => `${size} ${mtimeMs}`).join()
-  }
-
-  #syncDirectory(): Promise<void> {
-    return this.#use(dirname(this.#path), 'r', (directory) => directory.sync())
+    return stats.map(({ size, mtimeMs, mode }) => `${size} ${mtimeMs} ${mode}`).join()
   }
 
   async #use<Result>(path: string, flags: 'r' | 'r+', use: (file: OpenFile) => Promise<Result>): Promise<Result> {

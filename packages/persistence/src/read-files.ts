@@ -1,7 +1,9 @@
 /** Reading files that may be missing, too large or corrupt. */
 import { KvError } from '@hearsay/kv'
+import type { ProblemLogger } from '@hearsay/runtime'
 import { isMissing } from './atomic-files.ts'
 import type { Disk } from './host.ts'
+import { makePrivate } from './modes.ts'
 
 /** Maximum size of a store file to read. It exceeds the largest state accepted from a peer. */
 export const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
@@ -29,8 +31,15 @@ export async function setAside(disk: Disk, path: string): Promise<string> {
     if ((await sizeOf(disk, name)) !== undefined) continue
     // Another process may have renamed the file concurrently.
     await unlessMissing(disk.rename(path, name))
+    await makePrivate(disk, name)
     return name
   }
+}
+
+/** Logs that a file is written again, because another program has removed or changed it. */
+export function warnOfRepair(logger: ProblemLogger | undefined, file: string): void {
+  const what = 'a file in dataDir was removed or changed while this node was running; writing it again from memory'
+  logger?.warn(what, { file, code: 'HEARSAY_DATA_DIR_CHANGED' })
 }
 
 /**
@@ -39,6 +48,12 @@ export async function setAside(disk: Disk, path: string): Promise<string> {
  */
 export async function yieldToIo(disk: Disk, directory: string): Promise<void> {
   await disk.stat(directory)
+}
+
+/** Returns a text that changes when a file is written, replaced or removed. */
+export async function versionOf(disk: Disk, path: string): Promise<string> {
+  const found = await unlessMissing(disk.stat(path))
+  return found ? `${found.size} ${found.mtimeMs}` : 'missing'
 }
 
 async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {

@@ -1,7 +1,7 @@
 /** The Node.js implementation of the disk and process interfaces. */
 import { randomInt } from 'node:crypto'
 import { constants, readFileSync, readlinkSync } from 'node:fs'
-import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { chmod, link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { isAccessDenied, nodeClock } from '@hearsay/runtime/internal'
 import type { Disk, PersistenceSystem, ProcessIdentity } from './host.ts'
@@ -62,9 +62,9 @@ function beginningOf(pid: number): string | undefined {
  * The permission model of Node.js 24 and later disables `fsync`. A file that is opened with `O_SYNC` is as durable
  * without it.
  */
-const openWithoutFsync: Disk['open'] = async (path, flags) => {
-  if (flags !== 'w') return open(path, flags)
-  const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC)
+const openWithoutFsync: Disk['open'] = async (path, flags, mode) => {
+  if (flags !== 'w') return open(path, flags, mode)
+  const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC, mode)
   const sync = file.sync.bind(file)
   file.sync = () =>
     sync().catch((error: unknown) => {
@@ -74,6 +74,7 @@ const openWithoutFsync: Disk['open'] = async (path, flags) => {
 }
 
 const disk: Disk = {
+  chmod,
   link,
   mkdir,
   open: 'permission' in process ? openWithoutFsync : open,

@@ -28,11 +28,12 @@ export function windowsDisk(disk: Disk, timers: Timers): Disk {
     return operation()
   }
   // There is no `link`: it only serves to patch the store file, which is unsafe where a directory cannot be synced.
+  // There is no `chmod` either, because a mode does not control the access of other users on Windows.
   return {
-    mkdir: (path) => disk.mkdir(path),
+    mkdir: (path, mode) => disk.mkdir(path, mode),
     readdir: (path) => disk.readdir(path),
     stat: (path) => retry(() => disk.stat(path)),
-    open: (path, flags) => retry(() => disk.open(path, flags)),
+    open: (path, flags, mode) => retry(() => disk.open(path, flags, mode)),
     readFile: (path) => retry(() => disk.readFile(path)),
     rename: (from, to) => retry(() => disk.rename(from, to)),
     rm: (path, options) => retry(() => disk.rm(path, options)),
