@@ -132,7 +132,13 @@ describe('options shared with createNode are accepted by', () => {
   })
 
   it('DataDir', async () => {
-    const options: Shared<NodeOptions, Init<typeof DataDir>> = { ...common, name: 'a', snapshotIntervalMs: 0 }
+    const options: Shared<NodeOptions, Init<typeof DataDir>> = {
+      ...common,
+      name: 'a',
+      label: 'prod',
+      labelMode: 'ignore',
+      snapshotIntervalMs: 0,
+    }
     await expectBothAccept(options, () => {})
     const path = join(await mkdtemp(join(tmpdir(), 'hearsay-options-')), 'data')
     onTestFinished(() => rm(dirname(path), { recursive: true }))

@@ -199,13 +199,15 @@ describe('atomic file replacement', () => {
 
 /** Builds a program that repeatedly replaces a file, using the node's own code. */
 async function program(folder: string, path: string): Promise<string> {
-  const source = await readFile(join(import.meta.dirname, '../../../packages/persistence/src/atomic-files.ts'), 'utf8')
-  const { outputText } = ts.transpileModule(source, {
-    compilerOptions: { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 },
-  })
-  await writeFile(join(folder, 'data-dir.mjs'), outputText)
+  for (const name of ['atomic-files', 'modes']) {
+    const source = await readFile(join(import.meta.dirname, `../../../packages/persistence/src/${name}.ts`), 'utf8')
+    const { outputText } = ts.transpileModule(source, {
+      compilerOptions: { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 },
+    })
+    await writeFile(join(folder, `${name}.mjs`), outputText.replaceAll(".ts'", ".mjs'"))
+  }
   return `
-import { replaceFile } from ${JSON.stringify(pathToFileURL(join(folder, 'data-dir.mjs')).href)}
+import { replaceFile } from ${JSON.stringify(pathToFileURL(join(folder, 'atomic-files.mjs')).href)}
 import * as disk from 'node:fs/promises'
 console.log('ready')
 for (let n = 1; ; n++) await replaceFile(disk, ${JSON.stringify(path)}, n + ' ' + String(n % 10).repeat(300000))`

@@ -1,6 +1,5 @@
 /** Crash-safe file operations. */
 import { dirname } from 'node:path'
-import { codeOf, isAccessDenied } from '@hearsay/runtime/internal'
 import type { Disk } from './host.ts'
 import { DIRECTORY_MODE, replacementMode, trySetMode } from './modes.ts'
 
@@ -34,14 +33,23 @@ async function makeUnlessPresent(disk: Disk, path: string): Promise<void> {
 }
 
 /** The errors of platforms and volumes that cannot sync a directory, and of a directory that may not be read. */
-const UNSYNCABLE_CODES: readonly unknown[] = ['EACCES', 'EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EPERM']
+const UNSYNCABLE_CODES: readonly unknown[] = [
+  'EACCES',
+  'EBADF',
+  'EINVAL',
+  'EISDIR',
+  'ENOSYS',
+  'ENOTSUP',
+  'EPERM',
+  'ERR_ACCESS_DENIED',
+]
 
 /** Makes the renames, creations and removals in a directory survive a power failure, where the platform allows it. */
 export async function syncDirectory(disk: Disk, path: string): Promise<void> {
   try {
     await syncDirectoryOrThrow(disk, path)
   } catch (error) {
-    if (!UNSYNCABLE_CODES.includes(codeOf(error)) && !isAccessDenied(error)) throw error
+    if (!UNSYNCABLE_CODES.includes((error as NodeJS.ErrnoException).code)) throw error
   }
 }
 

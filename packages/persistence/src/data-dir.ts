@@ -114,7 +114,9 @@ export class DataDir {
       system,
       checkDirectory: () => this.#check(),
     })
-    this.#lock = new DataDirLock(path, { name, logger, system }, () => this.#abandon())
+    this.#lock = new DataDirLock(path, { name, logger, system }, (file) =>
+      this.#abandon('another node has taken over the dataDir lock', file),
+    )
   }
 
   /**
@@ -156,16 +158,16 @@ export class DataDir {
   async #check(): Promise<void> {
     if (!(await this.#lock.verify())) return
     const record = await this.#cluster.repair()
-    if (record === 'foreign') {
-      const what = 'dataDir now belongs to a cluster with another label; this node has stopped writing to the directory'
-      this.#logger.error(what, { file: this.#cluster.path, code: 'HEARSAY_DATA_DIR_TAKEN' })
-      return this.#abandon()
-    }
+    if (record === 'foreign') return this.#abandon('dataDir now has the label of another cluster', this.#cluster.path)
     if (record === 'repaired') warnOfRepair(this.#logger, this.#cluster.path)
     for (const file of this.#keptFiles()) if (await file.repair()) warnOfRepair(this.#logger, file.path)
   }
 
-  #abandon(): void {
+  #abandon(reason: string, file: string): void {
+    this.#logger.error(`${reason}; this node has stopped writing to the directory`, {
+      file,
+      code: 'HEARSAY_DATA_DIR_TAKEN',
+    })
     this.#isAbandoned = true
     this.#storeFile.abandon()
     for (const file of this.#keptFiles()) file.abandon()

@@ -12,9 +12,7 @@ export interface Disk {
   readdir(path: string): Promise<string[]>
   rename(from: string, to: string): Promise<void>
   rm(path: string, options: { readonly force: true }): Promise<void>
-  stat(
-    path: string,
-  ): Promise<{
+  stat(path: string): Promise<{
     readonly size: number
     readonly mtimeMs: number
     readonly nlink?: number

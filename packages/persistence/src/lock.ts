@@ -52,7 +52,7 @@ interface LockFile {
 export class DataDirLock {
   readonly #directory: string
   readonly #settings: LockSettings
-  readonly #onLost: () => void
+  readonly #onLost: (file: string) => void
   readonly #path: string
   readonly #system: PersistenceSystem
   readonly #id: string
@@ -65,7 +65,7 @@ export class DataDirLock {
   #isLost = false
 
   /** `onLost` is called when another process has taken over the lock because this one missed its heartbeats. */
-  constructor(directory: string, settings: LockSettings, onLost: () => void) {
+  constructor(directory: string, settings: LockSettings, onLost: (file: string) => void) {
     this.#directory = directory
     this.#settings = settings
     this.#system = settings.system
@@ -94,21 +94,18 @@ export class DataDirLock {
   }
 
   async #verify(): Promise<boolean> {
-    const { logger } = this.#settings
     while (!this.#isLost) {
       const found = await this.#read()
       if (found?.text.includes(this.#id)) return true
       if (found && (holderOf(found) || isOfApplication(found))) {
         this.#isLost = true
-        const what = 'another node has taken over the dataDir lock; this node has stopped writing to the directory'
-        logger?.error(what, { file: this.#path, code: 'HEARSAY_DATA_DIR_TAKEN' })
-        this.#onLost()
+        this.#onLost(this.#path)
         break
       }
       // An empty file may be the lock of a process that is about to fill it.
       if (found) await pause(this.#system, READ_INTERVAL_MS)
       else await makeDirectory(this.#system.disk, this.#directory)
-      if (await this.#write(this.#text, found)) warnOfRepair(logger, this.#path)
+      if (await this.#write(this.#text, found)) warnOfRepair(this.#settings.logger, this.#path)
     }
     return false
   }
