@@ -63,10 +63,8 @@ class Machine {
       (/data$|\.snapshot|deletions-/.test(path) ? this.storage : process.options.system).disk
     if (this.storage.files.size === 0) await cluster.finish(process.options.system.disk.mkdir('/data'))
     const disk = new Proxy(this.storage.disk, {
-      get:
-        (_, name) =>
-        (path: string, ...rest: unknown[]) =>
-          Object(diskOf(path))[name](path, ...rest),
+      get: (storage, name) =>
+        name in storage ? (path: string, ...rest: unknown[]) => Object(diskOf(path))[name](path, ...rest) : undefined,
     })
     const system = { ...process.options.system, disk }
     // These counters identify dskit's transport.

@@ -150,10 +150,11 @@ export class FileSystem {
   }
 
   #open(path: string, flags: OpenFlags): Inode {
+    if (flags === 'r') return this.#find(namesOf(path), path)
     const [parent, name] = this.#locate(path)
     if (flags === 'wx' || (flags === 'w' && !parent.has(name))) return this.#create(path, {})
     const inode = this.#find(namesOf(path), path)
-    if (inode.entries && flags !== 'r') throw failure('EISDIR', path)
+    if (inode.entries) throw failure('EISDIR', path)
     if (flags === 'w') Object.assign(inode, { bytes: new Uint8Array(), mtimeMs: this.#wallNow() })
     return inode
   }

@@ -68,8 +68,8 @@ async function prepare(directory: string, count: number): Promise<string> {
 async function start(dataDir: string, seed: string | undefined): Promise<string> {
   const disk: typeof files.disk = {
     ...files.disk,
-    open: async (path, flags) => {
-      const file = await files.disk.open(path, flags)
+    open: async (path, flags, mode) => {
+      const file = await files.disk.open(path, flags, mode)
       const write = file.writeFile.bind(file)
       file.writeFile = (content) => {
         writtenBytes += content.length

@@ -7,8 +7,8 @@ export const writtenBytes = (): number => totalBytes
 
 export const countingDisk: typeof nodeSystem.disk = {
   ...nodeSystem.disk,
-  async open(path, flags) {
-    const file = await nodeSystem.disk.open(path, flags)
+  async open(path, flags, mode) {
+    const file = await nodeSystem.disk.open(path, flags, mode)
     const write = file.writeFile.bind(file)
     file.writeFile = (content) => {
       totalBytes += content.length
