@@ -1,5 +1,5 @@
 // Tests who may use the handler: the token, signing in, cross-origin writes, `authorize` and host names.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createAdmin } from '../src/admin.ts'
 import { openapi } from '../src/openapi/document.ts'
 import type { AdminOptions } from '../src/options.ts'
@@ -47,6 +47,14 @@ describe('without the token', () => {
       expect(node.kv.entry('ring')).toBeUndefined()
     },
   )
+
+  it('a sign-in form that breaks off is refused, and not logged as an error', async () => {
+    const error = vi.fn()
+    const admin = createAdmin(new FakeNode(), { apiToken, logger: { error } })
+    const body = new ReadableStream({ pull: (controller) => controller.error(new Error('aborted')) })
+    const request = new Request('http://localhost/', { method: 'POST', body, duplex: 'half' } as RequestInit)
+    expect([(await admin.fetch(request)).status, error.mock.calls]).toEqual([401, []])
+  })
 
   it('a browser gets a form that posts to the live page', async () => {
     const response = await withoutToken().call('/rings/a', { headers: { accept: 'text/html' } })

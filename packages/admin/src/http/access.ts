@@ -54,7 +54,7 @@ const bearerToken = ({ headers }: Request): string =>
 async function signIn(request: Request, credentials: Credentials, isSignedIn: boolean): Promise<Response | undefined> {
   const isForm = request.method === 'POST'
   if (!isForm && request.method !== 'GET') return undefined
-  const given = isForm ? await readForm(request, MAX_SIGN_IN_BYTES) : new URL(request.url).searchParams
+  const given = isForm ? await readSignInForm(request) : new URL(request.url).searchParams
   const [token, code] = [given.get('token'), given.get('code')]
   if (token === null && code === null) return undefined
   // The redirect takes the secret out of the address bar.
@@ -65,6 +65,10 @@ async function signIn(request: Request, credentials: Credentials, isSignedIn: bo
     return signInPage(request.url, token === null ? 'This link was used already, or has expired.' : 'Invalid token.')
   return new Response(null, { status: 303, headers })
 }
+
+/** A stranger who aborts the request must not cause an internal error, which would be logged. */
+const readSignInForm = (request: Request): Promise<URLSearchParams> =>
+  readForm(request, MAX_SIGN_IN_BYTES).catch(() => new URLSearchParams())
 
 /**
  * Throws a {@link ProblemError} if a page of another origin sent the request. A browser adds cookies to such a request
