@@ -20,6 +20,18 @@ export interface Break {
 }
 
 export const BREAKS: readonly Break[] = [
+  {
+    changeset: 'members-say-who-may-join',
+    error: /is beyond loopback/,
+    edits: [
+      {
+        file: 'docs/deployment.md',
+        before: "  dataDir: '/data',\n",
+        after: "  dataDir: '/data',\n  allowedCidrs: ['10.0.0.0/8'],\n  label: '',\n",
+      },
+    ],
+  },
+  { changeset: 'a-ca-verifies-clients' },
   { changeset: 'deleted-keys-reject-writes' },
   { changeset: 'commands-refuse-surplus-arguments' },
   { changeset: 'data-dir-belongs-to-one-cluster' },

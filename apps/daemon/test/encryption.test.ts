@@ -140,7 +140,7 @@ describe('encryption flag errors', () => {
       ? []
       : [['-memberlist.encryption-key-file=/dev/zero', '/dev/zero is not a regular file']]),
     [`-memberlist.encryption-key-file=${base64(one)}`, 'the name looks like a key'],
-    ['-memberlist.allowed-cidr=', 'is empty; omit the flag to allow any network'],
+    ['-memberlist.allowed-cidr=', 'is empty; list the trusted networks, or omit the flag'],
     ['-memberlist.allowed-cidr=10.0.0.1', '10.0.0.1/32'],
     ['-memberlist.protocol-version=0', 'from 1 to 5'],
   ])('include %s', (argument, message) => {

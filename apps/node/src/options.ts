@@ -18,6 +18,7 @@ import {
   ZoneRouting,
 } from '@hearsay/membership'
 import {
+  Admission,
   checkEncryptionKeys,
   checkTags,
   checkZone,
@@ -58,7 +59,13 @@ import {
   type Transport,
   tlsProblems,
 } from '@hearsay/transport'
-import { advertiseAddressProblem, defaultPort, ipProblem, portRangeProblems } from '@hearsay/transport/internal'
+import {
+  advertiseAddressProblem,
+  defaultPort,
+  exposureOf,
+  ipProblem,
+  portRangeProblems,
+} from '@hearsay/transport/internal'
 import { type NodeError, throwIfInvalid } from './errors.ts'
 
 /** A preset that selects the transport and the defaults for timing and limits. */
@@ -127,12 +134,13 @@ export interface NodeOptions
   /**
    * The cluster's encryption keys, each 16, 24 or 32 bytes, as base64 text or bytes. Text may list several keys,
    * separated by commas, and an unset or empty variable counts as no key. The first key encrypts, and all keys can
-   * decrypt. Use `node.keyring` to change them at runtime. Default: none, so traffic is not encrypted.
+   * decrypt. Use `node.keyring` to change them at runtime. Default: none, so the node listens only on loopback
+   * unless it has mutual TLS, or `allowedCidrs` and a `label`.
    */
   readonly encryptionKeys?: string | readonly (string | Uint8Array | undefined)[] | undefined
   /**
    * Rejects incoming messages that are not encrypted with one of the keys. Disable it only while migrating a running
-   * cluster to encryption. Default true.
+   * cluster to encryption, which needs `allowedCidrs` and a `label` meanwhile. Default true.
    */
   readonly gossipVerifyIncoming?: boolean | undefined
   /**
@@ -414,8 +422,31 @@ export function resolveOptions(options: NodeOptions): Settings {
     ...tlsOptionProblems(given.tls, settings.transport),
     ...memberlistProblems(withoutInvalid(settings, problems)),
   ])
+  throwIfInvalid(admissionProblems(settings))
   return settings
 }
+
+/**
+ * Reports the addresses and seeds that the `Memberlist` would refuse, before anything is opened. The options must be
+ * valid otherwise.
+ */
+export function admissionProblems(options: Omit<NodeOptions, 'logger' | 'tuning'>): readonly OptionProblem[] {
+  if (typeof options.transport === 'object') return []
+  const admission = new Admission(
+    { ...pick(options, 'allowedCidrs', 'label'), ...admissionOptions(options) },
+    exposureOf(options),
+  )
+  const seedProblems = (name: 'join' | 'rejoinSeeds'): readonly OptionProblem[] =>
+    admission.seedProblems(name, options[name]?.filter((seed) => typeof seed === 'string') ?? [])
+  // One is enough, because all have the same remedy.
+  return [...admission.addressProblems(), ...seedProblems('join'), ...seedProblems('rejoinSeeds')].slice(0, 1)
+}
+
+const admissionOptions = (options: Omit<NodeOptions, 'logger' | 'tuning'>) => ({
+  isPartOfNode: true,
+  encryption: encryptionOf(options),
+  trustsPrivateNetworks: options.profile === 'mimir',
+})
 
 /** Validates the `tls` option and the files it names. `transport` is the one selected by the options or the profile. */
 export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transport']): readonly OptionProblem[] {
@@ -475,10 +506,9 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
       'waitingPackets',
       'logger',
     ),
-    isPartOfNode: true,
+    ...admissionOptions(settings),
     transport,
     tuning: isBridge ? { ...tuning, pushPull: { ...tuning.pushPull, nodes: BRIDGE_PUSH_PULL_NODES } } : tuning,
-    encryption: encryptionOf(settings),
     mapsAddress: mapsAddress(settings),
     ...(settings.replication === 'gossip' && { policy: { pacedGossip: true } }),
     ...(meta && { meta }),

@@ -1,7 +1,14 @@
 /** Parses flags, environment variables and the configuration file, and converts the result to node options. */
 
 import type { Logger, NodeOptions, Profile } from '@hearsay/node'
-import { portRangeProblems, profiles, tlsOptionProblems, unsupportedTls } from '@hearsay/node/internal'
+import {
+  admissionProblems,
+  admissionRemedies,
+  portRangeProblems,
+  profiles,
+  tlsOptionProblems,
+  unsupportedTls,
+} from '@hearsay/node/internal'
 import { nearest } from '@hearsay/runtime/internal'
 import { Document, type Node } from 'yaml'
 import { type FileOptions, noConfigFile, readConfigFile } from './config-file.ts'
@@ -143,6 +150,8 @@ export function parseSources(
     file.origin !== 'own' ||
     mayQuoteLoki(file.root) ||
     line.elsewhere.some(({ setting }) => isFlagOfMimir(setting.slice(1)))
+  // A start reports these itself, and the commands that only read a cluster do not listen.
+  if (problems.length === 0 && kind === 'check') problems.push(...admissionProblems(optionsOf(config)).map(flagProblem))
   if (problems.length === 0) return { kind, config: isOfServer ? withServerJoining(config) : config }
   return { kind: 'invalid', problems: problems.toSorted((a, b) => lineOf(a) - lineOf(b)) }
 }
@@ -367,10 +376,17 @@ export function optionsOf(config: Config): NodeOptions {
   const isUniqueByDefault =
     profile === 'alertmanager' && !values['memberlist.nodename'] && !given.has('memberlist.randomize-node-name')
   const { minVersion, ...files } = options.tls as { readonly minVersion: keyof typeof tlsVersions | '' }
-  const tls = { ...files, cipherSuites: usableSuites(values['memberlist.tls-cipher-suites']), optionNames: tlsFlags }
+  const clientAuth = given.has('memberlist.tls-client-auth') ? values['memberlist.tls-client-auth'] : undefined
+  const tls = {
+    ...files,
+    clientAuth,
+    cipherSuites: usableSuites(values['memberlist.tls-cipher-suites']),
+    optionNames: tlsFlags,
+  }
   const isOn = {
     advertiseAddress: values['memberlist.advertise-addr'] !== '',
-    // The flag defaults to Mimir's 0.0.0.0, which would not work on an IPv6-only host.
+    label: given.has('memberlist.cluster-label'),
+    // The flag defaults to Mimir's 0.0.0.0, whereas the node chooses by its protection and the host's IP versions.
     bindAddress: given.has('memberlist.bind-addr'),
     // A port range overrides the default port.
     bindPort: given.has('memberlist.bind-port') || !given.has('memberlist.bind-port-range'),
@@ -452,8 +468,11 @@ export function flagProblem(problem: { readonly path: string; readonly message: 
   const flagOf = (option: string) =>
     Object.entries<Flag<unknown>>(flags).find(([, flag]) => flag.option === option)?.[0]
   const flag = flagOf(path.replace(/\[.*/, '')) ?? flagOf(path.replace(/[.[].*/, ''))
-  return { flag: flag ? `-${flag}` : path, message: problem.message }
+  return { flag: flag ? `-${flag}` : path, message: problem.message.replace(admissionRemedies.node, ADMISSION_FLAGS) }
 }
+
+const ADMISSION_FLAGS =
+  "set -memberlist.encryption-key-file or HEARSAY_MEMBERLIST_ENCRYPTION_KEY to a key that all members share (hearsay keygen), or set -memberlist.allowed-cidr to the trusted networks and -memberlist.cluster-label to the cluster's label (-memberlist.cluster-label= if it has none)"
 
 /** Formats problems for stderr, one per line. */
 export const problemLines = (problems: readonly FlagProblem[]): string =>

@@ -1,4 +1,6 @@
 /** Internal exports for `@hearsay/daemon` and `@hearsay/cli`. They may change in any release. */
+
+export { decodeKey, keyProblem } from '@hearsay/node/internal'
 export {
   configNotes,
   configYaml,
@@ -18,6 +20,6 @@ export { avoidsGossip } from './kvstore.ts'
 export { withOwnIdentity } from './member-identity.ts'
 export { type Product, productNames } from './products.ts'
 export { readMultiSwitch, watchMultiSwitch } from './runtime-config.ts'
-export { decodeKey, keyProblem, keyProblems, mergeKeys, readKeyFile, readToken } from './secrets.ts'
+export { keyProblems, mergeKeys, readKeyFile, readToken } from './secrets.ts'
 export { settingScopes } from './setting-scopes.ts'
 export { hostName } from './system.ts'

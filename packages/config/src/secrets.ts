@@ -1,6 +1,6 @@
 /** Reads secrets from flags and files: the API's bearer token, and the encryption keys. */
 
-import { KEY_LENGTHS_BYTES, MAX_KEYS } from '@hearsay/node/internal'
+import { decodeKey, keyProblem, MAX_KEYS } from '@hearsay/node/internal'
 import { codeOf } from '@hearsay/runtime/internal'
 import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import type { FlagProblem } from './flags/flag.ts'
@@ -17,16 +17,6 @@ const MAX_SHOWN_LINES = 8
 /** Maximum length of the API token. A longer one most likely comes from the wrong file. */
 const MAX_TOKEN_BYTES = 4096
 
-/** Validates a base64 key. Returns an error phrase that never contains the key, or `undefined` if the key is valid. */
-export function keyProblem(given: string): string | undefined {
-  if (given === '') return 'is empty'
-  if (!/^[A-Za-z0-9+/]+={0,2}$/.test(given) || given.length % 4 !== 0) return 'is not base64'
-  const { length } = decodeKey(given)
-  return KEY_LENGTHS_BYTES.includes(length) ? undefined : `has ${length} bytes, not 16, 24 or 32`
-}
-
-/** Decodes a key that {@link keyProblem} has accepted. */
-export const decodeKey = (given: string): Uint8Array => Uint8Array.from(Buffer.from(given, 'base64'))
 
 /** Returns an error message for each invalid key, identifying the key by its position. */
 export const keyProblems = (keys: readonly string[]): readonly string[] =>

@@ -61,7 +61,6 @@ describe('TLS', () => {
       serverName: '',
       insecureSkipVerify: false,
       cipherSuites: [],
-      clientAuth: 'none',
       optionNames: expect.anything(),
     })
     const suites = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384'

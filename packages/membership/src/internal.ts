@@ -27,6 +27,7 @@ export {
 } from './contract/tuning-overrides.ts'
 export { MAX_SEARCHED_RELAYS } from './detection/relay-routes.ts'
 export { decodeZoneMeta } from './dissemination/zone-routing.ts'
+export { Admission, admissionRemedies } from './io/admission.ts'
 export { Delegates, delegateHost } from './io/delegates.ts'
 export { type DrivenMachine, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { demandListener } from './io/events.ts'

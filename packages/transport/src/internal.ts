@@ -2,6 +2,7 @@
 
 export { advertiseAddressProblem, ipProblem, toldIpProblem } from './node/advertised-address.ts'
 export { defaultPort } from './node/bind-options.ts'
+export { exposureOf } from './node/exposure.ts'
 export { portRangeProblems } from './node/port-range.ts'
 export { defaultUdpBudgetBytes } from './node/udp-tcp.ts'
-export { canonicalIp, parseAddress } from './transport.ts'
+export { type Admit, canonicalIp, type Exposure, parseAddress } from './transport.ts'

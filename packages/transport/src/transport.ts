@@ -113,6 +113,23 @@ export interface TransportHandler {
   onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string, isUnrecognized?: boolean): void
   /** Called for a problem that an operator should fix. `fields.code` identifies it. */
   onWarning?(message: string, fields: ProblemFields): void
+  /** @internal Called by a socket-based transport before it binds. If it throws, `listen` rejects with the error. */
+  readonly admit?: Admit
+}
+
+/** @internal What the options of a socket-based transport expose to the network. */
+export interface Exposure {
+  /** The configured bind addresses. Empty if the transport chooses one. */
+  readonly bindIps: readonly string[]
+  readonly advertisedIp: string | undefined
+  /** Whether both ends of every connection verify the other's certificate. */
+  readonly isMutualTls: boolean
+}
+
+/** @internal Decides where a transport listens by default, and whose traffic it accepts. */
+export type Admit = (exposure: Exposure) => {
+  readonly isLoopbackOnly: boolean
+  readonly allows: ((ip: string) => boolean) | undefined
 }
 
 /** Receives the data and events of a stream. */
@@ -163,6 +180,8 @@ export interface Listening {
   readonly advertised: Address
   /** Set if the port was chosen from a range. The member then looks for peers on every port of the range. */
   readonly portRange?: PortRange
+  /** @internal Set if the handler had no `admit`, as happens when a wrapper of the transport passes its own handler. */
+  readonly admitLate?: (admit: Admit) => void
 }
 
 /**

@@ -13,6 +13,9 @@ export const MAX_PORTS = 90
 /** The port that every member listens on. */
 export const memberPort = 7946
 
+/** The options with which a member without a key admits the others of an isolated network. */
+export const trustedNetwork = { allowedCidrs: ['10.77.0.0/24'], label: '' } as const
+
 /** A bridge port in an isolated network. */
 export interface Place {
   readonly network: Network

@@ -93,6 +93,8 @@ const identity = flagGroup('Identity and addresses', {
     kind: mapped(list, (addresses) => addresses.map(withLoopbackIp)),
     option: 'bindAddress',
     default: ['0.0.0.0'],
+    defaultText:
+      '0.0.0.0 with a key, mutual TLS, allowed networks and a label, or the mimir profile; otherwise 127.0.0.1',
     help: 'IP addresses or localhost to listen on, all with the same port; :: covers IPv4 and IPv6; repeatable',
     check: (addresses) => {
       const wrong = addresses.find((address) => ipProblem(address) !== undefined)
@@ -359,9 +361,9 @@ const protocol = flagGroup('Identity and addresses', {
     kind: networks,
     option: 'allowedCidrs',
     isGuard: true,
-    defaultText: 'any',
-    help: 'Accept members only from these networks, such as 10.0.0.0/8; repeatable',
-    check: (value) => (value.length === 0 ? 'is empty; omit the flag to allow any network' : undefined),
+    defaultText: 'any; the private networks under the mimir profile without a key or mutual TLS',
+    help: 'Accept traffic and members only from these networks, such as 10.0.0.0/8; repeatable. With -memberlist.cluster-label, lets a member without a key listen beyond loopback',
+    check: (value) => (value.length === 0 ? 'is empty; list the trusted networks, or omit the flag' : undefined),
   },
 })
 
@@ -418,6 +420,7 @@ const tls = flagGroup('TLS', {
   'memberlist.tls-client-auth': {
     kind: oneOf('none', 'require'),
     option: 'tls.clientAuth',
+    defaultText: 'require with -memberlist.tls-ca-path, otherwise none',
     help: 'require: a connecting member must present a certificate signed by a CA in -memberlist.tls-ca-path. Mimir has no such flag and accepts connections from any program',
   },
 })

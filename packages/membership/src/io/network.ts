@@ -3,6 +3,7 @@
 import { type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
 import { MAX_CLOCK_DIFFERENCE_MS, OwnClock } from '@hearsay/runtime/internal'
 import type { Address, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
+import type { Admit } from '@hearsay/transport/internal'
 import {
   type DecodedPacket,
   type Drop,
@@ -21,11 +22,13 @@ import { encryptionOverheadBytes, isFrameTooLarge, labelOverheadBytes, MAX_FRAME
 import type { Input } from '../contract/inputs-effects.ts'
 import { hostOf } from '../contract/members.ts'
 import { hashBytes } from '../table/endpoint-index.ts'
+import { Admission } from './admission.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
 import type { Counters } from './metrics.ts'
 import { mismatches, packetRefusal } from './mismatches.ts'
+import { MemberlistConfigError } from './options.ts'
 import { isNotice, noticePart } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { PROGRESS_NOTICE } from './state-transfers.ts'
@@ -39,6 +42,8 @@ export class Network implements TransportHandler, StreamNetwork {
   readonly input: (input: Input) => void
   readonly turns: ReadingTurns
   readonly streams: Streams
+  /** Read-only outside this class. It is final once the transport listens. */
+  admission: Admission
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   /** Copies an outbound packet to the members that no longer receive at their address. */
@@ -65,6 +70,7 @@ export class Network implements TransportHandler, StreamNetwork {
     this.settings = settings
     this.counters = counters
     this.input = input
+    this.admission = new Admission(settings.admission)
     this.#warnings = new ThrottledLogger(settings.system, settings.logger)
     const { maxDecompressedBytes } = settings
     this.#promptLimits = {
@@ -78,6 +84,21 @@ export class Network implements TransportHandler, StreamNetwork {
       this.#dispatch(from, packet)
     })
     this.streams = new Streams(this)
+  }
+
+  readonly admit: Admit = (exposure) => {
+    this.admission = new Admission(this.settings.admission, exposure)
+    const problems = this.admission.addressProblems()
+    if (problems.length > 0) throw new MemberlistConfigError(problems)
+    const { isLoopbackOnly, allowed } = this.admission
+    return { isLoopbackOnly, allows: allowed.isEmpty ? undefined : (ip) => allowed.containsText(ip) }
+  }
+
+  /** Applies the allowed networks for a transport that does not, and counts what it refuses. */
+  #admits(from: Address): boolean {
+    if (this.admission.isOnSockets || this.admission.allows(from)) return true
+    this.onDrop('not-allowed', from, 'traffic from this address is not allowed')
+    return false
   }
 
   /** A counter that increases with all inbound activity. */
@@ -117,6 +138,7 @@ export class Network implements TransportHandler, StreamNetwork {
   }
 
   onPacket(from: Address, bytes: Uint8Array): void {
+    if (!this.#admits(from)) return
     const { label, labelMode, encryption } = this.settings
     this.counters.packetsIn++
     this.counters.packetBytesIn += bytes.length
@@ -161,6 +183,7 @@ export class Network implements TransportHandler, StreamNetwork {
   }
 
   onStream(stream: TransportStream): void {
+    if (!this.#admits(stream.remote)) return stream.destroy()
     this.received(0)
     this.streams.accept(stream)
   }

@@ -18,12 +18,13 @@ import {
   type OptionProblems,
   objectWith,
   oneOf,
+  pick,
   required,
   shown,
   text,
 } from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
-import { CidrList, type Encryption, Keyring } from '@hearsay/wire'
+import { type Encryption, Keyring } from '@hearsay/wire'
 import { cidrProblem, MAX_LABEL_BYTES } from '@hearsay/wire/internal'
 import type { IncarnationStore } from '../contract/incarnation-store.ts'
 import { improved, type Policy } from '../contract/policy.ts'
@@ -50,7 +51,7 @@ export interface MemberlistOptions {
   readonly transport: Transport
   /** Intervals, timeouts and limits of the protocol. Default {@link lan}. */
   readonly tuning?: Tuning | undefined
-  /** Cluster label, at most 255 bytes. Default none. */
+  /** Cluster label, at most 255 bytes. `''` states that the cluster has none. Default none. */
   readonly label?: string | undefined
   /**
    * Which labels inbound traffic may carry. `strict`: only this member's label. `ignore`: any label or none (dskit's
@@ -68,7 +69,11 @@ export interface MemberlistOptions {
    * local port. Default 2.
    */
   readonly protocolVersion?: number | undefined
-  /** Networks, such as `10.0.0.0/8`, from which members are accepted. Default: any. */
+  /**
+   * The trusted networks, such as `10.0.0.0/8`. Traffic and members from other addresses are refused. Together with a
+   * `label`, they let a member without a key or mutual TLS listen beyond loopback. Default: any address, or the private
+   * networks for such a node under the `mimir` profile.
+   */
   readonly allowedCidrs?: readonly string[] | undefined
   /** Compression for packets and streams. Default `lzw`, which every member can decode. */
   readonly compression?: 'lzw' | 'snappy' | 'none' | undefined
@@ -118,6 +123,8 @@ export interface MemberlistOptions {
   readonly system?: NodeSystem | undefined
   /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
   readonly isPartOfNode?: boolean | undefined
+  /** @internal Admits the private networks if no other option says who may join, as dskit's servers need. */
+  readonly trustsPrivateNetworks?: boolean | undefined
 }
 
 /**
@@ -213,6 +220,7 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   maxDecompressedBytes: count(1),
   mapsAddress: flag,
   isPartOfNode: internal(flag),
+  trustsPrivateNetworks: internal(flag),
   seedPort: count(1, 65_535),
   packetSizeBytes: count(MIN_PACKET_BUDGET_BYTES, MAX_PACKET_SIZE_BYTES),
   waitingPackets: count(1),
@@ -278,7 +286,7 @@ export function checkOptions(init: MemberlistInit) {
       protocolVersion === 1
         ? new Proxy<Encryption>(encryption, { get: (it, key) => (key === 'version' ? 0 : Reflect.get(it, key)) })
         : encryption,
-    allowed: new CidrList(options.allowedCidrs ?? []),
+    admission: { ...pick(options, 'allowedCidrs', 'label', 'trustsPrivateNetworks', 'isPartOfNode'), encryption },
     compression: options.compression ?? 'lzw',
     streamCompression: options.streamCompression ?? 'if-smaller',
     maxDecompressedBytes: options.maxDecompressedBytes ?? 40 * 1024 * 1024,

@@ -30,6 +30,7 @@ export type NetworkSettings = Pick<
   | 'transport'
   | 'system'
   | 'logger'
+  | 'admission'
   | 'label'
   | 'labelMode'
   | 'encryption'

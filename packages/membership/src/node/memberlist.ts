@@ -27,7 +27,7 @@ import { livePeerAt, solePeerAt } from '../io/live-peers.ts'
 import { MergeDecisions } from '../io/merge-decisions.ts'
 import { Counters, type MemberlistMetrics } from '../io/metrics.ts'
 import { Network } from '../io/network.ts'
-import { checkOptions, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
+import { checkOptions, MemberlistConfigError, type MemberlistInit, type MemberlistSettings } from '../io/options.ts'
 import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
 import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
@@ -142,7 +142,8 @@ export class Memberlist {
   /**
    * Starts listening and runs the protocol. Rejects with the transport's error if listening fails, with
    * `INCARNATION_STORE` if the incarnation store fails, and with `META_TOO_LONG` if a delegate's metadata is too long.
-   * No listener is called before the promise resolves.
+   * Rejects with `CONFIG_INVALID` if the transport has an address beyond loopback and no option says who may join. No
+   * listener is called before the promise resolves.
    */
   start(): Promise<void> {
     if (this.#closing) return droppable(Promise.reject(closed()))
@@ -313,7 +314,8 @@ export class Memberlist {
    * Seeds are remembered. While a seed is not among the live members, it is resolved and retried: frequently at first,
    * then every `tuning.rejoin.intervalMs`.
    *
-   * Rejects with `LEFT`, `CLOSED`, or `ABORTED` if the signal aborts before the first reply.
+   * Rejects with `LEFT`, `CLOSED`, or `ABORTED` if the signal aborts before the first reply. Rejects with
+   * `CONFIG_INVALID` if a seed is beyond loopback and no option says who may join.
    */
   join(
     seeds: readonly string[],
@@ -324,6 +326,8 @@ export class Memberlist {
       readonly isRetry?: boolean
       /** @internal Set for a node's first join, which skips known members once `areEnough` holds. */
       readonly isStartup?: boolean
+      /** @internal Set for every join after a node's start. */
+      readonly isBackground?: boolean
       /** @internal Set if the caller logs the seeds that fail. */
       readonly isReported?: boolean
       /** @internal Whether the join may end without the addresses that accept no connection. */
@@ -335,6 +339,9 @@ export class Memberlist {
         this.#checked('join()', options, SIGNAL_OPTION)
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
+      // In the background, one refused seed must not keep the others from being joined.
+      const problems = options.isBackground ? [] : this.#network.admission.seedProblems('join', seedList(seeds))
+      if (problems.length > 0) throw new MemberlistConfigError(problems)
       const joining = this.#seeds!.join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
       this.hasSeeds ||= seedList(seeds).length > 0
       const result = await this.#calls.during(joining)
@@ -696,20 +703,34 @@ export class Memberlist {
       throw error
     })
     if (this.#closing) throw closed()
+    try {
+      listening.admitLate?.(network.admit)
+    } catch (error) {
+      await transport.close()
+      throw error
+    }
     this.#listening = listening
     network.identify(this.#settings.name, listening.advertised)
     const machine = this.#makeMachine(listening, incarnation, meta)
     this.#machine = machine
     this.#problems = new MemberProblems(this.#settings, machine, listening.advertised)
     const { advertised } = this.#problems
+    const isOwnEndpoint = ownEndpoints(listening, system.hostAddresses)
+    const seedRefusal = (address: string): string | undefined => {
+      const reason = network.admission.seedRefusal(address)
+      return reason && !isOwnEndpoint(address) ? reason : undefined
+    }
     this.#seeds = new MemberSeeds(this.#settings, this.#counters, {
       machine,
       listening,
       streams: network.streams,
       input: this.#input,
-      contact: (address, signal, purpose) => this.#contact(address, signal, purpose),
+      contact: (address, signal, purpose) => {
+        const reason = seedRefusal(address)
+        return reason ? Promise.resolve({ address, ok: false, reason }) : this.#contact(address, signal, purpose)
+      },
       ping: (name, signal) => this.ping(name, { signal }),
-      isOutOfReachFrom: (address) => advertised.isOutOfReachFrom(address),
+      isOutOfReachFrom: (address) => seedRefusal(address) !== undefined || advertised.isOutOfReachFrom(address),
       needsState: () => this.#listeners.delegates.needsState(),
       minSeedPauseMs: () => this.minSeedPauseMs,
     })
@@ -746,7 +767,8 @@ export class Memberlist {
   }
 
   #makeMachine(listening: Listening, initialIncarnation: number, meta: Uint8Array): Machine {
-    const { name, transport, tuning, encryption, versions, allowed, policy } = this.#settings
+    const { name, transport, tuning, encryption, versions, policy } = this.#settings
+    const { allowed } = this.#network.admission
     const { routing, mapsAddress, system, packetSizeBytes } = this.#settings
     const { delegates } = this.#listeners
     const { ip, port } = parseAddress(listening.advertised)!

@@ -6,8 +6,9 @@ import type { PortRange } from '../transport.ts'
 export interface BindOptions {
   /**
    * IP addresses to listen on, all with the same port. `::` means all interfaces of both families, or only IPv6 if an
-   * IPv4 address is also listed. Default: `0.0.0.0` (all IPv4 interfaces), or `::` if the advertised address is IPv6 or
-   * the host has only IPv6.
+   * IPv4 address is also listed. Default: `127.0.0.1` for a member without a key, mutual TLS, or `allowedCidrs` and a
+   * `label`. Otherwise `0.0.0.0` (all IPv4 interfaces), or `::` if the advertised address is IPv6 or the host has only
+   * IPv6.
    */
   readonly bindAddress?: string | readonly string[] | undefined
   /** Port to listen on. Default 7946; 0 picks a free one. */

@@ -6,6 +6,7 @@ import { isPortDenied, isPortInUse, notOpen, TransportError } from '../errors.ts
 import { realSchedule } from '../system.ts'
 import {
   type Address,
+  type Admit,
   Counters,
   canonicalIp,
   checkOptions,
@@ -29,6 +30,7 @@ import {
   isWildcard,
 } from './advertised-address.ts'
 import { type BindOptions, defaultPort } from './bind-options.ts'
+import { exposureOf } from './exposure.ts'
 import { InboundConnections } from './inbound-connections.ts'
 import { bindFirstFree, portRangeProblems } from './port-range.ts'
 import { Connections, dialTcp, SocketStream } from './tcp.ts'
@@ -71,7 +73,9 @@ export abstract class SocketTransport implements Transport {
    */
   protected readonly maxAcceptsPerTurn: number | undefined
   readonly #options: BindOptions
-  readonly #ips: readonly string[]
+  #ips: readonly string[]
+  /** The member's filter, which applies in addition to the `allows` option. */
+  #admits: ((ip: string) => boolean) | undefined
   /** The IP address that `advertiseAddress` specifies or selects. */
   readonly #configuredIp: string | undefined
   readonly #inbound: InboundConnections
@@ -120,7 +124,7 @@ export abstract class SocketTransport implements Transport {
     if (this.#phase === 'closed') throw notOpen()
     if (this.#phase !== 'new') throw new TransportError('ALREADY_STARTED', 'listen was already called.')
     this.#phase = 'opening'
-    const attempt = this.#open()
+    const attempt = this.#open(handler.admit)
     this.#opening = attempt.catch(() => {})
     try {
       const listening = await attempt
@@ -224,15 +228,25 @@ export abstract class SocketTransport implements Transport {
     const { allows } = this.#options
     const ip = canonicalIp(rawIp) ?? '0.0.0.0'
     const from = formatAddress(ip, port)
-    if (allows === undefined || allows(ip.split('%')[0] ?? ip)) return from
+    const admits = this.#admits
+    if (allows === undefined && admits === undefined) return from
+    const [bare = ip] = ip.split('%')
+    if ((allows?.(bare) ?? true) && (admits?.(bare) ?? true)) return from
     this.counters.dropped('not-allowed', from, `${what} from this address are not allowed`)
     return undefined
   }
 
-  async #open(): Promise<Listening> {
+  async #open(admit: Admit | undefined): Promise<Listening> {
     const { bindPort = defaultPort, bindPortRange, advertisePort = 0 } = this.#options
     const advertiseAddress = this.#configuredIp
+    const exposure = exposureOf(this.#options)
+    const admission = admit?.(exposure)
+    this.#admits = admission?.allows
+    if (admission?.isLoopbackOnly && exposure.bindIps.length === 0) this.#ips = [advertiseAddress ?? '127.0.0.1']
     const ips = this.#ips
+    const admitLate = (admit: Admit): void => {
+      this.#admits = admit({ ...exposure, bindIps: ips }).allows
+    }
     const isIpv6Only = (ip: string) => ip === '::' && ips.some((other) => isIPv4(other))
     const binds = [
       ...ips.map((ip) => (port: number) => this.#listenTcp(ip, port, isIpv6Only(ip))),
@@ -255,6 +269,7 @@ export abstract class SocketTransport implements Transport {
       bound: formatAddress(first, port),
       advertised: formatAddress(ip, advertisePort || port),
       ...(bindPortRange && { portRange: { ...bindPortRange } }),
+      ...(!admit && { admitLate }),
     }
   }
 

@@ -53,8 +53,8 @@ export interface TlsOptions {
    */
   readonly cipherSuites?: readonly string[] | undefined
   /**
-   * With `require`, inbound connections must present a certificate signed by a trusted CA (mutual TLS). Default `none`,
-   * as in dskit.
+   * With `require`, inbound connections must present a certificate signed by a trusted CA (mutual TLS). Default:
+   * `require` if a CA is given, otherwise `none`.
    */
   readonly clientAuth?: 'none' | 'require' | undefined
   /** Names to use for the other options in error messages, such as command-line flags. Default: the property names. */
@@ -174,6 +174,9 @@ function optionOf(options: TlsOptions, part: Part): Part | `${Part}Path` {
 /** Returns whether `part` is configured, either as PEM data or as a path. */
 export const hasPart = (options: TlsOptions, part: Part): boolean =>
   isGiven(options[part]) || isGiven(options[`${part}Path`])
+
+/** Returns whether inbound connections must present a certificate. */
+export const verifiesClients = (options: TlsOptions): boolean => options.clientAuth !== 'none' && hasPart(options, 'ca')
 
 const isGiven = (value: unknown): boolean => value !== undefined && value !== ''
 

@@ -9,7 +9,16 @@ import { nodeTls } from '../system.ts'
 import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
 import { CLIENT_START_BYTES, isPlaintextMember, namesApplicationProtocol } from './tls-clients.ts'
 import { NO_CLIENT_CERTIFICATE, startHandshake } from './tls-handshake.ts'
-import { fileStamp, hasPart, type LoadedTls, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
+import {
+  fileStamp,
+  hasPart,
+  type LoadedTls,
+  loadTls,
+  nameOf,
+  type TlsOptions,
+  type TlsProblem,
+  verifiesClients,
+} from './tls-options.ts'
 
 /** Minimum pause before a failed reload is repeated. Valid files fail too, such as without a free file descriptor. */
 const RELOAD_RETRY_MS = 1000
@@ -156,7 +165,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
     })
   const onGone = () => onError('ECONNRESET')
   gate.once('close', onGone)
-  startHandshake(gate, identity.current(), identity.options.clientAuth === 'require', {
+  startHandshake(gate, identity.current(), verifiesClients(identity.options), {
     created: (socket) => events.created(socket.once('end', onGone).once('close', onGone)),
     error: (error) => onError(systemCode(error)),
     secure(socket, fault) {

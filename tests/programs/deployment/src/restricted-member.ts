@@ -8,17 +8,18 @@ const warnings: string[] = []
 const warn = (_: string, fields?: Readonly<Record<string, unknown>>): void => void warnings.push(String(fields?.code))
 const logger = { debug() {}, info() {}, warn, error: warn }
 const server = createServer(() => {})
+const encryptionKeys = [new Uint8Array(16)]
 let node: Awaited<ReturnType<typeof createNode>>
 
 export const commands = {
   async start(options: NodeOptions) {
-    node = await createNode({ ...options, logger })
+    node = await createNode({ ...options, encryptionKeys, logger })
     node.handle('echo', (body) => body)
     return node.address
   },
   /** Starts a second node, and returns the first node's response to its request. */
   async echoFromPeer() {
-    const peer = await createNode({ bindAddress: '::', bindPort: 0, join: [node.address], logger })
+    const peer = await createNode({ bindAddress: '::', bindPort: 0, join: [node.address], encryptionKeys, logger })
     return peer.request(node.name, 'echo', 'hello')
   },
   observe: async (seed: string) => void (await observe([seed])),

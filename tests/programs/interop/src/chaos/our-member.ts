@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
 import { type Logger, lan, Memberlist, type Tuning } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
+import { trustedNetwork } from '../../../../kit/namespaces/network.ts'
 
 interface Request {
   readonly id: number
@@ -39,6 +40,7 @@ const tuning: Tuning = {
   probe: { ...lan.probe, streamFallback: values['disable-tcp-pings'] !== 'true' },
 }
 const memberlist = new Memberlist({
+  ...trustedNetwork,
   name: values.name,
   tuning,
   transport: udpTcpTransport({ bindAddress: values.bind, bindPort: Number(values['bind-port']) }),

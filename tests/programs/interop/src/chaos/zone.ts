@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { NodeOptions } from '@hearsay/node'
 import { GoPeer } from '../../../../kit/go/go-peer.ts'
-import { memberPort, type Place } from '../../../../kit/namespaces/network.ts'
+import { memberPort, type Place, trustedNetwork } from '../../../../kit/namespaces/network.ts'
 import { ourZone } from './our-build.ts'
 
 /** The argument of the zone's program. */
@@ -34,7 +34,7 @@ export class Zone extends GoPeer {
   static async start(zone: string, size: number, options: NodeOptions, { network, port }: Place): Promise<Zone> {
     program ??= ourZone()
     const bindAddress = network.host(port)
-    const settings: ZoneSettings = { zone, size, firstPort: memberPort, options: { ...options, bindAddress } }
+    const settings: ZoneSettings = { zone, size, firstPort: memberPort, options: { ...trustedNetwork, ...options, bindAddress } }
     const command = network.commandIn(port, process.execPath, [await program, JSON.stringify(settings)])
     const started = new Zone(spawn(command.program, command.args), size)
     await started.ready()

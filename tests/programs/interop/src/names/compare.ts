@@ -88,6 +88,8 @@ async function runHearsay(it: Attempt): Promise<void> {
   const options = {
     // A node that advertises a loopback address would not dial the IPv6 seeds.
     advertiseAddress: '192.0.2.1',
+    allowedCidrs: ['0.0.0.0/0', '::/0'],
+    label: '',
     bindPort: 0,
     logger: false as const,
     join: [it.fill(it.seed)],

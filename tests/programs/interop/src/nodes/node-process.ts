@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import type { NodeMetrics, NodeOptions } from '@hearsay/node'
 import { GoPeer, type MemberState } from '../../../../kit/go/go-peer.ts'
-import { memberPort, type Place } from '../../../../kit/namespaces/network.ts'
+import { memberPort, type Place, trustedNetwork } from '../../../../kit/namespaces/network.ts'
 import { withPatience } from '../patience.ts'
 import { nodeProgram, type Version } from './build.ts'
 
@@ -39,7 +39,7 @@ export class NodeProcess extends GoPeer {
     place?: Place,
   ): Promise<NodeProcess> {
     const bind = place
-      ? { bindAddress: place.network.host(place.port), bindPort: memberPort }
+      ? { ...trustedNetwork, bindAddress: place.network.host(place.port), bindPort: memberPort }
       : { bindAddress: '127.0.0.1', bindPort: 0 }
     const args = [await nodeProgram(version), JSON.stringify({ name, ...bind, ...withPatience(options) })]
     const command = place
