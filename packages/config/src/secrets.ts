@@ -17,7 +17,6 @@ const MAX_SHOWN_LINES = 8
 /** Maximum length of the API token. A longer one most likely comes from the wrong file. */
 const MAX_TOKEN_BYTES = 4096
 
-
 /** Returns an error message for each invalid key, identifying the key by its position. */
 export const keyProblems = (keys: readonly string[]): readonly string[] =>
   keys.flatMap((key, index) => {

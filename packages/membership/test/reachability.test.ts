@@ -126,10 +126,10 @@ it('warns when the host has lost the advertised address', async () => {
 it('warns when peers respond but do not admit it', async () => {
   const world = new World()
   const network = world.network({ delayMs: 1 })
-  const allowedCidrs = ['10.0.0.0/29']
-  const seed = world.member('seed', network, { transport: network.transport('10.0.0.1:7946'), allowedCidrs })
-  const fellow = world.member('fellow', network, { transport: network.transport('10.0.0.2:7946'), allowedCidrs })
+  const seed = world.member('seed', network, { transport: network.transport('10.0.0.1:7946') })
+  const fellow = world.member('fellow', network, { transport: network.transport('10.0.0.2:7946') })
   const refused = world.member('refused', network, { transport: network.transport('10.0.0.33:7946') })
+  for (const each of [seed, fellow]) each.use({ alive: ({ name }) => name !== 'refused' })
   for (const each of [seed, fellow, refused]) await world.finish(each.start())
   for (const each of [fellow, refused]) await world.finish(each.join([seed.address]))
   await world.until(() => refused.problems().length > 0)

@@ -150,7 +150,7 @@ describe('changed TLS files', () => {
     open.push(() => transport.close())
     const shown = () =>
       new Promise<string>((resolve, reject) => {
-        const socket = connect({ port: Number(bound.split(':')[1]), host: '127.0.0.1', ca: ca.cert }, () => {
+        const socket = connect({ port: Number(bound.split(':')[1]), host: '127.0.0.1', ...first, ca: ca.cert }, () => {
           const name = String(socket.getPeerCertificate().subject.CN)
           // Closing before the server has completed the handshake would be reported as a separate failure.
           socket

@@ -183,7 +183,7 @@ describe('a TLS listener', () => {
   it('sends no session tickets until the client has finished, because dskit closes without reading', async () => {
     const b = await start(trusted)
     const raw = connect(b.port, '127.0.0.1')
-    const socket = connectTls({ socket: raw, host: '127.0.0.1', ca: ca.cert })
+    const socket = connectTls({ socket: raw, host: '127.0.0.1', ...member, ca: ca.cert })
     open.push(() => raw.destroy())
     await new Promise((resolve) => socket.once('secureConnect', resolve))
     const { bytesRead } = raw
@@ -356,7 +356,7 @@ describe('TLS negotiation', () => {
     const b = await start(suite)
     const agreed = (maxVersion: 'TLSv1.2' | 'TLSv1.3') =>
       new Promise<string>((resolve) => {
-        const socket = connectTls({ port: b.port, host: '127.0.0.1', ca: ca.cert, maxVersion }, () => {
+        const socket = connectTls({ port: b.port, host: '127.0.0.1', ...member, ca: ca.cert, maxVersion }, () => {
           resolve(`${socket.getProtocol()} ${socket.getCipher().standardName}`)
           socket.destroy()
         })

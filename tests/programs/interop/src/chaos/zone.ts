@@ -34,7 +34,12 @@ export class Zone extends GoPeer {
   static async start(zone: string, size: number, options: NodeOptions, { network, port }: Place): Promise<Zone> {
     program ??= ourZone()
     const bindAddress = network.host(port)
-    const settings: ZoneSettings = { zone, size, firstPort: memberPort, options: { ...trustedNetwork, ...options, bindAddress } }
+    const settings: ZoneSettings = {
+      zone,
+      size,
+      firstPort: memberPort,
+      options: { ...trustedNetwork, ...options, bindAddress },
+    }
     const command = network.commandIn(port, process.execPath, [await program, JSON.stringify(settings)])
     const started = new Zone(spawn(command.program, command.args), size)
     await started.ready()
