@@ -33,7 +33,7 @@ const options = (...argv: string[]) => {
     throw new Error(request.kind === 'invalid' ? problemLines(request.problems) : request.kind)
   return nodeOptions(request.config, logger)
 }
-const hexKeys = (...argv: string[]) => options(...argv).encryptionKeys?.map((key) => Buffer.from(key).toString('hex'))
+const hexKeys = (...argv: string[]) => hex(...(options(...argv).encryptionKeys as Uint8Array[]))
 const hex = (...keys: readonly Uint8Array[]) => keys.map((key) => Buffer.from(key).toString('hex'))
 /** Returns the errors for a command line, one per line, and asserts that they contain no key. */
 const problems = (...argv: string[]) => {

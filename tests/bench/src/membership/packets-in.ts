@@ -24,13 +24,15 @@ function memberOn(machine: Machine, encrypted: boolean): (packet: Uint8Array) =>
     },
   }
   const counters = new Counters()
+  const encryption = { keyring: new Keyring(encrypted ? [key] : []) }
   const settings: NetworkSettings = {
     transport: { packetBudgetBytes: 1400, send: () => {} } as unknown as Transport,
     system: { ...nodeSystem(), ...system },
     logger: { debug() {}, info() {}, warn() {}, error() {} },
     label,
     labelMode: 'strict',
-    encryption: { keyring: new Keyring(encrypted ? [key] : []) },
+    encryption,
+    admission: { encryption },
     compression: 'lzw',
     streamCompression: 'if-smaller',
     maxDecompressedBytes: 40 * 1024 * 1024,

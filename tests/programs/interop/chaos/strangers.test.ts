@@ -104,11 +104,13 @@ it.concurrent('another application at the address of a seed gets nothing if the 
 
 it.concurrent('a cluster of the release upgrades one member at a time, without a false death or a lost write', async () => {
   await using network = await Network.make('upgrade', 3)
-  await using stack = new AsyncDisposableStack()
   const ports = [0, 1, 2]
   const join = ports.map((port) => seedAt(network.host(port)))
   const all: NodeProcess[] = []
-  for (const port of ports) all.push(stack.use(await start(network, port, { join }, RELEASE)))
+  await using _processes = {
+    [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((node) => node[Symbol.asyncDispose]()))),
+  }
+  for (const port of ports) all.push(await start(network, port, { join }, RELEASE))
   const running = [...all]
   const written: string[] = []
   const write = async (node: NodeProcess): Promise<void> => {
@@ -121,8 +123,8 @@ it.concurrent('a cluster of the release upgrades one member at a time, without a
     await running[port]!.leave()
     await running[port]![Symbol.asyncDispose]()
     await write(running[(port + 1) % ports.length]!)
-    running[port] = stack.use(await start(network, port, { join, ...trustedNetwork }))
-    all.push(running[port])
+    running[port] = await start(network, port, { join, ...trustedNetwork })
+    all.push(running[port]!)
     for (const node of running)
       for (const key of written)
         await waitFor(`${node.name} has ${key}`, async () => (await node.written(key, 'by', 'member')) === 1)
