@@ -104,7 +104,7 @@ function isLocal(address: string): boolean {
   return own.some((each) => each?.address === address.replace(/^\[|\]$/g, ''))
 }
 
-/** Returns `undefined` if `work` throws: a place may be missing or read-only, or denied by the runtime's permissions. */
+/** Returns `undefined` if `work` throws: a place may be missing, read-only, or denied by the runtime. */
 function attempt<T>(work: () => T): T | undefined {
   try {
     return work()

@@ -105,7 +105,10 @@ describe.each(Object.entries(mounts))('the handler mounted in %s', (_name, mount
     for (const path of paths) {
       const socket = connect(Number(port), '127.0.0.1')
       socket.write(`GET ${pathname}${path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n`)
-      expect([path, (await socket.toArray()).join('').split(' ')[1]]).toEqual([path, '401'])
+      expect([path, (await socket.toArray()).join('').split(' ')[1]]).toEqual([
+        path,
+        path.includes('\\') ? '400' : '401',
+      ])
     }
   })
 

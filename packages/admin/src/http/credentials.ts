@@ -13,7 +13,7 @@ interface Session {
   readonly origin: string | undefined
 }
 
-/** Verifies the token. Sessions are signed rather than stored, so they are valid on every member with the same token. */
+/** Verifies the token. Sessions are signed rather than stored, so members with the same token share them. */
 export class Credentials {
   readonly #token: string
   readonly #clock: Pick<AdminSystem, 'wallNowMs'>
