@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync } from
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { beforeEach, expect, it } from 'vitest'
-import { savedTokens, saveToken } from '../src/generated-token.ts'
+import { savedTokens, saveToken } from '../src/token/generated-token.ts'
 
 const url = 'http://127.0.0.1:8080'
 const hasModes = process.platform !== 'win32'
