@@ -109,6 +109,37 @@ it.each([{}, { CLUSTER_KEY: '' }])('a pod does not start with the variables %j',
   expect(await pod.prints(/^started|CONFIG_INVALID/)).toContain('CONFIG_INVALID')
 })
 
+it("the quick start's production variables form a cluster, and do not start without the key", async () => {
+  const [, server = ''] = /^```js\n(\/\/ server\.mjs\n.*?)^```$/ms.exec(page('../README.md'))!
+  await bundle('server.mjs', `${server}console.log('members', node.members().length)`)
+  await using network = await Network.make('quick-start', 3)
+  const start = (port: number, variables: Readonly<Record<string, string>>) =>
+    new Program({ network, port }, [process.execPath, path('server.mjs')], {
+      HOST: '0.0.0.0',
+      SEEDS: `${network.host(0)}:7946`,
+      ...variables,
+    })
+  await using first = start(0, { CLUSTER_KEY: key })
+  await first.prints(/^members/)
+  await using second = start(1, { CLUSTER_KEY: key })
+  expect(await second.prints(/^members/)).toBe('members 2')
+  await using keyless = start(2, {})
+  expect(await keyless.prints(/^members|CONFIG_INVALID/)).toContain('CONFIG_INVALID')
+})
+
+it("the systemd unit's command encrypts with its credential", async () => {
+  const [, command = ''] = /^ExecStart=\S+ (.*)$/m.exec(page('../apps/daemon/deploy/hearsayd.service'))!
+  writeFileSync(path('hearsay.yaml'), 'memberlist:\n  join_members: []\n')
+  const flags = command
+    .replace('/etc/hearsay', folder)
+    .replace(/\$\{CREDENTIALS_DIRECTORY\}/, folder)
+    .split(' ')
+  await using network = await Network.make('unit', 1)
+  await using daemon = new Program({ network, port: 0 }, [process.execPath, path('hearsayd.mjs'), ...flags])
+  await daemon.prints(/encryption is enabled/)
+  expect(await daemon.prints(/"ready":true/)).toContain(`"memberlist":"${network.host(0)}:7946"`)
+})
+
 /** Starts the first `hearsayd` command of a page that matches, and returns its log line about the start. */
 async function joinAsDocumented(network: Network, name: string, pattern: RegExp): Promise<string | undefined> {
   const line = page(name)
