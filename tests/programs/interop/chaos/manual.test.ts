@@ -98,9 +98,10 @@ it.each([
   // Its seeds still include the old address, and it tries each of them before it starts.
   await using replacement = startPod({ network, port: 2 }, 'flags-2', { CLUSTER_KEY: key })
   await replacement.prints(/^started {"beta":true}/)
-  await waitFor('the other application rejects the replacement', () => other.logged(/10\.77\.0\.13/).length > 0)
   expect((await other.states()).map(({ name }) => name)).toEqual(['other'])
   expect((await other.metrics()).kv).toMatchObject({ receivedBroadcasts: 0, statePushes: 0, statePulls: 0 })
+  // Shows that the replacement did contact the old address.
+  await waitFor('the other application rejects the replacement', () => other.logged(/10\.77\.0\.13/).length > 0)
 })
 
 it.each([{}, { CLUSTER_KEY: '' }])('a pod does not start with the variables %j', async (variables) => {
