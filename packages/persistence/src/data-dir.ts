@@ -37,7 +37,9 @@ export interface DataDirOptions {
   readonly name: string
   /** The `label` of the member's `Memberlist`. The directory records it, and refuses another one. Default: none. */
   readonly label?: string | undefined
-  /** The `labelMode` of the member's `Memberlist`. With `ignore`, the directory adopts a new label. Default `strict`. */
+  /**
+   * The `labelMode` of the member's `Memberlist`. With `ignore`, the directory adopts a new label. Default `strict`.
+   */
   readonly labelMode?: 'strict' | 'stripped-by-proxy' | 'ignore' | undefined
   /** The store to restore and save. */
   readonly store: KvStore

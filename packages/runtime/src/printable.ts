@@ -6,7 +6,9 @@
  */
 export const controlCharacters: RegExp = /[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/gu
 
-/** Characters of a message or a value that a log or a table shows. Longer text is truncated, and its length is shown. */
+/**
+ * Characters of a message or a value that a log or a table shows. Longer text is truncated, and its length is shown.
+ */
 export const MAX_PRINTED_LENGTH = 2048
 
 /** Replaces control characters with JSON's `\uXXXX` escapes. JSON without indentation keeps its meaning. */
