@@ -1,5 +1,4 @@
 /** The default log: warnings and errors as process warnings, limited in rate, memory and length. */
-import type { ProblemFields } from './logger.ts'
 import { escapeControls, printable, printableJson, truncated } from './printable.ts'
 import { nodeClock } from './system.ts'
 import { stringOf } from './thrown.ts'
@@ -36,7 +35,10 @@ const peerFields = ['peer', 'from', 'writer', 'claimedBy', 'member', 'name', 'se
  * of one cannot hide another. Except for losses, a combination of code, peer and error is emitted once an hour. The
  * message is part of that combination if the warning names a `call`.
  */
-export function processWarnings(): (message: string, fields: ProblemFields) => void {
+export function processWarnings(): (
+  message: string,
+  fields: Readonly<Record<string, unknown>> & { readonly code: string },
+) => void {
   const limits = new Map<WarningCode, WarningLimit>()
   return (message, { code, ...given }) => {
     const fields: Record<string, unknown> = given
