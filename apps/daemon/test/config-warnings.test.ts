@@ -18,7 +18,9 @@ function fileFlag(content: string | Uint8Array): string {
 }
 
 async function check(content: string | Uint8Array, ...flags: string[]) {
-  const io = Object.assign(new FakeIo(), { environment: { EMPTY: '' } })
+  const io = Object.assign(new FakeIo(), {
+    environment: { EMPTY: '', HEARSAY_MEMBERLIST_ENCRYPTION_KEY: Buffer.alloc(16).toString('base64') },
+  })
   const status = await main([fileFlag(content), '-config.check', ...flags], io)
   return { status, out: io.out, err: io.err.replaceAll(`${scratch}${sep}`, '') }
 }

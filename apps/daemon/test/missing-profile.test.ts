@@ -49,7 +49,10 @@ describe('without a profile', () => {
 
   it('-config.check and the log both include the profile hint', async () => {
     const io = new FakeIo()
-    expect(await main([`-config.file=${file(theirs)}`, '-config.check'], io)).toBe(0)
+    expect(await main([`-config.file=${file(theirs)}`, '-config.check'], io)).toBe(2)
+    expect(io.err).toMatch(/^-profile: .* add -profile=mimir to join that cluster\n.*beyond loopback/)
+    io.err = ''
+    expect(await main([`-config.file=${file('ingester: {}\n')}`, '-config.check'], io)).toBe(0)
     expect(io.err).toMatch(/^this is a Mimir, .* add -profile=mimir to join that cluster\n/)
     const running = new FakeIo()
     const content = file('ingester: {}\n')

@@ -141,6 +141,9 @@ export function parseSources(
     ...wrong,
     ...combined.map(({ flag, message }) => ({ flag: given.get(flag.slice(1)) ?? flag, message })),
   ]
+  // A start reports these itself, and the commands that only read a cluster do not listen.
+  if (problems.length === 0 && values['config.check'])
+    problems.push(...admissionProblems(optionsOf(config)).map(flagProblem))
   // Report the missing profile first, because it may be the cause of the other problems.
   if (lacksProfile && problems.length > 0) problems.unshift({ flag: '-profile', message: profileHint })
   // Problems are sorted by line number, after those that do not come from the file.
@@ -150,8 +153,6 @@ export function parseSources(
     file.origin !== 'own' ||
     mayQuoteLoki(file.root) ||
     line.elsewhere.some(({ setting }) => isFlagOfMimir(setting.slice(1)))
-  // A start reports these itself, and the commands that only read a cluster do not listen.
-  if (problems.length === 0 && kind === 'check') problems.push(...admissionProblems(optionsOf(config)).map(flagProblem))
   if (problems.length === 0) return { kind, config: isOfServer ? withServerJoining(config) : config }
   return { kind: 'invalid', problems: problems.toSorted((a, b) => lineOf(a) - lineOf(b)) }
 }

@@ -10,6 +10,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { parseConfig } from '@hearsay/config'
 import { settingScopes } from '@hearsay/config/internal'
+import { observe } from '@hearsay/node'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { connectionOf } from '../../../../packages/cli/src/connection.ts'
 import { freePort } from '../../../../scripts/free-port.mjs'
@@ -19,6 +20,7 @@ import { StorePeer } from '../../../kit/go/store-peer.ts'
 import { HOST, temporaryFolder } from '../../../kit/processes/programs.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { type RingServer, ringServers } from '../../../kit/servers/ring-servers.ts'
+import { authorities, member } from '../src/certificates.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { addInstance, closedAfterTest, idsIn, KEY, startDaemon, useServerFolders } from '../src/ring-store-scene.ts'
 
@@ -45,6 +47,19 @@ it("classifies exactly dskit's memberlist keys as settings of servers", () => {
 })
 
 describe('hearsayd among dskit members', () => {
+  it("joins and is joined with the servers' TLS flags, and refuses a client without a certificate", async () => {
+    using files = await member((await authorities())[0])
+    await using go = await DskitPeer.start('go-1', files.flags)
+    const flags = Object.entries(files.flags).map(([name, value]) => `-memberlist.${name}=${value}`)
+    const daemon = await startDaemon('-profile=mimir', ...flags, `-memberlist.join=${go.address}`)
+    await using second = await DskitPeer.start('go-2', files.flags)
+    expect(await second.join(daemon.node.address)).toBe(1)
+    await waitFor('three members', () => daemon.node.members().length === 3)
+    const observing = observe([daemon.node.address], { tls: { caPath: files.tls.caPath } })
+    await expect(observing).rejects.toMatchObject({ code: 'NOT_OBSERVED' })
+    await daemon.stop()
+  })
+
   const inFile =
     (blocks: object, more = {}) =>
     (port: string) => [
