@@ -24,6 +24,7 @@ import {
   checkZone,
   encryptionOf,
   ownMeta,
+  refusedSeeds,
   type TuningOverrides,
   tune,
   withMoves,
@@ -437,7 +438,7 @@ export function admissionProblems(options: Omit<NodeOptions, 'logger' | 'tuning'
     exposureOf(options),
   )
   const seedProblems = (name: 'join' | 'rejoinSeeds'): readonly OptionProblem[] =>
-    admission.seedProblems(name, options[name]?.filter((seed) => typeof seed === 'string') ?? [])
+    refusedSeeds(admission, name, options[name]?.filter((seed) => typeof seed === 'string') ?? [])
   // One is enough, because all have the same remedy.
   return [...admission.addressProblems(), ...seedProblems('join'), ...seedProblems('rejoinSeeds')].slice(0, 1)
 }

@@ -6,7 +6,6 @@ import type { OptionProblem } from '@hearsay/runtime'
 import type { Exposure } from '@hearsay/transport/internal'
 import { CidrList, type Encryption, parseAddress } from '@hearsay/wire'
 import { parseIp } from '@hearsay/wire/internal'
-import { parseSeed } from '../seeds/seeds.ts'
 import { isLoopback } from '../status/local-member.ts'
 
 /** The networks that are not routed on the Internet, and that clusters use for their hosts and pods. */
@@ -82,18 +81,15 @@ export class Admission {
   }
 
   /**
-   * Reports a seed that the member may not join. A name is not looked up, since it may have no address yet: it is
+   * Reports a seed whose host the member may not join. A name is not looked up, since it may have no address yet: it is
    * accepted only if loopback was asked for, and its addresses are then subject to {@link seedRefusal}.
    */
-  seedProblems(path: string, seeds: readonly string[]): readonly OptionProblem[] {
+  hostProblems(path: string, seed: string, host: string): readonly OptionProblem[] {
     if (!this.isLoopbackOnly) return []
-    const isBeyond = (text: string): boolean => {
-      const seed = parseSeed(text, 0)
-      if ('reason' in seed) return false
-      if (parseIp(seed.host)) return !isLoopbackIp(seed.host)
-      return this.#exposure!.bindIps.length === 0 && !/(^|\.)localhost\.?$/i.test(seed.host)
-    }
-    return this.#problem(path, seeds.find(isBeyond))
+    const isLocal = parseIp(host)
+      ? isLoopbackIp(host)
+      : this.#exposure!.bindIps.length > 0 || /(^|\.)localhost\.?$/i.test(host)
+    return isLocal ? [] : this.#problem(path, seed)
   }
 
   /** Returns why the `ip:port` of a seed must not be sent this member's state, if so. */

@@ -32,6 +32,7 @@ import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
 import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
+import { refusedSeeds } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import {
   assertHooks,
@@ -340,7 +341,7 @@ export class Memberlist {
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
       // In the background, one refused seed must not keep the others from being joined.
-      const problems = options.isBackground ? [] : this.#network.admission.seedProblems('join', seedList(seeds))
+      const problems = options.isBackground ? [] : refusedSeeds(this.#network.admission, 'join', seedList(seeds))
       if (problems.length > 0) throw new MemberlistConfigError(problems)
       const joining = this.#seeds!.join(seedList(seeds), signal, purpose, areEnough, options.isStartup)
       this.hasSeeds ||= seedList(seeds).length > 0

@@ -1,8 +1,10 @@
 /** Parses seeds and resolves them to addresses. */
 
+import type { OptionProblem } from '@hearsay/runtime'
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
 import { closed } from '../errors.ts'
+import type { Admission } from '../io/admission.ts'
 import { isUnanswered } from '../io/names/search.ts'
 import type { Resolver } from '../io/names/system.ts'
 
@@ -98,6 +100,15 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
 export function seedProblem(text: string): string | undefined {
   const seed = parseSeed(text, 0)
   return 'reason' in seed ? seed.reason : undefined
+}
+
+/** Reports the first seed that a member may not join. Invalid seeds are left to {@link resolveSeed}. */
+export function refusedSeeds(admission: Admission, path: string, seeds: readonly string[]): readonly OptionProblem[] {
+  const problemsOf = (text: string): readonly OptionProblem[] => {
+    const seed = parseSeed(text, 0)
+    return 'reason' in seed ? [] : admission.hostProblems(path, text, seed.host)
+  }
+  return seeds.flatMap(problemsOf).slice(0, 1)
 }
 
 /** Resolves a seed to addresses. Never rejects: a failure is reported in `reason`. */
