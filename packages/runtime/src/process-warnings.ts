@@ -37,7 +37,7 @@ const peerFields = ['peer', 'from', 'writer', 'claimedBy', 'member', 'name', 'se
  */
 export function processWarnings(): (
   message: string,
-  fields: Readonly<Record<string, unknown>> & { readonly code: string },
+  fields: Readonly<Record<string, unknown>> & { readonly code: WarningCode },
 ) => void {
   const limits = new Map<WarningCode, WarningLimit>()
   return (message, { code, ...given }) => {
