@@ -81,7 +81,7 @@ export function parseKeyFile(file: string, content: Buffer): KeyFileReading {
   const hidden = problems.length - MAX_SHOWN_LINES
   if (hidden > 0) problems.splice(MAX_SHOWN_LINES, hidden, `${file} has ${hidden} more invalid lines`)
   if (problems.length === 0 && keys.length === 0) problems.push(`${file} contains no keys`)
-  return { keys: problems.length > 0 ? [] : keys, problems, content }
+  return problems.length > 0 ? { keys: [], problems } : { keys, problems, content }
 }
 
 /** The configured encryption keys. They are secrets: never log them. */
