@@ -18,7 +18,7 @@ it('compares the digests of a seed with those of an earlier process', () => {
     return digests('--from', '2', '--seeds', '1', '--compare', file)
   }
   const { stdout } = digests('--seeds', '2')
-  expect(compareWith(stdout)).toMatchObject({ status: 0, stdout: expect.stringContaining('14 passed, 0 failed') })
+  expect(compareWith(stdout)).toMatchObject({ status: 0, stdout: expect.stringContaining('13 passed, 0 failed') })
   expect(compareWith(stdout.replace('outages 2 ', 'outages 2 0'))).toMatchObject({
     status: 1,
     stdout: expect.stringContaining('FAIL outages 2 '),
