@@ -43,6 +43,9 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'update-keeps-the-deadline' },
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
+  { changeset: 'leadership-ends-with-its-loop' },
+  { changeset: 'lease-deadlocks-are-errors' },
+  { changeset: 'lease-stores-must-exclude' },
   {
     changeset: 'http-api-needs-the-token',
     error: /AdminOptionsError: apiToken: is required/,

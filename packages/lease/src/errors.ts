@@ -23,10 +23,15 @@ export type LeaseErrorCode =
    * holder does the work.
    */
   | 'HELD'
+  /**
+   * The calling work holds the lease itself, or holds one that the lease's holder in this process waits for. Fix: pass
+   * the lease to the inner code, and acquire several leases in the same order everywhere.
+   */
+  | 'DEADLOCK'
   /** The store did not respond within `waitMs` or `storeTimeoutMs`. Fix: check that it is running and reachable. */
   | 'STORE_UNREACHABLE'
   /**
-   * The store responds but cannot hold leases, for example because of a wrong table schema or a missing permission.
+   * The store responds but cannot hold leases, for example because it may evict them or a permission is missing.
    * Fix: apply the remedy in the message.
    */
   | 'STORE_UNUSABLE'
@@ -53,6 +58,15 @@ export class LeaseError extends Error {
     this.name = 'LeaseError'
     this.code = code
   }
+}
+
+/** Returns the error for a cycle of leases, listed from the wanted one to the one that the caller holds. */
+export function deadlock([wanted, ...others]: readonly string[]): LeaseError {
+  const reason =
+    others.length === 0
+      ? 'the calling work holds it, and leases are not reentrant. Pass the lease to the inner code, or make this call after the outer one has resolved.'
+      : `its holder waits for ${others.join(', whose holder waits for ')}, which the calling work holds. Acquire leases in the same order everywhere.`
+  return new LeaseError('DEADLOCK', `waiting for the lease ${wanted} would deadlock: ${reason}`)
 }
 
 /**

@@ -28,12 +28,12 @@ import {
 } from '@hearsay/runtime/internal'
 import { cleanUp } from './cleanup.ts'
 import { RELIABLE_PART } from './contender.ts'
-import { invalidOptions, LeaseError } from './errors.ts'
+import { deadlock, invalidOptions, LeaseError } from './errors.ts'
 import { type HeldLease, Hold } from './hold.ts'
 import { HolderWatch, type LeaseHolder } from './holder-watch.ts'
 import { Leadership } from './leadership.ts'
 import type { LeaseStore } from './lease-store.ts'
-import { enclosingHolders, runAsHolder } from './nesting.ts'
+import { runAsHolder, Wait } from './nesting.ts'
 import { type LeaseSystem, processName, uniqueText, wallNowOf } from './system.ts'
 import { type RunOnceOptions, type RunOnceResult, runOnceChecks, type TickLease } from './ticks/options.ts'
 import { tickOf } from './ticks/schedule.ts'
@@ -76,6 +76,13 @@ export interface WaitOptions {
   readonly waitMs?: number | undefined
   /** Aborts the wait. In `run`, it also aborts the `signal` passed to the work. */
   readonly signal?: AbortSignal | undefined
+}
+
+/** Observes an acquisition. */
+interface AcquireListener {
+  readonly onObstacle?: (obstacle: LeaseError) => void
+  /** Receives a deadlock, which then does not end the acquisition. */
+  readonly onDeadlock?: (error: LeaseError) => void
 }
 
 /** Maximum length of a lease name, in bytes. */
@@ -126,11 +133,6 @@ export class Leases implements AsyncDisposable {
   readonly #holds = new Set<Hold>()
   /** The callbacks that are currently running under a lease. */
   readonly #running = new Set<Promise<unknown>>()
-  /**
-   * Holder names of `hold` and `leader` calls. These calls have no callback, so the code running under them cannot be
-   * tracked.
-   */
-  readonly #unscoped = new Set<string>()
   readonly #turns = new Turns()
   /** For each job with calls of `runOnce` in flight: their number, and the tick of the latest call. */
   readonly #jobs = new Map<string, { calls: number; tick: number }>()
@@ -148,7 +150,7 @@ export class Leases implements AsyncDisposable {
   /**
    * Waits for the lease, runs `work`, releases the lease, and resolves with the result of `work`. Rejects with `LOST`
    * if the lease was lost before `work` finished; in that case its `signal` has aborted and another process may have
-   * started.
+   * started. Rejects with `DEADLOCK` if the calling work holds the lease.
    */
   run<Result>(
     name: string,
@@ -196,7 +198,7 @@ export class Leases implements AsyncDisposable {
             system: this.#system,
             closing: this.#closing.signal,
             hasLaterCall: () => inFlight.tick > tick,
-            acquire: (signal, onObstacle) => this.#acquire(name, { signal }, onObstacle),
+            acquire: (signal, onObstacle) => this.#acquire(name, { signal }, { onObstacle }),
             runUnder: (hold, work) => this.#runUnder(hold, work, options.signal),
           }).run()
         } finally {
@@ -225,7 +227,7 @@ export class Leases implements AsyncDisposable {
     if (signal?.aborted) hold.interrupt(signal.reason)
     const stopWatching = this.#warnOfOverrun(hold)
     try {
-      const result = await runAsHolder(hold.holder, () => work(hold))
+      const result = await runAsHolder(hold, () => work(hold))
       if (hold.loss) throw hold.loss
       return result
     } catch (error) {
@@ -241,19 +243,19 @@ export class Leases implements AsyncDisposable {
 
   /** Waits for the lease and keeps renewing it until `release()` is called. */
   hold(name: string, options: WaitOptions = {}): Promise<HeldLease & Pick<Hold, 'release'> & AsyncDisposable> {
-    return droppableIfCancelled(options?.signal, () => this.#acquireUnscoped(name, options))
+    return droppableIfCancelled(options?.signal, () => this.#acquire(name, options))
   }
 
   /**
-   * Joins a leader election. It lasts until `close()`, or until the end of a `for await` loop if that is the only use
-   * of the result.
+   * Joins a leader election. It lasts until `close()` or the end of its last `for await` loop. With `await using`, it
+   * lasts until the end of the scope.
    */
   leader(name: string): Leadership {
     this.#check(name)
-    const acquire = async (signal: AbortSignal): Promise<Hold | undefined> => {
+    return new Leadership(name, async (signal, onDeadlock) => {
       while (!signal.aborted && !this.#closing.signal.aborted) {
         try {
-          return await this.#acquireUnscoped(name, { signal })
+          return await this.#acquire(name, { signal }, { onDeadlock })
         } catch (error) {
           if (signal.aborted || this.#closing.signal.aborted) break
           this.#warnings.warn('leader', 'no leader can be elected, because the store cannot hold leases', {
@@ -265,14 +267,6 @@ export class Leases implements AsyncDisposable {
         }
       }
       return undefined
-    }
-    return new Leadership(name, acquire, () => {
-      if (this.#closing.signal.aborted) return
-      this.#warnings.warn(
-        `rejoined ${name}`,
-        `reading \`isLeader\` or \`fence\` after its loop had ended made this process compete for the lease ${name} again, and it may now lead without doing the work. Call \`close()\` after the loop, or declare the leadership with \`await using\`.`,
-        { lease: name, code: 'HEARSAY_LEASE_REJOINED' },
-      )
     })
   }
 
@@ -309,7 +303,7 @@ export class Leases implements AsyncDisposable {
     return this.close()
   }
 
-  async #acquire(name: string, options: WaitOptions, onObstacle?: (obstacle: LeaseError) => void): Promise<Hold> {
+  async #acquire(name: string, options: WaitOptions, listener: AcquireListener = {}): Promise<Hold> {
     this.#check(name)
     assertOptions(options, waitChecks, invalidOptions())
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
@@ -321,12 +315,12 @@ export class Leases implements AsyncDisposable {
       )
     const aborted = (): LeaseError =>
       new LeaseError('ABORTED', `the wait for the lease ${name} was aborted`, { cause: signal?.reason })
-    const warnOfDeadlock = waitMs === Number.POSITIVE_INFINITY ? this.#deadlockCheck(name) : undefined
     let { pauseMs, startedAt: turnStartedAt } = this.#turns.next(name, this.#system.now())
     if (pauseMs > 0) await pause(this.#system, pauseMs, signal)
     if (this.#closing.signal.aborted) throw closed()
     if (signal?.aborted) throw aborted()
-    const hold = new Hold({
+    const wait = new Wait()
+    const hold: Hold = new Hold({
       name,
       store,
       // Each attempt has a unique holder name, so that a delayed request from an earlier attempt has no effect.
@@ -337,8 +331,11 @@ export class Leases implements AsyncDisposable {
       warnings: this.#warnings,
       system: this.#system,
       onObstacle: (obstacle, other) => {
-        onObstacle?.(obstacle)
-        if (other !== undefined) warnOfDeadlock?.(other)
+        listener.onObstacle?.(obstacle)
+        const cycle = other !== undefined && waitMs > 0 ? wait.blockedBy(other) : undefined
+        if (!cycle) return
+        if (listener.onDeadlock) listener.onDeadlock(deadlock(cycle))
+        else hold.giveUp(deadlock(cycle))
       },
       onReleased: (roundTripMs) => this.#released(name, turnStartedAt ?? this.#system.now(), roundTripMs),
     })
@@ -356,15 +353,9 @@ export class Leases implements AsyncDisposable {
       if (signal?.aborted) throw aborted()
       return hold
     } finally {
+      wait.end()
       for (const stop of stopListening) stop?.()
     }
-  }
-
-  async #acquireUnscoped(name: string, options: WaitOptions): Promise<Hold> {
-    const hold = await this.#acquire(name, options)
-    this.#unscoped.add(hold.holder)
-    void hold.ended.then(() => this.#unscoped.delete(hold.holder))
-    return hold
   }
 
   #released(name: string, turnStartedAt: number, roundTripMs: number): void {
@@ -372,25 +363,6 @@ export class Leases implements AsyncDisposable {
     if (this.#isCleaningUp) return
     this.#isCleaningUp = true
     void cleanUp(this.#options.store, this.#closing.signal, this.#warnings)
-  }
-
-  /**
-   * Returns a function that takes the current holder and warns if the caller itself holds the lease. It only warns,
-   * because work may legitimately queue its own next run without awaiting it.
-   */
-  #deadlockCheck(name: string): (holder: string) => void {
-    const enclosing = enclosingHolders()
-    // Code under `hold` or `leader` cannot be tracked, so a wait for such a lease is reported only after half the lease
-    // duration.
-    const suspectAt = this.#system.now() + this.#durationMs / 2
-    return (holder) => {
-      if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && this.#unscoped.has(holder)))
-        this.#warnings.warn(
-          `nested ${name}`,
-          `this process waits for the lease ${name} while it holds it. Leases are not reentrant, so awaiting this call under the lease deadlocks. Pass the lease to the inner code, or use another name.`,
-          { lease: name, code: 'HEARSAY_LEASE_NESTED' },
-        )
-    }
   }
 
   /** Warns if work keeps running after its lease was lost. Returns a function to call when the work has finished. */

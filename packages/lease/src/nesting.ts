@@ -1,21 +1,71 @@
-/** Tracks which leases the calling code runs under, so that a wait for one of them can be reported as a deadlock. */
+/**
+ * Detects deadlocks among the leases of this process. Work is taken to wait for every acquisition that it starts.
+ * Leases are identified by their holder names, which are unique, so two stores on one database need no special case.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import type { Hold } from './hold.ts'
 
-const enclosing = new AsyncLocalStorage<readonly string[]>()
-/** Holder names of the leases whose callbacks are currently running. */
-const active = new Set<string>()
+/** A lease whose callback is running. */
+interface Work {
+  readonly hold: Hold
+  readonly waits: Set<Wait>
+}
 
-/** Returns the holder names of the leases under which the calling code runs. */
-export const enclosingHolders = (): readonly string[] =>
-  (enclosing.getStore() ?? []).filter((holder) => active.has(holder))
+const enclosing = new AsyncLocalStorage<readonly Work[]>()
+/** The running callbacks, by holder name. */
+const running = new Map<string, Work>()
 
-export async function runAsHolder<Result>(holder: string, work: () => Promise<Result> | Result): Promise<Result> {
-  active.add(holder)
+const enclosingWork = (): readonly Work[] => (enclosing.getStore() ?? []).filter(({ hold }) => running.has(hold.holder))
+
+export async function runAsHolder<Result>(hold: Hold, callback: () => Promise<Result> | Result): Promise<Result> {
+  const work: Work = { hold, waits: new Set() }
+  running.set(hold.holder, work)
   try {
-    return await enclosing.run([...enclosingHolders(), holder], work)
+    return await enclosing.run([...enclosingWork(), work], callback)
   } finally {
-    active.delete(holder)
+    running.delete(hold.holder)
     // Disable the `AsyncLocalStorage` when idle, because before Node.js 24 it slows down every promise in the process.
-    if (active.size === 0) enclosing.disable()
+    if (running.size === 0) enclosing.disable()
+  }
+}
+
+/** One acquisition, which all the work that encloses the calling code waits for. */
+export class Wait {
+  readonly #waiters = enclosingWork()
+  #blocker: string | undefined
+  #hasEnded = false
+
+  constructor() {
+    for (const { waits } of this.#waiters) waits.add(this)
+  }
+
+  /**
+   * Records who holds the wanted lease. If that closes a cycle, returns the names of its leases, from the wanted one to
+   * one that the caller holds. The wait is then not recorded, so that a cycle fails only one call.
+   */
+  blockedBy(holder: string): readonly string[] | undefined {
+    if (this.#hasEnded) return undefined
+    this.#blocker = holder
+    const cycle = this.#pathFrom(this, new Set())
+    if (cycle) this.#blocker = undefined
+    return cycle
+  }
+
+  end(): void {
+    this.#hasEnded = true
+    for (const { waits } of this.#waiters) waits.delete(this)
+  }
+
+  #pathFrom(wait: Wait, visited: Set<Work>): readonly string[] | undefined {
+    const work = wait.#blocker === undefined ? undefined : running.get(wait.#blocker)
+    // A lost lease becomes free even if its work never ends.
+    if (!work?.hold.isHeld || visited.has(work)) return undefined
+    if (this.#waiters.includes(work)) return [work.hold.name]
+    visited.add(work)
+    for (const next of work.waits) {
+      const path = this.#pathFrom(next, visited)
+      if (path) return [work.hold.name, ...path]
+    }
+    return undefined
   }
 }

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { deferred } from '@hearsay/runtime/internal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   type AcquireRequest,
@@ -8,6 +9,7 @@ import {
   type HeldLease,
   LeaseError,
   type LeaseStore,
+  type Leases,
   memoryLeases,
   postgresLeases,
   type RenewRequest,
@@ -216,40 +218,36 @@ describe('a leader', () => {
 })
 
 describe('a Leadership object that is stored in a variable', () => {
-  it('keeps the lease after a loop over its changes has ended', async () => {
-    const [one, two] = pair()
-    await using leadership = one.leader('scheduler')
-    for await (const { isLeader } of leadership) if (isLeader) break
-    expect(leadership.fence).toBe(1)
-    await expect(two.hold('scheduler', { waitMs: 100 })).rejects.toMatchObject({ code: 'HELD' })
-  })
+  it.for(['before', 'during', 'after'])(
+    'releases the lease with its loop, although it is read %s the loop',
+    async (when) => {
+      const [one, two] = pair()
+      const leadership = one.leader('scheduler')
+      if (when === 'before') await expect.poll(() => leadership.fence, { timeout: 30_000 }).toBe(1)
+      for await (const _ of leadership) {
+        if (when === 'during') expect(leadership.isLeader).toBe(true)
+        break
+      }
+      expect([leadership.isLeader, leadership.fence]).toEqual([false, undefined])
+      await two.run('scheduler', () => expect(leadership.isLeader).toBe(false))
+      await sleep(100)
+      expect(await two.run('scheduler', ({ fence }) => fence, { waitMs: 0 })).toBe(3)
+    },
+  )
 
-  it('rejoins the election if it is used only after its loop has released the lease', async () => {
-    const [one, two] = pair()
-    const leadership = one.leader('scheduler')
-    for await (const { isLeader } of leadership) if (isLeader) break
-    await two.run('scheduler', () => expect(leadership.isLeader).toBe(false))
-    await expect.poll(() => leadership.fence).toBe(3)
-    await leadership.close()
-  })
-
-  it.for([
-    { use: 'isLeader', codes: ['HEARSAY_LEASE_REJOINED'] },
-    { use: 'fence', codes: ['HEARSAY_LEASE_REJOINED'] },
-    { use: 'a new loop', codes: [] },
-    { use: 'isLeader after close()', codes: [] },
-  ])('logs $codes for $use after its loop has released the lease', async ({ use, codes }) => {
-    const logged: unknown[] = []
-    const logger = { warn: (_message: string, fields?: { code?: unknown }) => void logged.push(fields?.code) }
-    const store = memoryLeases()
-    const leadership = member('m0', store, { logger }).leader('scheduler')
-    for await (const { isLeader } of leadership) if (isLeader) break
-    await member('m1', store).run('scheduler', () => {})
-    if (use === 'a new loop') for await (const { isLeader } of leadership) if (isLeader) break
-    if (use === 'isLeader after close()') await leadership.close()
-    for (let reads = 0; reads < 2; reads++) void leadership[use === 'fence' ? 'fence' : 'isLeader']
-    expect(logged).toEqual(codes)
-    await leadership.close()
+  it('leads until its last loop ends, and joins the election again for a new loop', async () => {
+    const leadership = pair()[0].leader('scheduler')
+    const fences: unknown[] = []
+    for await (const _ of leadership) {
+      for await (const _ of leadership) break
+      fences.push(leadership.fence)
+      break
+    }
+    for await (const { fence } of leadership) {
+      fences.push(fence)
+      break
+    }
+    expect(fences).toEqual([1, 2])
   })
 
   it('keeps leading after its loop if it is declared with `await using`', async () => {
@@ -306,25 +304,78 @@ describe('the AsyncLocalStorage context', () => {
 })
 
 describe('waiting for a lease that the same process holds', () => {
-  const recording = () => {
-    const codes: unknown[] = []
-    const logger = { warn: (_message: string, fields?: { code?: unknown }) => void codes.push(fields?.code) }
-    return { codes, leases: member('m0', memoryLeases(), { logger }) }
-  }
+  const nothing = () => {}
+  const deadlock = { code: 'DEADLOCK', message: expect.stringContaining('leases are not reentrant') }
 
-  it('logs a deadlock warning if the lease was acquired with hold()', async () => {
-    const { codes, leases } = recording()
-    const held = await leases.hold('job')
-    const inner = leases.run('job', () => 'done')
-    await expect.poll(() => codes, { timeout: 30_000 }).toEqual(['HEARSAY_LEASE_NESTED'])
-    await held.release()
-    expect(await inner).toBe('done')
+  it.for<[string, (leases: Leases) => Promise<unknown>]>([
+    ['run', (leases) => leases.run('job', nothing)],
+    ['run with waitMs', (leases) => leases.run('job', nothing, { waitMs: 600_000 })],
+    ['run under another lease', (leases) => leases.run('other', () => leases.run('job', nothing))],
+    ['hold', (leases) => leases.hold('job')],
+    ['runOnce', (leases) => leases.runOnce('job', nothing, { everyMs: 60_000 })],
+    ['a loop over leader', (leases) => all(leases.leader('job'))],
+  ])('is a deadlock for %s inside the work, through any instance', async ([, inner]) => {
+    const [one, two] = pair()
+    for (const leases of [one, two]) await expect(one.run('job', () => inner(leases))).rejects.toMatchObject(deadlock)
+    expect(await one.run('job', () => 'free', { waitMs: 0 })).toBe('free')
   })
 
-  it('logs no warning for independent calls, or for another lease name', async () => {
-    const { codes, leases } = recording()
-    await Promise.all([1, 2].map((index) => leases.run('job', () => leases.run(`part-${index}`, () => sleep(700)))))
-    expect(codes).toEqual([])
+  it('is a deadlock inside a scheduled job', async () => {
+    const [leases] = pair()
+    const job = () => leases.run('job', nothing)
+    await expect(leases.runOnce('job', job, { everyMs: 60_000 })).rejects.toMatchObject(deadlock)
+  })
+
+  it.for([2, 3])('fails one call of a cycle of %i leases, and the others finish', async (size) => {
+    const [leases] = pair()
+    const allHeld = deferred()
+    let held = 0
+    const outcomes = Array.from({ length: size }, (_, index) =>
+      leases
+        .run(`lease-${index}`, async () => {
+          if (++held === size) allHeld.resolve()
+          await allHeld.promise
+          return leases.run(`lease-${(index + 1) % size}`, () => 'done')
+        })
+        .catch(({ code }) => code),
+    )
+    expect((await Promise.all(outcomes)).sort()).toEqual(['DEADLOCK', ...Array(size - 1).fill('done')])
+  })
+
+  it('is no deadlock once the opposite wait has ended', async () => {
+    const [leases] = pair()
+    const [isHeld, hasGivenUp] = [deferred(), deferred()]
+    const second = leases.run('b', async () => {
+      isHeld.resolve()
+      await hasGivenUp.promise
+      return leases.run('a', () => 'done')
+    })
+    await isHeld.promise
+    await leases.run('a', async () => {
+      await expect(leases.run('b', nothing, { waitMs: 50 })).rejects.toMatchObject({ code: 'HELD' })
+      hasGivenUp.resolve()
+      await sleep(100)
+    })
+    expect(await second).toBe('done')
+  })
+
+  it('is no deadlock with waitMs 0, in another store, or after the work has ended', async () => {
+    const [[leases], [elsewhere]] = [pair(), pair()]
+    const ended = deferred()
+    const { later } = await leases.run('job', async () => {
+      await expect(leases.run('job', nothing, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+      expect(await elsewhere.run('job', () => 'done')).toBe('done')
+      return { later: ended.promise.then(() => leases.run('job', () => 'done')) }
+    })
+    await leases.run('job', () => sleep(50, ended.resolve()))
+    expect(await later).toBe('done')
+  })
+
+  it('queues unrelated calls, and calls that one work starts side by side', async () => {
+    const [leases] = pair()
+    const part = () => leases.run('part', () => sleep(20, 'done'))
+    const job = () => leases.run('job', () => Promise.all([part(), part()]))
+    expect((await Promise.all([job(), job(), part()])).flat()).toEqual(Array(5).fill('done'))
   })
 })
 

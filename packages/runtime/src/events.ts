@@ -81,9 +81,11 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
     this.#options.onEnd?.()
   }
 
-  /** @internal Ends a stream whose reader has fallen behind. The next call of `next` rejects with `error`. */
+  /** @internal Ends the stream with an error. A pending call of `next` rejects with it, or else the next one. */
   fail(error: Error): void {
-    if (!this.#ended) this.#failure = error
+    const waiting = this.#waiting.shift()
+    if (waiting) waiting.resolve(Promise.reject(error))
+    else if (!this.#ended) this.#failure = error
     this.end()
   }
 
@@ -122,7 +124,7 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
 
 /** A call of `next` that waits for an event. */
 interface WaitingCall<T> {
-  readonly resolve: (result: IteratorResult<T>) => void
+  readonly resolve: (result: IteratorResult<T> | Promise<never>) => void
   readonly reader: unknown
 }
 

@@ -104,7 +104,6 @@ class PostgresLeases implements LeaseStore {
   readonly #watcher: Watcher
   readonly #cleanup: Cleanup | undefined
   readonly #warnings: ThrottledLogger
-  #hasCheckedNamesakes = false
 
   constructor(pool: Driver, options: PostgresLeasesOptions) {
     const { table = DEFAULT_TABLE, listenPool = pool, cleanup = true } = options
@@ -167,10 +166,7 @@ class PostgresLeases implements LeaseStore {
     const endedVersion = this.#silence.endedVersion(lease)
     const mayEvict = endedVersion === undefined || (await this.#evict(request, endedVersion))
     const lockTimeoutMs = Math.max(durationMs * LOCK_WAIT_PART, MIN_LOCK_WAIT_MS)
-    const statement = (table: TableLocation): string => {
-      this.#checkNamesakes(table)
-      return take(table.name, this.#channelOf(request), request, endedVersion)
-    }
+    const statement = ({ name }: TableLocation): string => take(name, this.#channelOf(request), request, endedVersion)
     try {
       return await this.#change(request, statement, { signal, access: 'write', lockTimeoutMs })
     } catch (cause) {
@@ -240,13 +236,5 @@ class PostgresLeases implements LeaseStore {
       }
       throw error
     }
-  }
-
-  #checkNamesakes({ name, namesakes }: TableLocation): void {
-    if (this.#hasCheckedNamesakes) return
-    this.#hasCheckedNamesakes = true
-    if (namesakes.length === 0) return
-    const message = `leases are kept in ${name}, and processes that use a table of the same name in another schema do not see them: pass \`table\` with its schema, or drop the other tables`
-    this.#warnings.warn('namesakes', message, { schemas: namesakes, code: 'HEARSAY_LEASE_TABLE_AMBIGUOUS' })
   }
 }

@@ -214,14 +214,10 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       if (kind !== 'etcd') expect(late.value.holder).toBeUndefined()
     })
 
-    it('a nested run() with the same lease name logs a warning', async (test) => {
-      const { expect } = test
-      const { leases, warnings } = replica(test)
-      const stop = new AbortController()
-      const nested = leases.run('nested', () => leases.run('nested', nothing, { signal: stop.signal })).catch(nothing)
-      await expect.poll(() => warnings, { timeout: 3 * durationMs }).toContain('HEARSAY_LEASE_NESTED')
-      stop.abort()
-      await nested
+    it('a nested run() with the same lease name rejects', async (test) => {
+      const { leases } = replica(test)
+      const nested = leases.run('nested', () => leases.run('nested', nothing))
+      await test.expect(nested).rejects.toMatchObject({ code: 'DEADLOCK' })
     })
   })
 

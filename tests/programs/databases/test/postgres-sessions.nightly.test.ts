@@ -152,7 +152,9 @@ describe.concurrent('the PostgreSQL store with application session settings', ()
   it('respects a read-only default that an operator has configured', async () => {
     const database = await createDatabase(postgresLeasesSql())
     await database.admin.query(`ALTER DATABASE ${database.name} SET default_transaction_read_only = on`)
-    await expect(postgresLeases(database.open()).acquire(ask('job', 'a'))).rejects.toMatchObject({ code: '25006' })
+    await expect(postgresLeases(database.open()).acquire(ask('job', 'a'))).rejects.toMatchObject({
+      cause: { code: '25006' },
+    })
   })
 
   it.each(['listener', 'onConnect', 'wrapped'])(
@@ -169,16 +171,14 @@ describe.concurrent('the PostgreSQL store with application session settings', ()
     },
   )
 
-  it('keeps using the existing table after a schema is added earlier in the search path, and warns of a second table', async () => {
+  it('keeps using the existing table after a schema is added earlier in the search path, and ignores a table outside it', async () => {
     const database = await createDatabase()
     await postgresLeases(database.open()).acquire(ask('job', 'early'))
     await database.admin.query(
       `CREATE SCHEMA postgres; CREATE SCHEMA tenant; ${postgresLeasesSql('tenant.hearsay_leases')}`,
     )
-    const logger = collectingLogger()
-    const late = postgresLeases(database.open(), { logger })
+    const late = postgresLeases(database.open())
     for (const holder of ['late', 'later']) expect((await late.acquire(ask('job', holder))).holder).toBe('early')
-    expect(logger.warnings).toMatchObject([{ code: 'HEARSAY_LEASE_TABLE_AMBIGUOUS', schemas: ['tenant'] }])
   })
 })
 

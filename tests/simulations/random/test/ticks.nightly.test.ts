@@ -12,5 +12,5 @@ it('a scheduled job satisfies every invariant with each choice of onCrash and on
   const expected = [...Object.keys(tickLaws), 'crash', 'stall', 'retried', 'overlap', 'superseded', 'LOST']
   expect(expected.filter((what) => !counts[what])).toEqual([])
   expect(counts.HEARSAY_LEASE_CLOCK_SKEW).toBeGreaterThan(0)
-  expect(counts.HEARSAY_LEASE_NESTED).toBeUndefined()
+  expect(counts.DEADLOCK).toBeUndefined()
 })

@@ -15,6 +15,8 @@ const UNTRANSLATABLE_CHARACTER = '22P05'
 const INVALID_SCHEMA = '3F000'
 /** SQLSTATEs for an invalid user, password or database. */
 const INVALID_CREDENTIALS = /^(28000|28P01|3D000)$/
+/** SQLSTATEs for a write to a read-only database, and for `READ WRITE` on a standby. */
+const READ_ONLY = /^(25006|0A000)$/
 /** SQLSTATE classes for invalid data, a violated constraint, or a missing column or privilege. */
 const INVALID_TABLE = /^(22|23|42)/
 
@@ -40,17 +42,19 @@ export class PoolEndedError extends Error {
 }
 
 /** Returns a `STORE_UNUSABLE` error with a remedy, or `error` itself if it may be temporary. */
-export function explained(error: unknown, table: string): unknown {
-  const remedy = error instanceof LeaseError ? undefined : remedyFor(error)
+export function explained(error: unknown, table: string, hasWritten: boolean): unknown {
+  const remedy = error instanceof LeaseError ? undefined : remedyFor(error, hasWritten)
   if (remedy === undefined) return error
   const message = `PostgreSQL cannot keep leases in the table ${table} (${messageOf(error)}): ${remedy}`
   return new LeaseError('STORE_UNUSABLE', message, { cause: error })
 }
 
-function remedyFor(error: unknown): string | undefined {
+function remedyFor(error: unknown, hasWritten: boolean): string | undefined {
   const code = sqlStateOf(error) ?? ''
   const clientMessage = code === '' ? messageOf(error) : ''
   if (code === INSUFFICIENT_PRIVILEGE) return 'grant SELECT, INSERT and UPDATE on it to the role of this service'
+  // A database that has accepted writes before is in a failover, which a retry outlasts.
+  if (READ_ONLY.test(code) && !hasWritten) return 'connect to a primary that accepts writes'
   if (code === INVALID_SCHEMA) return 'create its schema first, or pass another `table`'
   if (error instanceof PoolEndedError || /after calling end on the pool/.test(clientMessage))
     return 'call `leases.close()` before `pool.end()`, and await both'

@@ -14,7 +14,7 @@ import { DEFAULT_TABLE, partsOf, quoted, text } from './sql-text.ts'
 
 /** Maximum number of attempts to run a statement while the table is being dropped and recreated. */
 const MAX_ATTEMPTS = 5
-/** Maximum number of same-named tables in other schemas that a warning lists. */
+/** Maximum number of same-named tables in other schemas that an error lists. */
 const MAX_NAMESAKES = 5
 
 /**
@@ -38,10 +38,6 @@ export interface TableLocation {
   readonly schema: string
   /** The table name, schema-qualified and quoted. */
   readonly name: string
-  /**
-   * Other schemas in which this role can use a table of the same name. Empty if the application has named the schema.
-   */
-  readonly namesakes: readonly string[]
 }
 
 const tables = new WeakMap<Database, Map<string, Table>>()
@@ -56,6 +52,7 @@ export class Table {
    * search path.
    */
   #location: TableLocation | undefined
+  #hasWritten = false
 
   static of(database: Database, name: string): Table {
     const known = tables.get(database) ?? new Map<string, Table>()
@@ -75,14 +72,17 @@ export class Table {
     for (let attempt = 1; ; attempt++)
       try {
         const location = (await this.locate(options.signal)) ?? (await this.#create(options.signal))
-        return await this.#database.execute(statements(location), options)
+        const rows = await this.#database.execute(statements(location), options)
+        this.#hasWritten ||= options.access !== 'read'
+        return rows
       } catch (error) {
-        if (sqlStateOf(error) !== UNDEFINED_TABLE || attempt === MAX_ATTEMPTS) throw explained(error, this.givenName)
+        if (sqlStateOf(error) !== UNDEFINED_TABLE || attempt === MAX_ATTEMPTS)
+          throw explained(error, this.givenName, this.#hasWritten)
         this.#location = undefined
       }
   }
 
-  /** Resolves to `undefined` if the table does not exist. */
+  /** Resolves to `undefined` if the table does not exist. Rejects if it cannot keep leases exclusive. */
   async locate(signal: AbortSignal): Promise<TableLocation | undefined> {
     if (this.#location) return this.#location
     // Open a connection first, to learn the configured search path.
@@ -101,18 +101,28 @@ export class Table {
 
   async #lookUp(setSearchPath: string, signal: AbortSignal): Promise<TableLocation | undefined> {
     const [row] = await this.#database.execute(
-      `${setSearchPath} SELECT json_build_array(relnamespace::regnamespace::text, ARRAY(
+      `${setSearchPath} SELECT json_build_array(relnamespace::regnamespace::text, relpersistence = 'p', ARRAY(
         SELECT other.relnamespace::regnamespace::text FROM pg_class AS other
-        WHERE other.relname = found.relname AND other.oid <> found.oid AND other.relkind = 'r'
-          AND has_table_privilege(other.oid, 'UPDATE')
+        WHERE other.relname = found.relname AND other.oid <> found.oid AND other.relkind IN ('r', 'p')
+          AND other.relnamespace IN (SELECT oid FROM pg_namespace WHERE nspname = ANY (current_schemas(false)))
         LIMIT ${MAX_NAMESAKES}))::text AS value
       FROM pg_class AS found WHERE found.oid = to_regclass(${text(quoted(this.parts))})`,
       { signal, access: 'read' },
     )
     if (row === undefined) return undefined
-    const [schema, namesakes] = JSON.parse(row) as [string, string[]]
+    const [schema, isLogged, namesakes] = JSON.parse(row) as [string, boolean, string[]]
     const name = `${schema}.${quoted(this.parts.slice(-1))}`
-    return { schema, name, namesakes: this.parts.length === 1 ? namesakes : [] }
+    if (this.parts.length === 1 && namesakes.length > 0)
+      throw new LeaseError(
+        'STORE_UNUSABLE',
+        `the search path has a lease table ${this.givenName} in each of the schemas ${[schema, ...namesakes].join(', ')}, and processes that use different ones do not exclude each other: drop all but one, or name the schema, as in \`table: '${schema}.${this.givenName}'\``,
+      )
+    if (!isLogged)
+      throw new LeaseError(
+        'STORE_UNUSABLE',
+        `the lease table ${name} is unlogged or temporary, so a crash of PostgreSQL would free held leases: run \`ALTER TABLE ${name} SET LOGGED\`, or pass another \`table\``,
+      )
+    return { schema, name }
   }
 
   async #create(signal: AbortSignal): Promise<TableLocation> {
