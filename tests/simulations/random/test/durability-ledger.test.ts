@@ -1,118 +1,46 @@
-// Goal: the ledger of the durability simulation permits only the losses and delays that the manual states.
-// Method: recorded histories of one key, each of which differs from a permitted one in a single respect.
+// Goal: the ledger of the durability simulation permits only the losses that the manual states.
+// Method: recorded histories of one key, in which an acknowledged call is missing at the end.
 import type { World } from '@hearsay/simulator'
-import { describe, expect, it } from 'vitest'
-import { Ledger, type Process } from '../src/durability/ledger.ts'
+import { expect, it } from 'vitest'
+import { Ledger } from '../src/durability/ledger.ts'
 import type { Setup } from '../src/durability/setup.ts'
 
 const KEY = 'room'
 
-function history(setup: Partial<Setup> = {}) {
-  const clock = { now: 0 }
-  const ledger = new Ledger(clock as World, { level: 'saved', versioning: 'none', merges: false, ...setup } as Setup)
-  const [a, b, c] = ['a', 'b', 'c'].map((label) => ({ label, isStopping: false, crashedAtMs: undefined }))
-  let row: readonly number[] = []
-  return {
-    clock,
-    ledger,
-    hosts: { a: a!, b: b!, c: c! },
-    /** Runs an operation on an empty copy. */
-    append(id: number, on: Process): void {
-      ledger.ran(KEY, id, [], on)
-      ledger.acknowledged(KEY, id)
-    },
-    save(id: number, by: Process): void {
-      ledger.committed({ key: KEY, ops: [id], setting: 0, by, sentAtMs: clock.now, stored: [] }, row)
-      row = [id]
-    },
-    violated(): string[] {
-      ledger.audit(KEY, row)
-      return ledger.violations.map(({ checker }) => checker)
-    },
-  }
+interface Loss extends Partial<Setup> {
+  readonly cause?: 'crash' | 'partition' | 'full stop'
+  readonly isReported?: boolean
 }
 
-describe('a save that overwrites the save of another host', () => {
-  interface Overwrite extends Partial<Setup> {
-    readonly isolated?: 'a' | 'c'
-    readonly stopped?: 'a' | 'b'
-    readonly isReported?: boolean
-    readonly atMs?: number
+/** Two hosts each append to an empty copy, and only the second append survives. Returns the violated invariants. */
+function lose({ cause, isReported, ...setup }: Loss): string[] {
+  const ledger = new Ledger({ now: 0 } as World, { level: 'memory', merges: false, ...setup } as Setup)
+  const hosts = ['a', 'b'].map((label) => ({ label, crashedAtMs: undefined as number | undefined }))
+  for (const [id, by] of hosts.entries()) {
+    ledger.ran(KEY, id, [], by)
+    if (setup.level === 'saved') ledger.committed({ key: KEY, ops: [id], setting: 0, by })
+    ledger.acknowledged(KEY, id)
   }
+  if (cause === 'crash') hosts[0]!.crashedAtMs = 0
+  if (cause === 'partition') ledger.split([hosts[0]!])
+  if (cause === 'full stop') ledger.fullStop()
+  if (isReported) ledger.reported(KEY)
+  ledger.audit(KEY, [1])
+  return ledger.violations.map(({ checker }) => checker)
+}
 
-  /** The host `a` saves, and `b` overwrites its row. The partition ends after 30 s. */
-  function overwrite({ isolated = 'a', stopped, isReported, atMs = 10_000, ...setup }: Overwrite): string[] {
-    const { clock, ledger, hosts, append, save, violated } = history(setup)
-    ledger.split([hosts[isolated]])
-    append(1, hosts.a)
-    save(1, hosts.a)
-    const overwriteRow = (): void => {
-      clock.now = atMs
-      append(2, hosts.b)
-      save(2, hosts.b)
-    }
-    if (atMs < 30_000) overwriteRow()
-    clock.now = 30_000
-    ledger.healed()
-    if (atMs >= 30_000) overwriteRow()
-    if (stopped) hosts[stopped].isStopping = true
-    if (isReported) ledger.reported(KEY)
-    return violated()
-  }
-
-  it.each<[string, Overwrite]>([
-    ['it is reported', { isReported: true }],
-    ['the overwritten copy has been unloaded', { idleMs: 8000 }],
-    ['the holder of the overwritten copy has stopped', { stopped: 'a' }],
-    ['the overwriting host has stopped', { stopped: 'b' }],
-  ])('may lose a call in a partition if %s', (_, each) => {
-    expect(overwrite(each)).toEqual([])
-  })
-
-  it.each<[string, string, Overwrite]>([
-    ['loss-reported', 'the copy is in memory and nothing is logged', {}],
-    ['nothing-lost', 'the copy is in memory and onConflict could merge it', { merges: true, isReported: true }],
-    ['nothing-lost', 'both hosts are on the same side', { isolated: 'c', idleMs: 8000, isReported: true }],
-    ['loss-reported', 'the partition has ended and nothing is logged', { atMs: 36_000, idleMs: 8000 }],
-    ['nothing-lost', 'saves are conditional', { versioning: 'after the write', idleMs: 8000 }],
-  ])('violates %s if %s', (invariant, _, each) => {
-    expect(overwrite(each)).toEqual([invariant])
-  })
+it.each(['crash', 'partition', 'full stop'] as const)('a state with save may lose no call in a %s', (cause) => {
+  expect(lose({ level: 'saved', cause })).toEqual(['nothing-lost'])
 })
 
-it.each([
-  { meetsAfterMs: 4000, savesAfterMs: 9000, expected: [] },
-  { meetsAfterMs: 1000, savesAfterMs: 9000, expected: ['saved-in-time'] },
-  { meetsAfterMs: 6000, savesAfterMs: 9000, expected: ['saved-in-time'] },
-])(
-  'a returning holder that meets the hosts after $meetsAfterMs ms and saves after $savesAfterMs ms violates $expected',
-  ({ meetsAfterMs, savesAfterMs, expected }) => {
-    const { clock, ledger, hosts, append, save, violated } = history()
-    append(1, hosts.a)
-    ledger.outage(30_000, hosts.a)
-    clock.now = 30_000 + meetsAfterMs
-    ledger.reunited(hosts.a)
-    clock.now = 30_000 + savesAfterMs
-    save(1, hosts.a)
-    expect(violated()).toEqual(expected)
-  },
-)
-
-it.each([
-  { meetsAfterMs: 2000, savesAfterMs: 6000, expected: [] },
-  { meetsAfterMs: 2000, savesAfterMs: 7000, expected: ['saved-in-time'] },
-  { meetsAfterMs: 5500, savesAfterMs: 6000, expected: ['saved-in-time'] },
-])(
-  'a holder that kept its database, meets after $meetsAfterMs ms and saves after $savesAfterMs ms violates $expected',
-  ({ meetsAfterMs, savesAfterMs, expected }) => {
-    const { clock, ledger, hosts, append, save, violated } = history()
-    append(1, hosts.a)
-    clock.now = 1000
-    ledger.healed()
-    clock.now = 1000 + meetsAfterMs
-    ledger.reunited(hosts.a)
-    clock.now = 1000 + savesAfterMs
-    save(1, hosts.a)
-    expect(violated()).toEqual(expected)
-  },
-)
+it.each<[Loss, string[]]>([
+  [{ cause: 'crash' }, []],
+  [{ cause: 'partition', isReported: true }, []],
+  [{ cause: 'full stop', isReported: true }, []],
+  [{}, ['nothing-lost']],
+  [{ cause: 'partition' }, ['loss-reported']],
+  [{ cause: 'full stop' }, ['loss-reported']],
+  [{ cause: 'partition', isReported: true, merges: true }, ['nothing-lost']],
+])('a state without save that loses a call with %j violates %j', (loss, expected) => {
+  expect(lose(loss)).toEqual(expected)
+})

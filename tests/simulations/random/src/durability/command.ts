@@ -1,4 +1,4 @@
-/** `npm run simulate -- durability`: checks which acknowledged calls a sharded state loses, at each level. */
+/** `npm run simulate -- durability`: checks which acknowledged calls a sharded state loses, with and without `save`. */
 
 import { parseArgs } from 'node:util'
 import { oneOf } from '../command-line/values.ts'

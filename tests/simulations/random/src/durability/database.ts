@@ -27,8 +27,6 @@ export class Database {
   readonly #ledger: Ledger
   readonly #random: () => number
   readonly #rows = new Map<string, Row>()
-  /** Commit time of each row's last write. */
-  readonly #lastWriteMs = new Map<string, number>()
   #fault: DatabaseFault | undefined
   #recoversAtMs = 0
 
@@ -48,7 +46,7 @@ export class Database {
     this.#recoversAtMs = this.#world.now + durationMs
     this.#ledger.trace(`database: ${fault} for ${durationMs} ms`)
     this.#ledger.count(`database: ${fault}`)
-    this.#ledger.outage(durationMs)
+    this.#ledger.databaseFailed()
   }
 
   row(key: string): Row {
@@ -60,22 +58,18 @@ export class Database {
     return this.#has('down') ? 'error' : this.row(key)
   }
 
-  /** Writes a row. With a `version`, the write is refused unless the row has that version. */
-  async write(write: Write, version: number | undefined): Promise<'committed' | 'refused' | 'error'> {
+  /** Writes a row, provided that it has this version. */
+  async write(write: Write, version: number): Promise<'committed' | 'refused' | 'error'> {
     if (this.#has('down', 'failing writes')) return 'error'
     const { key, ops } = write
     const isLate = this.#has('late commits')
     const isResponseLost = this.#has('lost responses')
     const stalledShare = this.#has('locked table', 'locked rows') ? 1 : isLate ? this.#random() : 0
-    let atMs = this.#world.now + this.#latency() + stalledShare * this.faultMs
-    // Unconditional writes queue for the row lock. No client could defend against their reordering.
-    if (version === undefined) atMs = Math.max(atMs, (this.#lastWriteMs.get(key) ?? 0) + 0.01)
-    this.#lastWriteMs.set(key, atMs)
-    const outcome = this.#sleep(atMs - this.#world.now).then(() => {
-      if (version !== undefined && version !== this.row(key).version) return 'refused'
-      this.#ledger.committed(write, this.row(key).ops)
+    const outcome = this.#sleep(this.#latency() + stalledShare * this.faultMs).then(() => {
+      if (version !== this.row(key).version) return 'refused'
+      this.#ledger.committed(write)
       this.#rows.set(key, {
-        version: version === undefined ? 0 : version + 1,
+        version: version + 1,
         ops: [...ops],
         setting: write.setting,
         updatedAt: EPOCH_MS + Math.round(this.#world.now),

@@ -65,7 +65,6 @@ async function restartSeed(cluster: Cluster): Promise<void> {
 async function pause(cluster: Cluster, victim: Service = cluster.pick(cluster.running)): Promise<void> {
   const durationMs = beginAbsence(cluster, [victim])
   cluster.ledger.trace(`${victim.label} is paused for ${durationMs} ms`)
-  cluster.ledger.outage(durationMs, victim)
   victim.process.pause(durationMs)
   await awaitReturn(cluster, durationMs)
 }
@@ -81,7 +80,6 @@ async function partition(cluster: Cluster, victim?: Service): Promise<void> {
       `${service.label} is isolated for ${durationMs} ms ${reachesDatabase ? 'with' : 'without'} the database`,
     )
     service.reachesDatabase = reachesDatabase
-    if (!reachesDatabase) ledger.outage(durationMs, service)
     for (const other of running)
       if (!isolated.includes(other)) network.cut(service.host.address, other.host.address, 'both')
   }
@@ -125,7 +123,7 @@ function beginAbsence(cluster: Cluster, absent: readonly Service[]): number {
   return cluster.pick([3000, 12_000, 25_000, 45_000])
 }
 
-/** In half of the absences, calls stop early enough for idle keys to be saved and unloaded before the return. */
+/** In half of the absences, calls stop early enough for idle keys to be unloaded before the return. */
 async function awaitReturn(cluster: Cluster, durationMs: number): Promise<void> {
   const quietMs = cluster.pick([0, durationMs / 3])
   const before = cluster.running.map((service) => ({ service, traffic: service.traffic }))
@@ -134,5 +132,4 @@ async function awaitReturn(cluster: Cluster, durationMs: number): Promise<void> 
   await cluster.advance(quietMs)
   for (const { service, traffic } of before) service.traffic = traffic
   cluster.ledger.trace('the absence ends')
-  cluster.ledger.healed()
 }

@@ -39,6 +39,7 @@ interface Room {
 interface RoomMethods {
   append(room: Room, key: string, op: number): void
   appendSlowly(room: Room, key: string, op: number): Promise<void>
+  appendAndThrow(room: Room, key: string, op: number): void
   set(room: Room, op: number, value: number): Promise<void>
   read(room: Room, key: string): number[]
 }
@@ -51,8 +52,6 @@ export class Service implements Process {
   readonly #environment: Environment
   readonly #random: () => number
   readonly #calls = new Set<Promise<unknown>>()
-  /** What this process last loaded or saved for each key. */
-  readonly #stored = new Map<string, readonly number[]>()
   crashedAtMs: number | undefined
   isStopping = false
   reachesDatabase = true
@@ -73,7 +72,7 @@ export class Service implements Process {
   /** Starts the node, and makes the first calls at once. */
   async start(join: string[]): Promise<void> {
     const { ledger, setup, shape } = this.#environment
-    const { level, idleMs, saveIntervalMs, maxSnapshotBytes } = setup
+    const { level, idleMs, maxSnapshotBytes } = setup
     const append = (room: Room, key: string, op: number): void => {
       const ops = shape.decode(key, room.data)
       ledger.ran(key, op, ops, this)
@@ -82,34 +81,29 @@ export class Service implements Process {
     }
     ledger.trace(`${this.label} starts`)
     this.node = await createNode({ ...this.process.options, name: this.name, join, logger: false })
-    const dead = new Set<string>()
-    this.node.on('member', ({ type, member }) => {
-      ledger.trace(`${this.label} sees ${type} of ${member.name}`)
-      if (type === 'fail') dead.add(member.name)
-      if (type === 'join') ledger.met()
-      if (type === 'join' && dead.delete(member.name)) ledger.reunited(this)
-    })
+    this.node.on('member', ({ type, member }) => ledger.trace(`${this.label} sees ${type} of ${member.name}`))
     this.rooms = await shardedState<Room, RoomMethods>(this.#observed(), 'rooms', {
       ...{ idleMs, maxSnapshotBytes, system: this.process.options.system },
-      ...(saveIntervalMs !== undefined && { saveIntervalMs }),
-      ...(level === 'durable' && { durable: true }),
+      ...(level === 'saved' && { version: 'version', save: (key: string, room: Room) => this.#save(key, room) }),
+      ...(setup.setsDurable && { durable: true }),
+      ...(setup.listsReads && { reads: ['read'] }),
       logger: { warn: (message, fields) => this.#warn(message, fields) },
       load: (key) => this.#load(key),
-      save: level === 'memory' ? undefined : (key, room) => this.#save(key, room),
       onConflict: setup.merges ? (key, kept, discarded) => this.#merge(key, kept, discarded) : undefined,
       methods: {
         append,
         appendSlowly: (room, key, op) => this.#sleep(30).then(() => append(room, key, op)),
+        appendAndThrow: (room, key, op) => {
+          ledger.threw(key, op, this)
+          room.data = shape.encode(key, [...shape.decode(key, room.data), op])
+          throw new Error('the room is full')
+        },
         set: async (room, op, value) => {
           ledger.ranSet(op, value, room.setting, this)
           room.setting = value
           await this.#sleep(15)
         },
-        read: (room, key) => {
-          const ops = shape.decode(key, room.data)
-          ledger.used(ops)
-          return [...ops]
-        },
+        read: (room, key) => [...shape.decode(key, room.data)],
       },
     })
     void this.#makeCalls()
@@ -151,17 +145,26 @@ export class Service implements Process {
   }
 
   async #makeCalls(): Promise<void> {
-    const { ledger, setup } = this.#environment
+    const { setup } = this.#environment
     while (!this.isStopping) {
       const key = pick(this.#random, KEYS)
       const mayWrite = this.traffic === 'writes' && WRITTEN_KEYS.includes(key)
       const isSilent = this.traffic === 'none' || this.#calls.size >= MAX_CALLS_IN_FLIGHT
       for (let count = isSilent ? 0 : pick(this.#random, [1, 1, 1, 3]); count > 0; count--)
-        if (mayWrite && this.#random() < 0.75) void this.append(key)
-        else void this.#track(key, async () => ledger.replied(key, await this.rooms.for(key).read(key)))
-      if (setup.level === 'durable' && this.traffic === 'writes' && !isSilent) await this.#setTwice()
+        if (!mayWrite || this.#random() < 0.25) void this.#track(key, () => this.#read(key))
+        else if (this.#random() < 0.1) void this.#track(key, (op) => this.rooms.for(key).appendAndThrow(key, op))
+        else void this.append(key)
+      if (setup.level === 'saved' && this.traffic === 'writes' && !isSilent) await this.#setTwice()
       await this.#sleep(2 * BURST_INTERVAL_MS * setup.hostCount)
     }
+  }
+
+  async #read(key: string): Promise<void> {
+    const { ledger, setup } = this.#environment
+    const checkFresh = setup.level === 'saved' && !setup.listsReads ? ledger.reading(key) : undefined
+    const ops = await this.rooms.for(key).read(key)
+    ledger.replied(key, ops)
+    checkFresh?.(ops)
   }
 
   /** The second call tends to arrive while the first one loads or runs. */
@@ -198,7 +201,6 @@ export class Service implements Process {
     await this.#sleep(MAX_RESPONSE_MS)
     ledger.trace(`${this.label} loads ${key} ${row === 'error' ? row : `${summary(row.ops)} v${row.version}`}`)
     if (row === 'error') throw new Error('database error')
-    this.#stored.set(key, row.ops)
     return {
       version: row.version,
       data: shape.encode(key, row.ops),
@@ -214,10 +216,8 @@ export class Service implements Process {
       ops: shape.decode(key, room.data),
       setting: room.setting,
       by: this,
-      sentAtMs: ledger.now,
-      stored: this.#stored.get(key),
     }
-    const version = setup.versioning === 'none' ? undefined : room.version
+    const { version } = room
     ledger.trace(`${this.label} saves ${key} ${summary(write.ops)} v${room.version}`)
     ledger.saving(write)
     if (setup.versioning === 'before the write') room.version++
@@ -225,11 +225,9 @@ export class Service implements Process {
     await this.#sleep(MAX_RESPONSE_MS)
     ledger.trace(`${this.label} ends its save of ${key}: ${outcome}`)
     ledger.count(`saves: ${outcome}`)
-    if (outcome === 'error' && setup.onError === 'throw') throw new Error('database error')
-    if (outcome !== 'committed') return false
+    if (outcome === 'error') throw new Error('database error')
+    if (outcome === 'refused') return false
     if (setup.versioning === 'after the write') room.version++
-    this.#stored.set(key, write.ops)
-    ledger.confirmed(write)
     return true
   }
 
@@ -242,7 +240,6 @@ export class Service implements Process {
     ledger.count('merges')
     ledger.merged(missing, this)
     kept.data = shape.encode(key, [...keptOps, ...missing])
-    kept.messages?.push(...missing.map((op) => ({ op })))
   }
 
   #warn(message: string, { code, key }: Readonly<Record<string, unknown>> = {}): void {

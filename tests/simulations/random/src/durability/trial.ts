@@ -21,7 +21,7 @@ export function durabilityTrial(level: Level, seed: number): Promise<JournalResu
 }
 
 async function runEpisode(cluster: Cluster, name: string): Promise<void> {
-  const { ledger, database, setup } = cluster
+  const { ledger, database } = cluster
   ledger.beginEpisode(name)
   for (const service of cluster.running) service.traffic = 'writes'
   await cluster.advance(1000 + cluster.random() * 7000)
@@ -30,9 +30,12 @@ async function runEpisode(cluster: Cluster, name: string): Promise<void> {
   await cluster.advance(database.faultMs)
   await cluster.converge()
   await cluster.drain()
-  if (setup.level === 'saved') await cluster.advance(ledger.saveDeadlineMs + 1)
-  for (const key of KEYS)
-    ledger.audit(key, await cluster.finish('a read', cluster.pick(cluster.running).rooms.for(key).read(key)))
+  for (const key of KEYS) {
+    const read = (): Promise<number[]> => cluster.pick(cluster.running).rooms.for(key).read(key)
+    // The first call can be the one that finds the late commit of a crashed holder.
+    const reading = read().catch((error) => (error.code === 'NOT_SAVED' ? read() : Promise.reject(error)))
+    ledger.audit(key, await cluster.finish('a read', reading))
+  }
 }
 
 /** Appends to every key once more, stops the cluster, and audits the database. */
@@ -40,8 +43,8 @@ async function shutDown(cluster: Cluster): Promise<void> {
   const { ledger, database } = cluster
   for (const key of WRITTEN_KEYS) {
     const append = (): Promise<boolean> => cluster.finish('an append', cluster.pick(cluster.running).append(key))
-    // A durable copy may learn only from a refused save that an earlier one has committed late.
-    const isAccepted = (await append()) || (cluster.setup.level === 'durable' && (await append()))
+    // A copy may learn only from a refused save that an earlier one has committed late.
+    const isAccepted = (await append()) || (cluster.setup.level === 'saved' && (await append()))
     ledger.require(isAccepted, 'recovers', () => `${key} refuses appends after all faults have healed`)
   }
   await cluster.stop()

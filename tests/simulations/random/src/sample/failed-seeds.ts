@@ -128,76 +128,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [914],
     reason: 'a deletion record that was not yet in effect on arrival was never applied',
   },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [49, 65, 140],
-    reason: 'a returning member saved its copy over a row that had shrunk',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [28, 36, 59, 123],
-    reason: 'a changed key was not saved during its delivery to a crashed receiver',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [535],
-    reason: 'a save waited for the answer of a crashed host',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [918478535],
-    reason: 'a late commit with a truncated list was taken for a later save, whose own commit then caused a conflict',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [574, 828],
-    reason: "a late commit with added fields was taken for another writer's row",
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [242],
-    reason: 'a restarted member without seeds kept its stale copy after it had found the cluster',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [284, 306, 430],
-    reason: 'a row was attributed to the wrong writer after a failed save',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [351],
-    reason: 'a seed that had answered while leaving was found late after its restart',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [751],
-    reason: 'a host that had never saved overwrote the late commit of a conditional save',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [523, 921],
-    reason: "another holder's write was attributed to load, or to a failed save",
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [94],
-    reason: 'a cut-off host retried a refused save without a check',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [262],
-    reason: 'a refused copy was neither saved nor discarded during a partition',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [715],
-    reason: 'a check waited for crashed hosts after another had confirmed its save',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [995],
-    reason: 'a failed save was forgotten before its late commit',
-  },
   { command: 'zones --seed SEED', seeds: [7], reason: 'a search for a relay began too late for a slow link' },
   {
     command: 'routine --seed SEED',
@@ -206,16 +136,10 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   { command: 'zones --seed SEED', seeds: [151], reason: 'a search ignored the relays to other members of the zone' },
   { command: 'routine --seed SEED', seeds: [151], reason: 'a last join soon after the first one sent no store' },
-  { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
   {
     command: 'durability --level memory --seed SEED',
     seeds: [507],
     reason: 'an empty copy that was loaded just after a lone start won its conflict',
-  },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [15],
-    reason: "a field named version made a discarded copy's late commit count as another writer's",
   },
   { command: outages('one-fault'), seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
   { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
@@ -262,11 +186,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'gossip skipped a member that was not yet listed at its new address',
   },
   { command: composed, seeds: [97], reason: 'invariant: no-warning ignored that a seed had started after the attempt' },
-  {
-    command: 'durability --level saved --seed SEED',
-    seeds: [292],
-    reason: 'invariant: saved-in-time ignored that a returning holder first asks the other hosts',
-  },
   {
     command: outages('one-fault'),
     seeds: [564, 836],

@@ -4,6 +4,7 @@ import { Journal } from '../harness/journal.ts'
 
 export interface Room {
   readonly ops: number[]
+  version: number
 }
 
 /** One process. */
@@ -14,7 +15,7 @@ export interface Replica {
 
 /**
  * - `deploys`: joins and leaves only, so every guarantee holds.
- * - `crashes`: a key may lose its unsaved operations if a member that had it has crashed.
+ * - `crashes`: a key may lose its operations if a member that had it has crashed.
  * - `splits`: pauses and partitions with false deaths. A key may have two copies, which the application merges.
  */
 export type Mode = 'deploys' | 'crashes' | 'splits'

@@ -17,13 +17,21 @@ class Stage {
   readonly world = new World({ seed: 1 })
   readonly #hosts = new Hosts(this.world, { delayMs: () => 20 })
   readonly #rows = new Map<string, Room>()
-  readonly save = (key: string, room: Room): unknown => this.#rows.set(key, structuredClone(room))
+  readonly storage = {
+    version: 'version' as const,
+    save: (key: string, room: Room): boolean => {
+      if (room.version !== (this.#rows.get(key)?.version ?? 0)) return false
+      room.version++
+      this.#rows.set(key, structuredClone(room))
+      return true
+    },
+  }
   #count = 0
 
-  start(settings: Pick<ShardedStateOptions<Room>, 'save' | 'durable' | 'idleMs'> = {}): Promise<Member> {
+  start(settings: Pick<ShardedStateOptions<Room>, 'save' | 'version' | 'idleMs'> = {}): Promise<Member> {
     const process = this.#hosts.add(hostAddress(++this.#count)).spawn()
     const { options } = process
-    const load = (key: string): Room => structuredClone(this.#rows.get(key) ?? { ops: [] })
+    const load = (key: string): Room => structuredClone(this.#rows.get(key) ?? { ops: [], version: 0 })
     const join = this.#count > 1 ? ['10.0.0.1:7946'] : []
     const started = createNode({ ...options, name: `m${this.#count}`, join, logger: false }).then(async (node) => ({
       process,
@@ -42,7 +50,7 @@ class Stage {
 /** A result waits for its save while the next method changes the state. */
 export async function delayedResult(): Promise<Violation[]> {
   const stage = new Stage()
-  const room = (await stage.start({ save: stage.save, durable: true })).rooms.for('key')
+  const room = (await stage.start(stage.storage)).rooms.for('key')
   const read = room.read().then(({ length }) => length)
   void room.append()
   return stage.require('right-result', [read], 0)
@@ -68,8 +76,8 @@ export async function newKeyInOffer(): Promise<Violation[]> {
 /** A host returns with saved copies of keys that another has changed and unloaded. */
 export async function outdatedCopy(): Promise<Violation[]> {
   const stage = new Stage()
-  const { save, world } = stage
-  const [stayer, absent] = [await stage.start({ save, idleMs: 1000 }), await stage.start({ save })]
+  const { storage, world } = stage
+  const [stayer, absent] = [await stage.start({ ...storage, idleMs: 1000 }), await stage.start(storage)]
   const appendAll = (): Promise<number>[] => Array.from({ length: 8 }, (_, key) => stayer.rooms.for(`${key}`).append())
   await advance(world, 1000)
   appendAll()

@@ -17,7 +17,7 @@ const MAX_CALLS_IN_FLIGHT = 16
 export interface Environment {
   readonly model: Model
   /** The backing database, or `undefined` if the state is never saved. */
-  readonly database: Map<string, number[]> | undefined
+  readonly database: Map<string, Room> | undefined
   readonly minMembers: number
   /** The longest extra delay of a request. Delays reorder requests, as large bodies do. */
   readonly maxLagMs: number
@@ -71,25 +71,28 @@ export class Service implements Replica {
     this.node.on('member', ({ type, member }) => model.trace(`${this.label} sees ${type} of ${member.name}`))
     // Waits, so that the first hosts claim their shards at the same time.
     await this.sleep(Math.max(0, FIRST_START_MS - model.now))
-    const save = async (key: string, { ops }: Room): Promise<void> => {
+    const save = async (key: string, room: Room): Promise<boolean> => {
       // The last saves are slow, so that a host has to wait for them.
-      await this.sleep(this.#random() * (this.isStopping ? 1500 : 30))
+      await this.sleep(this.#random() * (this.isStopping ? 300 : 10))
       model.count('saves')
-      database!.set(key, [...ops])
+      if (room.version !== (database!.get(key)?.version ?? 0)) return false
+      room.version++
+      database!.set(key, structuredClone(room))
+      return true
+    }
+    const onConflict = (key: string, kept: Room, discarded: Room): void => {
+      model.count('conflicts')
+      model.require(model.mode !== 'deploys', 'one-copy', () => `${key} has two copies`)
+      if (model.mode === 'splits') kept.ops.push(...discarded.ops.filter((op) => !kept.ops.includes(op)))
     }
     this.rooms = await shardedState(this.#unreliable(), 'rooms', {
       ...{ logger, minMembers, host: isHost, system: this.process.options.system },
-      ...(database && { save, idleMs: 700 }),
+      ...(database ? { save, version: 'version' as const, idleMs: 700 } : { onConflict }),
       load: async (key): Promise<Room> => {
-        const ops = [...(database?.get(key) ?? [])]
+        const room = structuredClone(database?.get(key) ?? { ops: [], version: 0 })
         model.trace(`${this.label} loads ${key}`)
         await this.sleep(this.#random() * 30)
-        return { ops }
-      },
-      onConflict: (key, kept, discarded) => {
-        model.count('conflicts')
-        model.require(model.mode !== 'deploys', 'one-copy', () => `${key} has two copies`)
-        if (model.mode === 'splits') kept.ops.push(...discarded.ops.filter((op) => !kept.ops.includes(op)))
+        return room
       },
       methods: { ...this.#methods() },
     })

@@ -16,7 +16,7 @@ const QUIET_MS = 1000
 const SPLIT_MS = 45_000
 /** Time within which every member declares the other side of a partition dead. */
 const DETECTION_MS = 40_000
-/** Time limit for a leave, far below the 30 s after which a leaving member saves instead of handing over. */
+/** Time limit for a leave, far below the 30 s after which a leaving member gives up its handovers. */
 const MAX_LEAVE_MS = 15_000
 
 /** Runs one seed. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
@@ -177,7 +177,7 @@ class Trial {
       running.map((service) => service.leave()),
     )
     for (const key of KEYS)
-      model.require(`${database.get(key) ?? []}` === `${model.opsOf(key)}`, 'saved-last', () => `${key} was not saved`)
+      model.require(`${database.get(key)?.ops ?? []}` === `${model.opsOf(key)}`, 'saved-last', () => `${key} was not saved`)
   }
 
   #starts(count: number, spreadMs = 0): Promise<void>[] {
