@@ -1,8 +1,5 @@
 // examples/rooms on the packed packages: real processes under load, through a rolling deploy, a scale-down, a full
 // restart, crashes and a restart of the seed.
-//
-// Durable rooms would hide a failed handover or a missing save at shutdown, so all steps but the last run a copy of the
-// example that saves periodically.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -18,15 +15,11 @@ import { check } from '../kit/reports/check.mjs'
 
 const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16
-/** The example's own option. */
-const DURABLE = 'durable: true'
-/** Too rare to hide a failed handover. */
-const RARE_SAVES = 'durable: false, saveIntervalMs: 86_400_000'
 /** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 90_000
 /**
  * A module that each process preloads. It appends to the file `reloads` whenever `load` returns a version that another
- * process has saved. A host also reads back its own first saves, which moves no room.
+ * process has saved.
  */
 const RECORD_RELOADS = `
 import { appendFileSync } from 'node:fs'
@@ -58,7 +51,6 @@ export async function checkRooms(folder, installInto) {
   writeFileSync(join(folder, 'record-reloads.js'), RECORD_RELOADS)
   writeFileSync(join(folder, 'reloads'), '')
   const service = new Service(folder, await Database.open({ directory: join(folder, 'data') }))
-  service.configure(RARE_SAVES)
   const clients = new Clients(service)
   let hasFailed = false
   try {
@@ -100,14 +92,14 @@ const steps = {
     await assertHandedOver(service, clients)
   },
 
-  async 'the last processes save every room'(service, clients) {
+  async 'a full restart loses no append'(service, clients) {
     await Promise.all([...service.servers].map((server) => service.stop(server)))
     for (let count = 0; count < 3; count++) await service.start()
     assertContains(await clients.readAll(), clients.acknowledged)
     assert.notEqual(service.reloads(), '', 'no reload was recorded')
   },
 
-  async 'kill -9 loses only the unsaved appends of the victim'(service, clients) {
+  async 'kill -9 of one process loses no append'(service, clients) {
     // The other servers joined later, so no room is being handed over to this one.
     const [victim] = service.servers
     const saved = clients.acknowledged.splice(0)
@@ -118,17 +110,13 @@ const steps = {
       await service.stop(victim, 'SIGKILL')
     })
     for (const { code, message } of clients.failed) assert.equal(code, 'OUTCOME_UNKNOWN', message)
-    const rooms = await clients.readAll()
-    assertContains(rooms, [...saved, ...clients.acknowledged.filter((append) => !isVictims(append))])
-    const isLost = ({ room, op }) => !rooms.get(room).includes(op)
-    assert.ok(clients.acknowledged.some(isLost), 'no room came back from the database')
+    assertContains(await clients.readAll(), [...saved, ...clients.acknowledged])
   },
 
   async 'a restart of the first process of the README loses no append'(service, clients) {
     await Promise.all([...service.servers].map((server) => service.stop(server)))
     clients.acknowledged = []
     clients.failed = []
-    service.configure('durable: false')
     const port = await freePort()
     const startFirst = () => service.startWith('a', ['--gossip', `${port}`])
     const first = await startFirst()
@@ -142,27 +130,10 @@ const steps = {
     assertContains(await clients.readAll(), clients.acknowledged)
   },
 
-  async 'busy rooms are saved periodically, and survive kill -9 of every process'(service, clients) {
-    const earlier = [...clients.acknowledged]
-    const rooms = await clients.readAll()
-    await clients.during(async () => {
-      for (const [room, { length }] of rooms)
-        await until(async () => (await service.database.latest(room, length)).length >= length, `a save of ${room}`)
-    })
-    await Promise.all([...service.servers].map((server) => service.stop(server, 'SIGKILL')))
-    service.configure(DURABLE)
-    await service.start()
-    assertContains(await clients.readAll(), earlier)
-  },
-
-  async 'durable rooms lose no append in a deploy, or in kill -9 of every process'(service, clients) {
+  async 'kill -9 of every process loses no append'(service, clients) {
     clients.acknowledged = []
-    await clients.during(async () => {
-      await service.start()
-      await service.stop(service.servers[0])
-    })
-    assert.deepEqual(clients.failed, [])
-    await service.stop(service.servers[0], 'SIGKILL')
+    await clients.during(() => clients.progress())
+    await Promise.all([...service.servers].map((server) => service.stop(server, 'SIGKILL')))
     await service.start()
     assertContains(await clients.readAll(), clients.acknowledged)
   },
@@ -208,13 +179,6 @@ class Service {
   constructor(folder, database) {
     this.#folder = folder
     this.database = database
-  }
-
-  /** Replaces the example's `durable` option, for the processes that start from now on. */
-  configure(option) {
-    const source = readFileSync(join(root, 'examples/rooms/src/rooms.js'), 'utf8')
-    assert.ok(source.includes(DURABLE), 'the example is not durable')
-    writeFileSync(join(this.#folder, 'src/rooms.js'), source.replace(DURABLE, option))
   }
 
   /** Starts a process with `--save-ms`, which must still be accepted. */

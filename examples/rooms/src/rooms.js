@@ -38,7 +38,7 @@ export async function openRooms(node, database, rateLimit) {
   const topic = (name) => node.topic(newPosts.for(name))
 
   const rooms = await shardedState(node, 'rooms', {
-    durable: true,
+    version: 'version',
     reads: ['read'],
     maxQueuedCalls: MAX_QUEUED_CALLS,
 

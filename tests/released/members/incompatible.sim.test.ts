@@ -36,7 +36,7 @@ it.each([
 it('no key of a host that is too old is loaded again until that host has left', async () => {
   const cluster = new MixedCluster()
   const keys = Array.from({ length: 20 }, (_, at) => `room-${at}`)
-  const rows = new Map<string, number>()
+  const rows = new Map<string, { count: number; version: number }>()
   const loads: string[] = []
   const start = async (name: string, version: Version) => {
     const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
@@ -46,9 +46,15 @@ it('no key of a host that is too old is loaded again until that host has left', 
       logger: false,
       load: (key) => {
         loads.push(name)
-        return { count: rows.get(key) ?? 0 }
+        return { count: 0, version: 0, ...rows.get(key) }
       },
-      save: (key, { count }) => void rows.set(key, count),
+      ...(version === 'today' && { version: 'version' as const }),
+      save: (key, room) => {
+        if (room.version !== (rows.get(key)?.version ?? 0)) return false
+        room.version++
+        rows.set(key, { ...room })
+        return true
+      },
       methods: { add: (room) => ++room.count },
     })
     return { node, rooms: await cluster.finish(starting) }

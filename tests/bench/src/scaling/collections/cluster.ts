@@ -90,8 +90,9 @@ export const cluster: Collections = {
     paced: ['cpu'],
     async prepare(size) {
       const counts = await shardedState(await startNode(), 'counts', {
-        load: () => ({ count: 0 }),
-        save: () => {},
+        load: () => ({ count: 0, version: 0 }),
+        version: 'version',
+        save: (_key, state) => ++state.version > 0,
         methods: { add: (state) => ++state.count },
       })
       await fill(size, (at) => counts.for(`key-${at}`).add())

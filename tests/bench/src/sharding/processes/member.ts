@@ -43,20 +43,19 @@ let databasePort: number
 let metrics: () => ShardingMetrics
 let background: { readonly stop: AbortController; readonly figures: Promise<Figures> }
 
+/** With a database, it also has `save` and `version`. */
 interface Storage {
   load(key: string): State | Promise<State>
-  save(key: string, state: State): unknown
-  readonly durable?: boolean
 }
 
 async function storage({ isReadyMade }: Settings): Promise<Storage> {
   if (databasePort) {
     const { database, readyMade } = await import('./postgres.ts')
-    if (isReadyMade) return { ...readyMade(databasePort, CONNECTIONS_PER_HOST, stateBytes), durable: true }
-    return { ...database(databasePort, 'sharding', CONNECTIONS_PER_HOST), durable: true }
+    if (isReadyMade) return readyMade(databasePort, CONNECTIONS_PER_HOST, stateBytes)
+    return database(databasePort, 'sharding', CONNECTIONS_PER_HOST)
   }
-  // Serializes as a driver would, but stores nothing, so a key that is reloaded instead of handed over fails the run.
-  return { load: (key) => newState(key, stateBytes), save: async (_key, state) => JSON.stringify(state) }
+  // Nothing is stored, so a key that is reloaded instead of handed over fails the run.
+  return { load: (key) => newState(key, stateBytes) }
 }
 
 async function shardedCounters(settings: Settings): Promise<Counters> {

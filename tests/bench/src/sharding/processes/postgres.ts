@@ -9,6 +9,7 @@ export interface Row extends State {
 }
 
 export interface Database {
+  readonly version: 'version'
   load(key: string): Promise<Row>
   save(key: string, row: Row): Promise<boolean>
 }
@@ -39,6 +40,7 @@ export async function createTable(port: number, table: string, keys: string[], s
 export function database(port: number, table: string, connections: number): Database {
   const pool = connect(port, connections)
   return {
+    version: 'version',
     load: async (key) => (await pool.query<Row>(select(table, key))).rows[0]!,
     async save(key, row) {
       const { rowCount } = await pool.query(update(table, key, row))

@@ -27,6 +27,7 @@ const POLL_MS = 50
 
 interface Room {
   ops: string[]
+  version: number
 }
 
 /** What an application needs to know about its deployment. */
@@ -129,8 +130,14 @@ export class Application extends Workload {
     const { ledger } = this.#environment
     const rooms = await shardedState(this.wholeNode!, 'rooms', {
       ...{ logger, system: this.process.options.system },
-      load: (key): Room => ({ ops: [...(ledger.rows.get(key) ?? [])] }),
-      save: (key, { ops }) => void ledger.rows.set(key, [...ops]),
+      load: (key): Room => structuredClone(ledger.rows.get(key) ?? { ops: [], version: 0 }),
+      version: 'version',
+      save(key, room) {
+        if (room.version !== (ledger.rows.get(key)?.version ?? 0)) return false
+        room.version++
+        ledger.rows.set(key, structuredClone(room))
+        return true
+      },
       methods: {
         append: (room: Room, op: string): string => {
           room.ops.push(op)
@@ -205,7 +212,7 @@ export class Application extends Workload {
   crash(): void {
     const { ledger } = this.#environment
     ledger.crashes.set(this.label, ledger.now)
-    if (this.#append) for (const key of ROOMS) if (roomOwner(this, key) === this.node.name) ledger.ownerCrashed(key)
+    if (this.#append) for (const key of ROOMS) if (roomOwner(this, key) === this.node.name) ledger.holders.delete(key)
     this.#end('crashes')
   }
 
@@ -232,7 +239,7 @@ export class Application extends Workload {
       )
       if (holder === undefined) return
       ledger.holders.set(key, holder)
-      ledger.appends.set(id, { key, holder, atMs: ledger.now })
+      ledger.appends.set(id, { key, holder })
     },
   }
 

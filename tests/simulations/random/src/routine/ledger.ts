@@ -13,9 +13,9 @@ type Invariant =
 
 export class Ledger extends Journal<Invariant> {
   /** The database of the sharded state. */
-  readonly rows = new Map<string, readonly string[]>()
+  readonly rows = new Map<string, { ops: string[]; version: number }>()
   /** For each acknowledged sharded call, its key and the process that ran it. */
-  readonly appends = new Map<string, { readonly key: string; readonly holder: string; readonly atMs: number }>()
+  readonly appends = new Map<string, { readonly key: string; readonly holder: string }>()
   /** For each key, the process that ran its latest call, unless an owner has crashed since. */
   readonly holders = new Map<string, string>()
   /** The acknowledged writes to the store. */
@@ -24,17 +24,6 @@ export class Ledger extends Journal<Invariant> {
   readonly crashes = new Map<string, number>()
   /** When `createNode`, or the start of a composed member, last resolved. */
   lastCreatedAtMs = 0
-  readonly #ownerCrashes: { readonly key: string; readonly atMs: number }[] = []
-
-  ownerCrashed(key: string): void {
-    this.holders.delete(key)
-    this.#ownerCrashes.push({ key, atMs: this.now })
-  }
-
-  /** Whether an owner of a key crashed within `windowMs` after a time. A handover may have given it unsaved changes. */
-  ownerCrashedSoonAfter(key: string, atMs: number, windowMs: number): boolean {
-    return this.#ownerCrashes.some((crash) => crash.key === key && crash.atMs >= atMs && crash.atMs <= atMs + windowMs)
-  }
 
   /** Whether a process crashed within `windowMs` after a time, and so may have been the only one with some data. */
   crashedSoonAfter(label: string, atMs: number, windowMs: number): boolean {

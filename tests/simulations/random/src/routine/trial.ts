@@ -14,8 +14,6 @@ import { runStrandedJob } from './stranded-job.ts'
 
 /** Time within which a write reaches another member. */
 const REPLICATION_MS = 1000
-/** docs/sharding.md, "Guarantees": the crash of a key's holder loses the calls of this period. */
-const SAVE_INTERVAL_MS = 5000
 /** Time for replicas to become ready. The first one behind a load balancer waits for `joinTimeoutMs`. */
 const READY_MS = 11_000
 /** Twice the usual time to detect a crash. Delays of up to this length end before and after the verdict. */
@@ -245,13 +243,8 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
     ledger.trace('FULL STOP')
     if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
     for (const replica of serving()) await replica.stop()
-    for (const [op, { key, holder, atMs }] of ledger.appends)
-      if (
-        !ledger.rows.get(key)?.includes(op) &&
-        !ledger.crashedSoonAfter(holder, atMs, SAVE_INTERVAL_MS) &&
-        !ledger.ownerCrashedSoonAfter(key, atMs, SAVE_INTERVAL_MS)
-      )
-        ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
+    for (const [op, { key, holder }] of ledger.appends)
+      if (!ledger.rows.get(key)?.ops.includes(op)) ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
   }
 
   ledger.count(`members: ${String(each.size).padStart(2)}`)
