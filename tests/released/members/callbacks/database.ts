@@ -5,7 +5,6 @@ export interface Row {
   /** The numbers of the calls that were written. */
   ops: number[]
   version: number
-  token: number
 }
 
 type Interceptor = (commit: () => boolean) => boolean | Promise<boolean>
@@ -30,15 +29,13 @@ export class Database {
   }
 
   row(key: string): Row {
-    if (!this.#rows.has(key)) this.#rows.set(key, { ops: [], version: 0, token: 0 })
+    if (!this.#rows.has(key)) this.#rows.set(key, { ops: [], version: 0 })
     return this.#rows.get(key)!
   }
 
-  /** Every read issues a new fencing token. */
   async read(key: string): Promise<Row> {
     await this.sleep(2)
     if (this.isDown) fail()
-    this.row(key).token++
     return structuredClone(this.row(key))
   }
 

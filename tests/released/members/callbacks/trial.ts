@@ -1,13 +1,12 @@
-/** Runs one program through one fault, and compares the rows with a ledger of the acknowledged calls. */
+/** Runs one program on a current and a released host through one fault, and compares the rows with a ledger of the acknowledged calls. */
 import * as today from '../../../../packages/sharding/src/index.ts'
-import { importReleased } from '../../../kit/releases.ts'
+import { importReleased, RELEASE } from '../../../kit/releases.ts'
 import { MixedCluster, type Version } from '../../mixed-cluster.ts'
 import { Database } from './database.ts'
 import { FAULTS, type FaultName } from './faults.ts'
 import { PROGRAMS, type ProgramName } from './programs.ts'
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
-/** Longer than `saveIntervalMs`, so that every version has saved the same calls when a fault begins. */
 const ROUND_MS = 6000
 /** The call that is left for another writer. */
 const FOREIGN_OP = 7
@@ -20,26 +19,25 @@ export const OCCASIONS = [
 ] as const
 export type Occasion = (typeof OCCASIONS)[number]
 
-export async function trial(version: Version, program: ProgramName, fault: FaultName, occasion: Occasion) {
-  const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
+export async function trial(program: ProgramName, fault: FaultName, occasion: Occasion) {
   const cluster = new MixedCluster()
   const db = new Database(cluster.world)
-  const warnings: string[] = []
-  async function start(name: string) {
+  async function start(name: string, version: Version) {
+    const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
     const node = await cluster.start(name, version)
     const { add, ...callbacks } = PROGRAMS[program](db)
     const options: object = {
       ...callbacks,
+      ...(version === 'today' ? { version: 'version' } : { durable: true, reads: [] }),
       methods: { add },
       system: cluster.processOf(name).options.system,
-      logger: { warn: (message: string) => void warnings.push(message) },
+      logger: false,
     }
     type Methods = { add(state: object, op: number): unknown }
     return { node, state: await cluster.finish(shardedState<Methods>(node, 'state', options as never)) }
   }
-  const [caller, other] = [await start('caller'), await start('other')]
+  const [caller, other] = [await start('caller', 'today'), await start('other', RELEASE)]
   const ledger: (readonly [key: string, op: number])[] = []
-  let rejected = 0
   async function round(...ops: number[]) {
     for (const key of KEYS)
       for (const op of ops)
@@ -48,13 +46,13 @@ export async function trial(version: Version, program: ProgramName, fault: Fault
           .add(op)
           .then(
             () => ledger.push([key, op]),
-            () => rejected++,
+            () => {},
           )
     await cluster.wait(ROUND_MS)
   }
   const running = new Set([caller, other])
   async function deploy() {
-    running.add(await start('next'))
+    running.add(await start('next', 'today'))
     void other.node.leave()
   }
 
@@ -72,7 +70,6 @@ export async function trial(version: Version, program: ProgramName, fault: Fault
       cluster.world.schedule(ms, () => cluster.network.heal())
     },
     editRows() {
-      // The edit follows the loads of the next round, and precedes its saves.
       for (const key of KEYS)
         void db
           .sleep(1000)
@@ -89,5 +86,5 @@ export async function trial(version: Version, program: ProgramName, fault: Fault
 
   const lost = ledger.filter(([key, op]) => !db.row(key).ops.includes(op)).length
   const doubled = KEYS.map((key) => db.row(key).ops).reduce((sum, ops) => sum + ops.length - new Set(ops).size, 0)
-  return { lost, doubled, rejected, acknowledged: ledger.length, warnings }
+  return { lost, doubled, acknowledged: ledger.length }
 }
