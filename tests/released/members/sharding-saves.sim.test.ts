@@ -77,7 +77,12 @@ async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: r
     const ops = ledger.get(key) ?? []
     ledger.set(key, ops)
     const appended = rooms.for(key).append(op)
-    calls.push(appended.then((length) => (ops[length - 1] = op), (error) => problems.push(error)))
+    calls.push(
+      appended.then(
+        (length) => (ops[length - 1] = op),
+        (error) => problems.push(error),
+      ),
+    )
   }
   let isCalling = true
   const callAll = (): void => {

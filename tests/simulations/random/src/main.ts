@@ -21,7 +21,8 @@ const summaries: Readonly<Record<string, string>> = {
   outages: 'whole nodes while the proxy or network of one member fails, behind a load balancer, and on slow links',
   zones: 'whole nodes while two zones have lost their link, and a third reaches both',
   sharding: 'sharded state through simultaneous joins and leaves, crashes, pauses and partitions',
-  durability: 'what sharded state loses without save, and that it loses nothing with a database that fails and commits late',
+  durability:
+    'what sharded state loses without save, and that it loses nothing with a database that fails and commits late',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',
   digests: 'a digest of all traffic and events of each seed, which a refactoring must keep',

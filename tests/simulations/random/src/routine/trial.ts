@@ -244,7 +244,8 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
     if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
     for (const replica of serving()) await replica.stop()
     for (const [op, { key, holder }] of ledger.appends)
-      if (!ledger.rows.get(key)?.ops.includes(op)) ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
+      if (!ledger.rows.get(key)?.ops.includes(op))
+        ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
   }
 
   ledger.count(`members: ${String(each.size).padStart(2)}`)

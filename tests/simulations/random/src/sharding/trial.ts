@@ -177,7 +177,11 @@ class Trial {
       running.map((service) => service.leave()),
     )
     for (const key of KEYS)
-      model.require(`${database.get(key)?.ops ?? []}` === `${model.opsOf(key)}`, 'saved-last', () => `${key} was not saved`)
+      model.require(
+        `${database.get(key)?.ops ?? []}` === `${model.opsOf(key)}`,
+        'saved-last',
+        () => `${key} was not saved`,
+      )
   }
 
   #starts(count: number, spreadMs = 0): Promise<void>[] {
