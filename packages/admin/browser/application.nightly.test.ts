@@ -22,8 +22,6 @@ const times = <T>(length: number, run: (at: number) => T) => Promise.all(Array.f
 const hostRooms = (node: HearsayNode, name = 'rooms') =>
   shardedState(node, name, {
     load: () => ({ posts: 0 }),
-    save: () => {},
-    saveIntervalMs: 600_000,
     logger: false,
     methods: { post: (room) => ++room.posts },
   })
@@ -79,7 +77,7 @@ it('the live page shows the rates, errors and p99 of the last 30 s, and the gaps
   // A busy machine may move the handler's 110 ms into a later bucket.
   const p99 = expect.stringMatching(/^≤ (250 ms|500 ms|1 s|2.5 s)$/)
   await eventually(() => rows('requests')).toContainEqual(['search sent', '20', '3', p99])
-  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '25', '0', '5', '0 / 0']])
+  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '25', '0', '0', '0 / 0']])
   expect(await rows('topics')).toEqual([['news', '2', '15', '0']])
   expect(await page.locator('#topics-summary').textContent()).toContain('Published per second: 3.0.')
   expect(await rows('presence')).toEqual([['lobby', '3']])
@@ -88,7 +86,7 @@ it('the live page shows the rates, errors and p99 of the last 30 s, and the gaps
   clock.pass(30_000)
   await eventually(() => rows('requests')).toEqual(names.map((name) => [name, '0', '0', '–']))
   expect(await rows('topics')).toEqual([['news', '2', '0', '0']])
-  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '0', '0', '5', '0 / 0']])
+  expect(await rows('sharding')).toEqual([['api-1 this node', '5', '0', '0', '0', '0 / 0']])
 
   // A stuck listener loses the messages that exceed its queue of 64 MiB.
   await here.topic('stuck').subscribe(() => new Promise(() => {}), { onGap() {} })
@@ -111,8 +109,8 @@ it('the live page shows the keys and handovers of every host while members join 
       async () => {
         const [kept, moved] = [first.metrics(), second.metrics()]
         expect(await rows('sharding')).toEqual([
-          ['api-1 this node', `${kept.keys}`, '0', '0', `${kept.unsavedKeys}`, `0 / ${moved.shards}`],
-          ['api-2', `${moved.keys}`, '0', '0', `${moved.unsavedKeys}`, `${moved.shards} / 0`],
+          ['api-1 this node', `${kept.keys}`, '0', '0', '0', `0 / ${moved.shards}`],
+          ['api-2', `${moved.keys}`, '0', '0', '0', `${moved.shards} / 0`],
         ])
         return kept.keys + moved.keys
       },
