@@ -30,7 +30,7 @@ export type NodeErrorCode =
    */
   | 'DATA_DIR_IN_USE'
   /**
-   * `dataDir` belongs to a cluster with another `label`, or its record of the label is corrupt. Fix: correct the label,
+   * `dataDir` belongs to a cluster with another `label` or other keys, or its record is corrupt. Fix: correct those,
    * or use an empty directory. If the data belongs in this cluster, delete `hearsay-cluster.json` from the directory.
    */
   | 'DATA_DIR_FOREIGN'

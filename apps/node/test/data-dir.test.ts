@@ -167,3 +167,23 @@ it('a dataDir moves to another label only while labels are ignored', async () =>
   await (await start({ ...under('prod'), labelMode: 'ignore' })).close()
   await (await start(under('prod'))).close()
 })
+
+it('a dataDir follows a rotation of keys and the end of encryption, and refuses unrelated keys', async () => {
+  const dataDir = await directory()
+  const [first, second, other] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as Uint8Array[]
+  const under = (...encryptionKeys: Uint8Array[]) => ({
+    name: 'a',
+    transport: memoryNetwork(),
+    dataDir,
+    encryptionKeys,
+  })
+  await (await start(under())).close()
+  const node = await start(under(first!))
+  node.keyring.replace([second!])
+  await node.close()
+  for (const keys of [[other!], [first!], []])
+    expect(await failure(under(...keys))).toMatchObject({ code: 'DATA_DIR_FOREIGN' })
+  await (await start(under(second!))).close()
+  await (await start({ ...under(second!), gossipVerifyIncoming: false })).close()
+  await (await start(under())).close()
+})

@@ -41,6 +41,12 @@ export interface DataDirOptions {
    * The `labelMode` of the member's `Memberlist`. With `ignore`, the directory adopts a new label. Default `strict`.
    */
   readonly labelMode?: 'strict' | 'stripped-by-proxy' | 'ignore' | undefined
+  /**
+   * Returns the fingerprints of the member's encryption keys: `() => memberlist.keyring.fingerprints()`. The directory
+   * records them, and refuses a member that has none of them. With `undefined`, it accepts any keys, and records none.
+   * Default: none.
+   */
+  readonly keyFingerprints?: (() => readonly string[] | undefined) | undefined
   /** The store to restore and save. */
   readonly store: KvStore
   /** Interval in milliseconds between saves of a changed store. Default 5000. */
@@ -69,6 +75,7 @@ const checks: Checks<DataDirInit> = {
   name: required(nonEmptyString),
   label: must('a string', (value) => typeof value === 'string'),
   labelMode: oneOf('strict', 'stripped-by-proxy', 'ignore'),
+  keyFingerprints: must('a function', (value) => typeof value === 'function'),
   store: required(must('a KvStore', (value) => hasMethods(value, 'get', 'update'))),
   snapshotIntervalMs: number(0),
   logger: loggerWith('debug', 'info', 'warn', 'error'),
@@ -100,12 +107,12 @@ export class DataDir {
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
   constructor(options: DataDirInit) {
     assertOptions(options, checks, configError('DataDir'))
-    const { path, name, store, label = '', snapshotIntervalMs = 5000 } = options
+    const { path, name, store, label = '', keyFingerprints = () => undefined, snapshotIntervalMs = 5000 } = options
     const system = completeSystem(options.system)
     const logger = loggerOf(options.logger)
     this.#incarnation = new IncarnationFile(path, logger, system.disk)
     this.incarnationStore = this.#incarnation
-    this.#cluster = new ClusterFile(path, label, system.disk)
+    this.#cluster = new ClusterFile(path, label, keyFingerprints, system.disk)
     this.#isLabelChanging = options.labelMode === 'ignore'
     this.#path = path
     this.#logger = logger
@@ -124,7 +131,7 @@ export class DataDir {
   /**
    * Locks the directory, restores the store and starts saving it periodically. If another process holds the lock,
    * nothing is read and `holder` describes that process. Rejects with the code `DATA_DIR_FOREIGN` if the directory
-   * belongs to a cluster with another label, and with any file system error.
+   * belongs to a cluster with another label or other keys, and with any file system error.
    */
   async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
     // The first check leaves a foreign directory untouched. The second sees what the lock's last holder has recorded.
@@ -160,7 +167,7 @@ export class DataDir {
   async #check(): Promise<void> {
     if (!(await this.#lock.verify())) return
     const record = await this.#cluster.repair()
-    if (record === 'foreign') return this.#abandon('dataDir now has the label of another cluster', this.#cluster.path)
+    if (record === 'foreign') return this.#abandon('dataDir now belongs to another cluster', this.#cluster.path)
     if (record === 'repaired') warnOfRepair(this.#logger, this.#cluster.path)
     for (const file of this.#keptFiles()) if (await file.repair()) warnOfRepair(this.#logger, file.path)
   }
