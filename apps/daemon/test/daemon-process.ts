@@ -74,7 +74,7 @@ async function startAfter(script: string | undefined, ...flags: string[]) {
     void ended.then((status) => reject(new Error(`ended with ${status}: ${err}`)))
   })
   const ready = JSON.parse(line) as ReadyLine
-  if (ready.tokenFile && ready.page.includes('?code=')) tokenFiles.push(ready.tokenFile)
+  if (ready.tokenFile && !flags.some((flag) => flag.includes('token-file'))) tokenFiles.push(ready.tokenFile)
   return { child, ended, ready, output: () => ({ out, err }) }
 }
 

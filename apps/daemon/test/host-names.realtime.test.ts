@@ -1,9 +1,9 @@
 // Goal: hearsayd keeps the tokens on its volume under a new host name, unless the user chose its id.
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { eventually, json, startOnHost, useBundle } from './daemon-process.ts'
+import { eventually, startOnHost, useBundle } from './daemon-process.ts'
 
 useBundle()
 
@@ -21,7 +21,10 @@ async function run(host: string, ...flags: string[]) {
     (log) => /joined the ring|cannot join/.test(log),
   )
   expect(output().err).not.toContain('cannot join')
-  const { instances } = await json<{ instances: { id: string; tokens: number[] }[] }>(`${ready.http}/api/v1/rings/r`)
+  // The name of the token file holds the daemon's host name, which differs from that of this process.
+  const headers = { authorization: `Bearer ${readFileSync(ready.tokenFile!, 'utf8').trim()}` }
+  const response = await fetch(`${ready.http}/api/v1/rings/r`, { headers })
+  const { instances } = (await response.json()) as { instances: { id: string; tokens: number[] }[] }
   child.kill('SIGTERM')
   await ended
   expect(instances).toHaveLength(1)
