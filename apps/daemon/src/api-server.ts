@@ -6,14 +6,17 @@ import { generateToken, removeToken, saveToken, serveHttp, TOKEN_ID_HEADER, toke
 import type { Config } from '@hearsay/config'
 import type { Logger } from '@hearsay/node'
 import { listenError } from './errors.ts'
+import type { DaemonIo } from './io.ts'
 
 export interface ApiServer {
   /** The bound address, as `http://ip:port`. */
   readonly url: string
   /** The file that holds the token, or `undefined` if a generated token could not be saved. */
   readonly tokenFile: string | undefined
-  /** Returns the address of the live page. With a generated token, it signs one browser in. */
-  page(): string
+  /**
+   * Returns the address of the live page. With a generated token, it signs one browser in, unless others may read it.
+   */
+  page(reader: DaemonIo['stdoutReader']): string
   /** Ends the event streams and makes `/ready` return 503. */
   drain(): void
   close(): Promise<void>
@@ -60,8 +63,12 @@ export async function serveApi(
   return {
     url: http.url,
     tokenFile: isGenerated ? savedFile : resolve(values['server.api-token-file']),
-    // Whoever configures a token has it, and needs no secret in the log.
-    page: () => (isGenerated ? admin.signInLink(page) : page),
+    page(reader = 'parent') {
+      // A container's output is a pipe too, and there the API listens beyond loopback.
+      const isPrivate = reader === 'terminal' || (reader === 'parent' && /^http:\/\/(127\.|\[::1\])/.test(http.url))
+      // Whoever configures a token has it, and needs no secret in the log.
+      return isGenerated && isPrivate ? admin.signInLink(page) : page
+    },
     drain: () => admin.close(),
     close() {
       if (savedFile !== undefined) removeToken(savedFile)

@@ -39,7 +39,7 @@ export interface ReadyLine {
   readonly http: string
   /** The file that holds the token of the HTTP API. Omitted if a generated token could not be saved. */
   readonly tokenFile?: string | undefined
-  /** The address of the live page. If the token was generated, it signs one browser in within ten minutes. */
+  /** The address of the live page. With a generated token and a private `stdout`, it signs one browser in. */
   readonly page: string
 }
 
@@ -101,7 +101,7 @@ export async function runDaemon(requested: Config, io: DaemonIo, signal?: AbortS
     memberlist,
     http: http.url,
     tokenFile: http.tokenFile,
-    page: http.page(),
+    page: http.page(io.stdoutReader),
   }
   const members = node.members().length
   log.info('ready', { name, memberlist, http: http.url, profile: config.profile, members, joined: node.joined })

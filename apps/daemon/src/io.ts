@@ -11,6 +11,8 @@ export interface DaemonIo {
   readonly stdout: (text: string) => void
   /** Receives log lines. */
   readonly stderr: (text: string) => void
+  /** Who reads `stdout`: a user at a terminal, the parent process, or others too, as in a journal. Default `parent`. */
+  readonly stdoutReader?: 'terminal' | 'parent' | 'others' | undefined
   /** Whether the `pretty` log format uses colours. Default false. */
   readonly colour?: boolean | undefined
   /** Reports the daemon's state to a service manager. Default none. */

@@ -1,5 +1,5 @@
 /** Access to the current process: standard streams, exit status, time and version. */
-import { fstatSync, writeFileSync } from 'node:fs'
+import { fstatSync, type Stats, writeFileSync } from 'node:fs'
 import { nodeClock, printable, printableLines } from '@hearsay/runtime/internal'
 import manifest from '../package.json' with { type: 'json' }
 import type { CommandIo } from './io.ts'
@@ -40,8 +40,11 @@ export function processIo(program: 'hearsay' | 'hearsayd'): CommandIo {
       onStdoutError(error as NodeJS.ErrnoException)
     }
   }
+  const stdoutFile = fileOfStdout()
+  const isShared = process.env.JOURNAL_STREAM !== undefined || ((stdoutFile?.mode ?? 0) & READ_BY_OTHERS) !== 0
   return {
-    stdout: isStdoutFile() ? writeFile : (text) => void process.stdout.write(text),
+    stdoutReader: process.stdout.isTTY ? 'terminal' : isShared ? 'others' : 'parent',
+    stdout: stdoutFile ? writeFile : (text) => void process.stdout.write(text),
     stderr: (text) => void process.stderr.write(text),
     colour: hasColours(process.stderr),
     stdoutColour: hasColours(process.stdout),
@@ -52,11 +55,14 @@ export function processIo(program: 'hearsay' | 'hearsayd'): CommandIo {
   }
 }
 
-function isStdoutFile(): boolean {
+const READ_BY_OTHERS = 0o044
+
+function fileOfStdout(): Stats | undefined {
   try {
-    return fstatSync(1).isFile()
+    const stats = fstatSync(1)
+    return stats.isFile() ? stats : undefined
   } catch {
-    return false
+    return undefined
   }
 }
 

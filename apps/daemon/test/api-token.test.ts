@@ -9,11 +9,13 @@ import { command } from '../src/command.ts'
 import { runDaemon } from '../src/daemon.ts'
 import { FakeIo } from './fake-io.ts'
 
-async function start(...flags: string[]) {
+const start = (...flags: string[]) => startFor(undefined, ...flags)
+
+async function startFor(stdoutReader: 'others' | undefined, ...flags: string[]) {
   const loopback = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
   const request = parseConfig([...loopback, '-log.level=debug', ...flags])
   if (request.kind !== 'run') throw new Error(request.kind)
-  const io = new FakeIo()
+  const io = Object.assign(new FakeIo(), { stdoutReader })
   const { ready, stop } = await runDaemon(request.config, io)
   onTestFinished(stop)
   return { ...ready, io, stop }
@@ -31,6 +33,11 @@ it('hearsay finds the token of each of two daemons, which print neither', async 
     expect((await fetch(daemon.page, { redirect: 'manual' })).status).toBe(303)
     expect(daemon.io.out + daemon.io.err).not.toContain(readFileSync(daemon.tokenFile!, 'utf8').trim())
   }
+})
+
+it('the ready line signs nobody in if others can read it', async () => {
+  const { http, page } = await startFor('others')
+  expect(page).toBe(`${http}/`)
 })
 
 it('a program that takes the port of a crashed daemon does not get its token', async () => {
