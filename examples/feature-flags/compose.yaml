@@ -1,11 +1,12 @@
 # Three processes of the service, each in a container of its own. First `npx tsup --config tsup.bundle.js`, which puts the whole service
-# into one file; an image of yours would have it in place of the mount. Then set CLUSTER_KEY, and `docker compose up`.
+# into one file; an image of yours would have it in place of the mount. Then set CLUSTER_KEY and API_TOKEN, and `docker compose up`.
 
 x-flags: &flags
   image: node:24-alpine
   init: true
   environment:
     CLUSTER_KEY: "${CLUSTER_KEY:?generate a key as README.md shows}"
+    API_TOKEN: "${API_TOKEN:?generate a token as README.md shows}"
   volumes: ["./bundle:/app:ro"]
   # Time to leave: the others are told, and do not have to find out.
   stop_grace_period: 30s

@@ -48,6 +48,8 @@ spec:
           env:
             - name: CLUSTER_KEY
               valueFrom: { secretKeyRef: { name: flags, key: cluster-key } }
+            - name: API_TOKEN
+              valueFrom: { secretKeyRef: { name: flags, key: api-token } }
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE

@@ -1,4 +1,5 @@
 /** One process of a service that has feature flags: `node flag-service.js --help`. */
+import { hash, timingSafeEqual } from 'node:crypto'
 import { createServer } from 'node:http'
 import { parseArgs } from 'node:util'
 import { createNode } from '@hearsay/node'
@@ -19,7 +20,7 @@ if (values.help) {
   console.log(
     'flag-service --name NAME [--listen ADDRESS] [--http PORT] [--gossip PORT] [--join SEED]… [--data-dir DIRECTORY]',
   )
-  console.log('Beyond loopback, set CLUSTER_KEY to the same base64 key in every process.')
+  console.log('Beyond loopback, set CLUSTER_KEY to the same base64 key in every process, and API_TOKEN for /flags.')
   process.exit(0)
 }
 
@@ -34,6 +35,16 @@ const node = await createNode({
 })
 const flags = new Flags(node)
 
+/** Without API_TOKEN, only a service that listens on loopback serves its flags. */
+function isAuthorized({ headers }) {
+  const { API_TOKEN } = process.env
+  if (!API_TOKEN) return values.listen === '127.0.0.1'
+  const [given, wanted] = [headers.authorization ?? '', `Bearer ${API_TOKEN}`].map((text) =>
+    hash('sha256', text, 'buffer'),
+  )
+  return timingSafeEqual(given, wanted)
+}
+
 const server = createServer(async (request, response) => {
   const answer = (status, body) => {
     response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`)
@@ -47,6 +58,7 @@ const server = createServer(async (request, response) => {
         node.members().map(({ name, status }) => ({ name, status })),
       )
     if (root !== 'flags') return answer(404, { error: 'there are /flags, /flags/NAME and /members' })
+    if (!isAuthorized(request)) return answer(401, { error: 'set API_TOKEN, and send it as a bearer token' })
     const share = Number(url.searchParams.get('wait') ?? 0)
     if (!(share >= 0 && share <= 1)) return answer(400, { error: 'wait: a share of the members, from 0 to 1' })
     if (request.method === 'GET') return answer(200, name ? { on: flags.isOn(decodeURIComponent(name)) } : flags.all())

@@ -5,7 +5,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 
 const home = join(import.meta.dirname, '..')
@@ -37,7 +37,16 @@ async function start(name, ...options) {
   const { http, gossip } = JSON.parse(line)
   const ask = async (path, method = 'GET') => (await fetch(http + path, { method })).json()
   const ended = new Promise((resolve) => child.once('exit', resolve))
-  return { name, gossip, ask, flags: () => ask('/flags'), kill: (signal) => child.kill(signal), ended, log: () => log }
+  return {
+    name,
+    gossip,
+    http,
+    ask,
+    flags: () => ask('/flags'),
+    kill: (signal) => child.kill(signal),
+    ended,
+    log: () => log,
+  }
 }
 
 /**
@@ -87,6 +96,15 @@ it('the flag service rejects an invalid request with the reason', async () => {
   expect(await lone.ask('/flags', 'PUT')).toEqual({ error: 'PUT and DELETE go to /flags/NAME' })
   expect(await lone.ask('/flags/x?wait=1', 'PUT')).toEqual({ proven: [], unproven: [] })
   expect(await lone.flags()).toEqual({ x: true })
+})
+
+it('with API_TOKEN, the flags need it', async () => {
+  vi.stubEnv('API_TOKEN', 'secret')
+  const { http } = await start('guarded').finally(() => vi.unstubAllEnvs())
+  const statusWith = async (authorization) => (await fetch(`${http}/flags`, { headers: { authorization } })).status
+  expect([await statusWith(''), await statusWith('Bearer wrong'), await statusWith('Bearer secret')]).toEqual([
+    401, 401, 200,
+  ])
 })
 
 it('the three services of compose.yaml form a cluster regardless of start order', async () => {
