@@ -473,7 +473,7 @@ export function flagProblem(problem: { readonly path: string; readonly message: 
 }
 
 const ADMISSION_FLAGS =
-  "set -memberlist.encryption-key-file or HEARSAY_MEMBERLIST_ENCRYPTION_KEY to a key that all members share (hearsay keygen), or set -memberlist.allowed-cidr to the trusted networks and -memberlist.cluster-label to the cluster's label (-memberlist.cluster-label= if it has none)"
+  "set -memberlist.encryption-key-file or HEARSAY_MEMBERLIST_ENCRYPTION_KEY to a key that all members share (hearsay keygen), or set -memberlist.allowed-cidr to the trusted networks and -memberlist.cluster-label to the cluster's label (-memberlist.cluster-label= if it has none). TLS counts with -memberlist.tls-enabled and -memberlist.tls-ca-path"
 
 /** Formats problems for stderr, one per line. */
 export const problemLines = (problems: readonly FlagProblem[]): string =>

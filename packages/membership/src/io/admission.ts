@@ -23,9 +23,9 @@ const PRIVATE_NETWORKS = [
 
 /** The ways to open a member to other hosts, in the options of a node and of a standalone `Memberlist`. */
 export const admissionRemedies = {
-  node: "set encryptionKeys to a key that all members share (openssl rand -base64 32), or set allowedCidrs to the trusted networks and label to the cluster's label ('' if it has none)",
+  node: "set encryptionKeys to a key that all members share (openssl rand -base64 32), or set allowedCidrs to the trusted networks and label to the cluster's label ('' if it has none). TLS counts if it has a CA",
   standalone:
-    "set encryption to { keyring } with a key that all members share, or set allowedCidrs to the trusted networks and label to the cluster's label ('' if it has none)",
+    "set encryption to { keyring } with a key that all members share, or set allowedCidrs to the trusted networks and label to the cluster's label ('' if it has none). TLS counts if it has a CA",
 }
 
 interface AdmissionOptions {
