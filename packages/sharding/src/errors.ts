@@ -13,8 +13,8 @@ export type ShardingErrorCode =
    */
   | 'INVALID_ARGUMENT'
   /**
-   * The method threw, or its result cannot be sent. `cause` has the name, code and message of the error. Fix: see
-   * `cause` and the holder's log.
+   * The method threw, or its result cannot be sent, and its changes are undone. `cause` has the name, code and message
+   * of the error. Fix: see `cause` and the holder's log.
    */
   | 'METHOD_FAILED'
   /** The key's holder has no such method, so nothing ran. Fix: deploy a new method on every host before calling it. */
@@ -30,13 +30,13 @@ export type ShardingErrorCode =
    */
   | 'CALL_CYCLE'
   /**
-   * `maxQueuedCalls` calls are waiting for the key, or a callback that has timed out still uses its state, so this call
+   * `maxQueuedCalls` calls are waiting for the key, or a method that has timed out still uses its state, so this call
    * did not run. Fix: await calls before making more, speed up the callbacks, or provide `snapshot`.
    */
   | 'KEY_BUSY'
   /**
-   * The holder has `maxKeys` live keys and cannot unload any, so the method did not run. Fix: provide a working `save`,
-   * raise `maxKeys`, or add members.
+   * The holder has `maxKeys` live keys and no `save`, so the method did not run. Fix: provide `save`, raise `maxKeys`,
+   * or add members.
    */
   | 'TOO_MANY_KEYS'
   /**
@@ -45,11 +45,11 @@ export type ShardingErrorCode =
    */
   | 'UNAVAILABLE'
   /**
-   * The holder crashed or was cut off, the call or method timed out, or the save of a durable call failed. The call may
+   * The holder crashed or was cut off, the call or method timed out, or `save` failed. The call may
    * have taken effect. Fix: retry only if it is idempotent.
    */
   | 'OUTCOME_UNKNOWN'
-  /** A durable call or `unload` had no effect, because the key could not be saved. Fix: retrying is safe. */
+  /** The call had no effect, because the row had changed or could not be checked. Fix: retrying is safe. */
   | 'NOT_SAVED'
   /** `methodContext()` was used while no method was running. Fix: from a timer or a listener, call the key. */
   | 'NOT_IN_METHOD'

@@ -4,7 +4,7 @@ import { type Methods, type ShardedStateOptions, shardedState } from '../src/ind
 
 type Account = { balance: number }
 declare const node: HearsayNode
-const storage = { load: (): Account => ({ balance: 0 }), save: () => true, durable: true }
+const storage = { load: (): Account => ({ balance: 0 }), save: () => true, version: 'version' }
 const methods = { balance: (account: Account) => account.balance, clear: (account: Account) => (account.balance = 0) }
 
 const before = await shardedState(node, 'a', {

@@ -90,13 +90,19 @@ it('the types of shardedState accept generic code, and any state that has a way 
       load: () => ({ items: [] as T[] }),
       methods: { add: (state, item: T) => state.items.push(item) },
     })
-  const declared: ShardedStateOptions<Set<string>> = { load: () => new Set(), save() {}, methods: options.methods }
+  const declared: ShardedStateOptions<Set<string>> = {
+    load: () => new Set(),
+    save: () => true,
+    version: 'size',
+    methods: options.methods,
+  }
   await shardedState(node, 'declared', declared)
   const saved = await shardedState(node, 'c', {
-    load: () => new Set<string>(),
-    save: (_, users) => users.size,
+    load: () => ({ users: new Set<string>(), version: 0 }),
+    save: (_, state) => ++state.version > 0,
+    version: 'version',
     logger: false,
-    methods: { add: (users, name: string) => users.add(name).size },
+    methods: { add: ({ users }, name: string) => users.add(name).size },
   })
   const converted = await shardedState(node, 'd', {
     load: (key) => new Set([key]),
@@ -137,7 +143,10 @@ it.each([
   [{ maxKey: 1 }, 'maxKeys'],
   [{ idleMs: 0 }, 'idleMs'],
   [{ durable: true }, 'save'],
-  [{ save: () => {}, saveIntervalMs: 0 }, 'saveIntervalMs'],
+  [{ save: () => true }, 'version: is required with save'],
+  [{ save: () => true, durable: true }, 'version: is required with save'],
+  [{ save: () => true, version: 'v', durable: false }, 'omit save'],
+  [{ save: () => true, version: 'v', saveIntervalMs: 1000 }, 'saveIntervalMs: must be removed'],
   [{ maxSnapshotBytes: 2 ** 30 }, 'maxSnapshotBytes'],
 ])('shardedState rejects the options %o', async (wrong, named) => {
   const error = await shardedState(node, 'rooms', { ...options, ...wrong } as never).catch((each) => each)

@@ -18,15 +18,15 @@ export function scene(cluster = new Cluster()) {
   const sleep = (ms: number) => new Promise<void>((resolve) => cluster.world.schedule(ms, resolve))
   let seed: Member | undefined
   async function start(name: string, options: Record<string, unknown> = {}, nodeOptions: NodeOptions = {}) {
-    // A durable host that has never had a peer reloads for every call, which would hide faults of the cached copy.
-    if (options.durable && !nodeOptions.join) seed ??= await cluster.start('peer')
+    // A host with `save` that has never had a peer reloads for every call, which would hide faults of the cached copy.
+    if (options.save && !nodeOptions.join) seed ??= await cluster.start('peer')
     const member = await cluster.start(name, seed, nodeOptions)
     seed = member
     const rooms = await cluster.finish(
       shardedState(member.node, 'rooms', {
-        system: member.process.options.system,
         logger: { warn: (_, fields) => void member.warnings.push(String(fields?.code)) },
-        load: (key) => structuredClone(database.get(key) ?? { ops: [] }) as Room,
+        load: (key) => structuredClone(database.get(key) ?? { ops: [], version: 0 }) as Room,
+        version: 'version',
         ...options,
         methods: {
           append: (room: Room, op: unknown) => room.ops.push(op),
@@ -42,12 +42,12 @@ export function scene(cluster = new Cluster()) {
     )
     return { ...member, rooms }
   }
-  const save = (key: string, room: Room) => void database.set(key, structuredClone(room))
-  const saveIfCurrent = (key: string, room: Room) => {
-    if (database.get(key)?.version !== room.version) return false
-    room.version = (room.version ?? 0) + 1
-    return save(key, room)
+  const save = (key: string, room: Room) => {
+    if ((database.get(key)?.version ?? 0) !== room.version) return false
+    room.version++
+    database.set(key, structuredClone(room))
+    return true
   }
   const job = (body: (typeof jobs)[number]) => jobs.push(body) - 1
-  return { cluster, database, start, save, saveIfCurrent, job, sleep, finish: cluster.finish.bind(cluster) }
+  return { cluster, database, start, save, job, sleep, finish: cluster.finish.bind(cluster) }
 }

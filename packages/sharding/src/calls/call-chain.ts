@@ -26,8 +26,6 @@ export class Frame {
   isDiscarding = false
   /** For a `save`, the invocations whose calls are queued behind it. */
   blocked: readonly string[] = []
-  /** Whether the callback has used the ready-made storage. */
-  hasStoredRow = false
   rowVersion: RowVersionGuard | undefined
 
   constructor(source: CallSource, invocation: Frame['invocation']) {
@@ -61,12 +59,7 @@ export function runningFrame(): Frame | undefined {
   return frame?.isFinished ? undefined : frame
 }
 
-onStoredRow((row) => {
-  const frame = runningFrame()
-  if (frame === undefined) return
-  frame.hasStoredRow = true
-  frame.rowVersion?.stored(row)
-})
+onStoredRow((row) => runningFrame()?.rowVersion?.stored(row))
 
 /** The result of {@link methodContext}. */
 export interface MethodContext {

@@ -48,7 +48,7 @@ export function followNested(
     try {
       return await promise
     } catch (error) {
-      if (!asyncStack().includes(AWAITING_FUNCTION)) reports.callback('an unawaited call', frame.source.key, error)
+      if (frame.isFinished) reports.callback('an unawaited call', frame.source.key, error)
       if ((error as ShardingError).code !== 'INVALID_ARGUMENT') droppable(result)
       throw error
     }

@@ -1,7 +1,4 @@
-/**
- * Protects the `_version` and `_etag` of the ready-made storage from the application's callbacks. The storage announces
- * itself, because a hand-written one may use the same names and change them in its methods.
- */
+/** Protects the version of a state from methods and `onConflict`, since only `save` may change it. */
 import { channel } from 'node:diagnostics_channel'
 
 /** The properties that a storage adds to each state. They move with the key, and only `save` may change them. */
@@ -32,37 +29,39 @@ export const announceRow = (row: StoredRow): void => storedRows.publish(row)
 export const onStoredRow = (listener: (row: StoredRow) => void): void =>
   storedRows.subscribe((row) => listener(row as StoredRow))
 
+/** Returns the properties of a state that hold the version of its row. The ready-made storage has two. */
+export function versionOf(state: object, version: string): Record<string, unknown> {
+  const names = version === '_etag' && '_version' in state ? ['_version', version] : [version]
+  return Object.fromEntries(names.map((name) => [name, Reflect.get(state, name)]))
+}
+
 /** Remembers the row version of a state for the duration of one callback. */
 export class RowVersionGuard {
   readonly #key: string
-  readonly #state: Partial<RowVersion>
-  #kept: Partial<RowVersion>
-  #loaded: Partial<RowVersion> | undefined
+  readonly #state: object
+  readonly #version: string
+  #kept: object
+  #loaded: object | undefined
 
-  constructor(key: string, state: object) {
+  constructor(key: string, state: object, version: string) {
     this.#key = key
     this.#state = state
-    this.#kept = versionOf(state)
+    this.#version = version
+    this.#kept = versionOf(state, version)
   }
 
   /** A callback that saves or reloads its own key gets a new version from the storage, which is valid. */
   stored({ key, state }: StoredRow): void {
-    if (state === this.#state) this.#kept = versionOf(state)
-    else if (key === this.#key) this.#loaded = versionOf(state)
+    if (state === this.#state) this.#kept = versionOf(state, this.#version)
+    else if (key === this.#key) this.#loaded = versionOf(state, this.#version)
   }
 
   restore(): void {
-    // A wrapper may keep the version outside the state.
-    if (this.#kept._etag === undefined || this.#has(this.#kept) || (this.#loaded && this.#has(this.#loaded))) return
+    if (this.#has(this.#kept) || (this.#loaded && this.#has(this.#loaded))) return
     for (const [name, value] of Object.entries(this.#kept)) Reflect.set(this.#state, name, value)
   }
 
-  #has({ _version, _etag }: Partial<RowVersion>): boolean {
-    return this.#state._version === _version && this.#state._etag === _etag
+  #has(version: object): boolean {
+    return Object.entries(version).every(([name, value]) => Reflect.get(this.#state, name) === value)
   }
-}
-
-const versionOf = (state: object): RowVersion => {
-  const { _version, _etag } = state as RowVersion
-  return { _version, _etag }
 }

@@ -3,8 +3,8 @@
 
 import { expect, it } from 'vitest'
 import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, fail, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
-import { methodContext } from '../../src/index.ts'
+import { codeOf, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
+import { methodContext, shardedState } from '../../src/index.ts'
 
 it.each([
   ['directly', (call: () => Promise<unknown>) => void call()],
@@ -80,21 +80,47 @@ it('more unawaited calls than a member accepts at once are each sent once, in or
   expect(node.metrics().messaging.sentByName.get('sharding/rooms/call')).toMatchObject({ errors: 0 })
 })
 
-it('any member lists the live keys, and unloads one after saving it', async () => {
+it('any member lists the live keys, and unloads one', async () => {
   const { database, start, save, finish } = scene()
   for (const name of ['a', 'b']) await start(name, { save })
   const { rooms } = await start('client', { host: false })
   const keys = upTo(9000).map(String).sort()
   await finish(Promise.all(keys.map((key) => rooms.for(key).append(1))))
   await finish(Promise.all([rooms.unload('0'), rooms.unload('absent')]))
-  expect([await finish(rooms.keys()), [...database]]).toEqual([keys.slice(1), [['0', { ops: [1] }]]])
+  expect([await finish(rooms.keys()), database.get('0')?.ops]).toEqual([keys.slice(1), [1]])
 })
 
-it('unload keeps a key that cannot be saved, and discard drops and reports it', async () => {
+it('without save, unload and discard delete the state', async () => {
   const { start, finish } = scene()
-  const { rooms, warnings } = await start('a', { save: fail })
+  const { rooms } = await start('a')
   const room = rooms.for('x')
-  const calls = [room.append(1), rooms.unload('x'), room.read(), room.discard(), room.read()]
-  expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, 'NOT_SAVED', [1], undefined, []])
-  expect(warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
+  const calls = [room.append(1), rooms.unload('x'), room.append(2), room.discard(), room.read()]
+  expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, undefined, 1, undefined, []])
+})
+
+it.each([true, false])('calls that wait keep the arguments with which they were made (host: %s)', async (host) => {
+  const { start, finish } = scene()
+  const { rooms } = await start('a', { host })
+  const argument = { count: 0 }
+  const calls = upTo(200).map((count) => rooms.for('x').append(Object.assign(argument, { count })))
+  await start('b')
+  await finish(Promise.all(calls))
+  expect(await finish(rooms.for('x').read())).toEqual(upTo(200).map((count) => ({ count })))
+})
+
+it('a result is read when its method returns', async () => {
+  const { start, finish } = scene()
+  await start('a')
+  const room = (await start('b', { host: false })).rooms.for('x')
+  await finish(room.append(1))
+  expect(await finish(Promise.all([room.read(), room.append(2)]))).toEqual([[1], 2])
+})
+
+it('a sharded state runs on the clock of its node', async () => {
+  const { cluster, finish, sleep } = scene()
+  const { node } = await cluster.start('a')
+  const methods = { slow: () => sleep(20_000), quick: () => 1 }
+  const rooms = await finish(shardedState(node, 'rooms', { load: () => ({}), methods, logger: false }))
+  const calls = [rooms.for('x').slow(), rooms.for('x').quick()]
+  expect(await finish(Promise.all(calls.map(codeOf)), 15_000)).toEqual(['OUTCOME_UNKNOWN', 1])
 })

@@ -103,21 +103,19 @@ it('a method that makes the state unmovable during its handover is rejected, and
   await cluster.wait(10)
   const b = await start('b')
   await finish(a.node.leave())
-  expect([await outcome, await finish(b.rooms.for('x').read())]).toEqual(['OUTCOME_UNKNOWN', [1]])
+  expect([await outcome, await finish(b.rooms.for('x').read())]).toEqual(['METHOD_FAILED', [1]])
 })
 
 it.each([0, 2, 4, 8])('leave() loses nothing when it is called %i ms into the start', async (delayMs) => {
   const { cluster, start, sleep, finish } = scene()
   const a = await start('a')
   await finish(appendAll(a, 1))
-  const { node, process } = await cluster.start('b', a)
+  const { node } = await cluster.start('b', a)
   // The node accepts requests while its leave waits for this one.
   a.node.handle('slow', () => sleep(500))
   void node.request('a', 'slow')
   const methods = { read: (room: Room) => room.ops }
-  const started = codeOf(
-    shardedState(node, 'rooms', { system: process.options.system, load: (): Room => ({ ops: [] }), methods }),
-  )
+  const started = codeOf(shardedState(node, 'rooms', { load: (): Room => ({ ops: [] }), methods }))
   await cluster.wait(delayMs)
   await finish(Promise.all([node.leave(), started]))
   expect(await finish(appendAll(a, 2))).toEqual([2])
@@ -143,4 +141,26 @@ it.each([
   await start('b')
   await cluster.wait(2000)
   expect(codesOf(a)).toEqual([])
+})
+
+it('a host without save that leaves during a short outage waits for the others', async () => {
+  const { cluster, start, finish } = scene()
+  const [a, b] = [await start('a'), await start('b')]
+  await cluster.wait(5000)
+  await finish(Promise.all(upTo(10).map((key) => a.rooms.for(`${key}`).append(key))))
+  cluster.isolate(a, [b])
+  cluster.world.schedule(10_000, () => cluster.network.heal())
+  await finish(a.node.leave())
+  await cluster.wait(5000)
+  expect((await finish(Promise.all(upTo(10).map((key) => b.rooms.for(`${key}`).read())))).flat()).toEqual(upTo(10))
+})
+
+it.each([true, false])('a call that waits for a seed says so once, within 3 s (host: %s)', async (host) => {
+  const { cluster, start } = scene()
+  const messages: string[] = []
+  const logger = { warn: (message: string) => messages.push(message) }
+  const { rooms } = await start('a', { host, logger }, { join: ['10.0.0.2:7946'] })
+  for (const key of KEYS) void codeOf(rooms.for(key).read())
+  await cluster.wait(3000)
+  expect(messages).toEqual([expect.stringMatching(/waiting until .* seeds; .* to run alone/)])
 })

@@ -1,4 +1,4 @@
-// Goal: with `reads`, only the listed methods of a durable state are answered from a copy that may be stale.
+// Goal: with `reads`, only the listed methods of a state with `save` are answered from a copy that may be stale.
 import { expect, it } from 'vitest'
 import { codeOf, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 
@@ -9,10 +9,10 @@ const methods = {
 }
 
 /** A host with an empty copy of a room, whose row another writer can change. */
-async function durableRoom(reads?: string[]) {
-  const { start, saveIfCurrent, database, finish } = scene()
+async function savedRoom(reads?: string[]) {
+  const { start, save, database, finish } = scene()
   database.set('x', { ops: [], version: 1 })
-  const { rooms } = await start('a', { durable: true, save: saveIfCurrent, reads, methods })
+  const { rooms } = await start('a', { save, reads, methods })
   const room = rooms.for('x') as unknown as Record<string, () => Promise<unknown>>
   const call = (method: string) => finish(codeOf(room[method]!()))
   await call('read')
@@ -20,7 +20,7 @@ async function durableRoom(reads?: string[]) {
 }
 
 it('an unlisted call that changes nothing in a stale copy is rejected, and its retry changes the row', async () => {
-  const { call, database, changeRow } = await durableRoom(['read'])
+  const { call, database, changeRow } = await savedRoom(['read'])
   expect(await call('clear')).toBe(0)
   changeRow()
   expect([await call('clear'), await call('clear')]).toEqual(['NOT_SAVED', 1])
@@ -28,34 +28,33 @@ it('an unlisted call that changes nothing in a stale copy is rejected, and its r
 })
 
 it('the error of an unlisted method is delivered only if its copy was current', async () => {
-  const { call, changeRow } = await durableRoom(['read'])
+  const { call, changeRow } = await savedRoom(['read'])
   expect(await call('throws')).toBe('METHOD_FAILED')
   changeRow()
   expect([await call('throws'), await call('throws')]).toEqual(['NOT_SAVED', 'METHOD_FAILED'])
 })
 
 it('a listed method is answered from memory, even if it returns nothing', async () => {
-  const { call, changeRow } = await durableRoom(['read', 'touch'])
+  const { call, changeRow } = await savedRoom(['read', 'touch'])
   changeRow()
   expect([await call('touch'), await call('read')]).toEqual([undefined, []])
 })
 
 it('a change by a listed method is saved before its call resolves', async () => {
-  const { call, database } = await durableRoom(['read', 'append'])
+  const { call, database } = await savedRoom(['read', 'append'])
   await call('append')
   expect(database.get('x')?.version).toBe(2)
 })
 
-it('without reads, a call that returns a value and changes nothing is answered from memory', async () => {
-  const { call, changeRow } = await durableRoom()
+it('without reads, every call is checked against the row', async () => {
+  const { call, changeRow } = await savedRoom()
   changeRow()
-  expect(await call('clear')).toBe(0)
+  expect([await call('clear'), await call('clear')]).toEqual(['NOT_SAVED', 1])
 })
 
 it.each([
-  [{ durable: true, reads: ['reed'] }, /reads.*reed.*not in methods/],
-  [{ durable: true, reads: 'read' }, /reads.*an array of method names/],
-  [{ reads: ['read'] }, /durable.*is required with reads/],
+  [{ reads: ['reed'] }, /reads.*reed.*not in methods/],
+  [{ reads: 'read' }, /reads.*an array of method names/],
 ])('the options %o are rejected', async (options, message) => {
   const { start, save } = scene()
   await expect(start('a', { save, ...options })).rejects.toMatchObject({

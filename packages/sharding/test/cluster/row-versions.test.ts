@@ -77,18 +77,11 @@ describe.each([
     await finish(next.rooms.for('x').run(job(overwrite)))
     expect([await appendAndRead(next), next.warnings]).toEqual([[1, 2], []])
   })
-
-  it('saves a copy that onConflict has assigned to the newer row', async () => {
-    const onConflict = (_: string, kept: Room, discarded: Room) => Object.assign(kept, discarded)
-    const { storage, appendAndRead } = await savedRoom({ onConflict })
-    await storage.save('x', { ...(await storage.load('x')), ops: ['outside'] })
-    expect(await appendAndRead()).toEqual([1, 2])
-  })
 })
 
-it('the methods of a hand-written storage may change properties named _version and _etag', async () => {
-  const { start, save, finish, job } = scene()
-  const { rooms } = await start('a', { load: () => ({ ops: [], _version: 7, _etag: 'a' }), save })
-  await finish(rooms.for('x').run(job(overwrite)))
-  expect(await finish(rooms.for('x').run(job((room) => room._version)))).toBe(0)
+it('a method cannot change the version of a hand-written storage', async () => {
+  const { database, start, save, finish, job } = scene()
+  const { rooms } = await start('a', { save })
+  await finish(rooms.for('x').run(job((room) => void Object.assign(room, { ops: [1], version: 7 }))))
+  expect(database.get('x')).toEqual({ ops: [1], version: 1 })
 })

@@ -140,7 +140,10 @@ describe('the limits of a sharded state', () => {
       for (const each of ['hot', String(key)]) await finish(rooms.for(each).append(key))
       await cluster.wait(1)
     }
-    expect([database.has('hot'), await finish(rooms.for('0').read())]).toEqual([false, [0]])
+    expect([await finish(rooms.keys()), await finish(rooms.for('0').read())]).toEqual([
+      expect.arrayContaining(['hot', '99']),
+      [0],
+    ])
     await cluster.wait(62_000)
     expect([rooms.metrics().keys, database.size]).toEqual([0, 101])
   })
@@ -166,32 +169,6 @@ describe.each([
     isBroken = false
     expect(await finish(room.append(1))).toBe(1)
   })
-
-  it('keeps an idle key in memory when used as `save`, and the loss is reported when the last host leaves', async () => {
-    const { cluster, start, finish } = scene()
-    const a = await start('a', { save: broken, idleMs: 1000 })
-    await finish(a.rooms.for('x').append(1))
-    await cluster.wait(15_000)
-    expect(await finish(a.rooms.for('x').read())).toEqual([1])
-    await finish(a.node.leave())
-    expect(a.warnings).toEqual(['HEARSAY_SHARDING_CALLBACK_FAILED', 'HEARSAY_SHARDING_STATE_LOST'])
-  })
-})
-
-it('a sharded state starts no save while an earlier save that timed out could overwrite it', async () => {
-  const { cluster, start, save, sleep, finish } = scene()
-  const delaysMs = [8000]
-  const slowSave = async (key: string, room: Room) => {
-    const written = structuredClone(room)
-    await sleep(delaysMs.shift() ?? 0)
-    save(key, written)
-  }
-  const room = (await start('a', { save: slowSave, idleMs: 500, methodTimeoutMs: 400 })).rooms.for('x')
-  await finish(room.append(1))
-  await cluster.wait(3000)
-  await finish(room.append(2))
-  await cluster.wait(15_000)
-  expect(await finish(room.read())).toEqual([1, 2])
 })
 
 it('a sharded state serves no calls until it has reached the cluster', async () => {
@@ -213,17 +190,6 @@ it('a sharded state refuses to load a state that could not be handed over', asyn
     code: 'LOAD_FAILED',
     message: expect.stringContaining('snapshot and restore'),
   })
-})
-
-it('the last host leaves promptly if every save hangs, and reports each lost key', async () => {
-  const { start, finish } = scene()
-  const a = await start('a', { save: never })
-  await finish(Promise.all(upTo(500).map((key) => a.rooms.for(String(key)).append(1))))
-  await finish(a.node.leave(), 45_000)
-  expect(a.warnings).toEqual([
-    'HEARSAY_SHARDING_CALLBACK_FAILED',
-    ...upTo(500).map(() => 'HEARSAY_SHARDING_STATE_LOST'),
-  ])
 })
 
 it('a method that calls another key finishes while the last host is replaced', async () => {
@@ -258,18 +224,10 @@ describe('a handover', () => {
     'falls back to the save and load callbacks with %o',
     async (options) => {
       const each = scene()
-      const { room, finish } = await moved({ ...options, save: each.save }, {}, each)
+      const { room, finish } = await moved({ ...options, save: each.save }, { save: each.save }, each)
       expect(await finish(room.append(2))).toBe(2)
     },
   )
-
-  it('retries a failed save', async () => {
-    const each = scene()
-    let failures = 5
-    const save = (key: string, room: Room) => (failures-- > 0 ? fail() : each.save(key, room))
-    const { room, finish } = await moved({ maxSnapshotBytes: 50, save }, {}, each)
-    expect(await finish(room.append(2))).toBe(2)
-  })
 
   it('reports a key that can be neither sent nor saved', async () => {
     const { a } = await moved({ snapshot: fail, restore: fail }, {})
@@ -288,8 +246,10 @@ describe('a handover', () => {
     'reports the keys that were not transferred when leave() times out after %i ms',
     async (timeoutMs) => {
       const { cluster, start, finish } = scene()
-      const a = await start('a', { save: never })
+      const a = await start('a')
       await finish(a.rooms.for('x').append(1))
+      void codeOf(a.rooms.for('x').late(5000))
+      await cluster.wait(10)
       await cluster.finish(codeOf(a.node.leave({ timeoutMs })))
       expect(a.warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
     },

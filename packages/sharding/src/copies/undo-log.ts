@@ -1,0 +1,152 @@
+/**
+ * Remembers the contents of each object in a state, so that a method that fails can be undone in place. Strings are
+ * shared, and an update copies only the objects that have changed, which is much cheaper than a snapshot.
+ */
+import { isDate, isMap, isSet, isUint8Array } from 'node:util/types'
+
+type Kind = 'list' | 'record' | 'map' | 'set' | 'date' | 'bytes'
+
+interface Contents {
+  readonly object: object
+  kind: Kind
+  parts: unknown[]
+}
+
+/** The weight below which removed objects are not worth a new log. */
+const MIN_WEIGHT = 256
+
+export class UndoLog {
+  readonly state: object
+  readonly #seen = new Set<object>()
+  readonly #contents: Contents[] = []
+  /** Roughly the number of words that the log keeps alive, now and when it was created. */
+  #weight = 0
+  readonly #firstWeight: number
+  /** False if the state has an instance of a class, whose changes cannot be seen or undone. */
+  isComplete = true
+
+  constructor(state: object) {
+    this.state = state
+    this.#add(state)
+    this.#record(0)
+    this.#firstWeight = this.#weight
+  }
+
+  /** Whether the log should be replaced, since most of its objects may have left the state. */
+  get isWasteful(): boolean {
+    return this.#weight > 2 * this.#firstWeight + MIN_WEIGHT
+  }
+
+  /** Makes the current state the one to which {@link undo} returns. */
+  update(): void {
+    const { length } = this.#contents
+    for (let at = 0; at < length; at++) if (!isUnchanged(this.#contents[at]!)) this.#read(this.#contents[at]!)
+    this.#record(length)
+  }
+
+  undo(): void {
+    for (const contents of this.#contents) if (!isUnchanged(contents)) putBack(contents)
+  }
+
+  /** Reads the objects from `start` on, including those that this adds. */
+  #record(start: number): void {
+    for (let at = start; at < this.#contents.length; at++) this.#read(this.#contents[at]!)
+  }
+
+  #read(contents: Contents): void {
+    const { object, parts: old } = contents
+    if (Array.isArray(object)) contents.kind = isDense(object) ? 'list' : 'record'
+    const parts = partsOf(contents)
+    contents.parts = parts
+    if (old.length === 0 && isUint8Array(object)) this.#weight += object.length / 8
+    if (contents.kind === 'bytes') return
+    // The first part of a record is its prototype.
+    for (let at = contents.kind === 'record' ? 1 : 0; at < parts.length; at++) {
+      const part = parts[at]
+      if (part === old[at]) continue
+      this.#weight += typeof part === 'string' ? 1 + part.length / 8 : 1
+      if (typeof part === 'object' && part !== null) this.#add(part)
+    }
+  }
+
+  #add(object: object): void {
+    if (this.#seen.size === this.#seen.add(object).size) return
+    const kind = kindOf(object)
+    if (kind) this.#contents.push({ object, kind, parts: [] })
+    else this.isComplete = false
+  }
+}
+
+function kindOf(object: object): Kind | undefined {
+  if (Array.isArray(object)) return 'list'
+  const prototype: object | null = Object.getPrototypeOf(object)
+  if (prototype === Object.prototype || prototype === null) return 'record'
+  if (isDate(object)) return 'date'
+  if (isUint8Array(object)) return 'bytes'
+  // Classes are recognized by name, because the state may come from another realm.
+  const type: unknown = Object.getOwnPropertyDescriptor(prototype, 'constructor')?.value?.name
+  if (type === 'Map' && isMap(object)) return 'map'
+  if (type === 'Set' && isSet(object)) return 'set'
+  return type === 'Object' || type === undefined ? 'record' : undefined
+}
+
+/** A sparse array is read by its keys, since its length says nothing about its size. */
+function isDense(list: readonly unknown[]): boolean {
+  if (!list.includes(undefined)) return true
+  for (let at = 0; at < list.length; at++) if (!(at in list)) return false
+  return true
+}
+
+function partsOf({ object, kind }: Contents): unknown[] {
+  if (kind === 'list') return (object as unknown[]).slice()
+  if (kind === 'set') return Array.from(object as Set<unknown>)
+  if (kind === 'date') return [(object as Date).getTime()]
+  if (kind === 'bytes') return [new Uint8Array(object as Uint8Array)]
+  const parts: unknown[] = kind === 'map' ? [] : [Object.getPrototypeOf(object)]
+  if (kind === 'map') for (const [key, value] of object as Map<unknown, unknown>) parts.push(key, value)
+  else for (const name of Object.keys(object)) parts.push(name, (object as Record<string, unknown>)[name])
+  if (Array.isArray(object)) parts.push('length', object.length)
+  return parts
+}
+
+function isUnchanged(contents: Contents): boolean {
+  const { object, kind, parts } = contents
+  if (kind === 'bytes') return Buffer.compare(object as Uint8Array, parts[0] as Uint8Array) === 0
+  if (kind === 'record' && !Array.isArray(object)) {
+    let at = 1
+    for (const name in object)
+      if (parts[at++] !== name || !Object.is(parts[at++], (object as Record<string, unknown>)[name])) return false
+    return at === parts.length && parts[0] === Object.getPrototypeOf(object)
+  }
+  const current = kind === 'list' ? (object as unknown[]) : partsOf(contents)
+  if (current.length !== parts.length) return false
+  for (let at = 0; at < parts.length; at++) if (!Object.is(current[at], parts[at])) return false
+  return true
+}
+
+function putBack({ object, kind, parts }: Contents): void {
+  if (isDate(object)) object.setTime(parts[0] as number)
+  else if (isUint8Array(object)) object.set((parts[0] as Uint8Array).subarray(0, object.length))
+  else if (isSet(object)) {
+    object.clear()
+    for (const item of parts) object.add(item)
+  } else if (isMap(object)) {
+    object.clear()
+    for (let at = 0; at < parts.length; at += 2) object.set(parts[at], parts[at + 1])
+  } else if (kind === 'list') {
+    Reflect.set(object, 'length', parts.length)
+    for (const [at, item] of parts.entries()) Reflect.set(object, at, item)
+  } else putBackProperties(object, parts)
+}
+
+/** Defines every property again, which also restores their order. */
+function putBackProperties(object: object, parts: readonly unknown[]): void {
+  const found = new Map(Object.entries(Object.getOwnPropertyDescriptors(object)))
+  for (const name of Object.keys(object)) Reflect.deleteProperty(object, name)
+  Reflect.setPrototypeOf(object, parts[0] as object | null)
+  for (let at = 1; at < parts.length; at += 2) {
+    const [name, value] = [parts[at] as string, parts[at + 1]]
+    const descriptor = found.get(name) ?? { writable: true, enumerable: true, configurable: true }
+    Reflect.defineProperty(object, name, 'get' in descriptor ? descriptor : { ...descriptor, value })
+  }
+}

@@ -1,0 +1,63 @@
+// Goal: a method that fails changes nothing. Method: whole nodes on virtual time.
+import { describe, expect, it } from 'vitest'
+import { codeOf, fail, never, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
+
+class Model {
+  #ops: unknown[] = []
+  version = 0
+  get ops() {
+    return this.#ops
+  }
+}
+const snapshot = ({ ops, version }: Room) => ({ ops, version })
+function restore({ ops, version }: Room) {
+  const model = Object.assign(new Model(), { version })
+  model.ops.push(...ops)
+  return model
+}
+
+describe.each([
+  ['plain data', false],
+  ['plain data', true],
+  ['a snapshot', false],
+  ['a snapshot', true],
+  ['no snapshot', true],
+])('in a state with %s (save: %s)', (form, hasSave) => {
+  it.each<[string, string, () => unknown]>([
+    ['throws', 'METHOD_FAILED', fail],
+    ['rejects', 'METHOD_FAILED', async () => fail()],
+    ['times out', 'OUTCOME_UNKNOWN', never],
+    ['returns what cannot be sent', 'METHOD_FAILED', () => Symbol('result')],
+  ])('a method that %s changes nothing, and the calls around it are kept', async (_, code, end) => {
+    const { database, start, save, job, finish } = scene()
+    const { rooms } = await start('a', {
+      ...(form !== 'plain data' && { load: () => restore(database.get('x') ?? { ops: [], version: 0 }) }),
+      ...(form === 'a snapshot' && { snapshot, restore }),
+      ...(hasSave && { save: (key: string, room: Room) => save(key, snapshot(room)) && ++room.version! > 0 }),
+    })
+    const room = rooms.for('x')
+    const failing = job(({ ops }) => ops.splice(0, 1, 'failed') && end())
+    const calls = [room.append(1), room.run(failing), room.append(2)]
+    expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, code, 2])
+    expect([await finish(codeOf(room.run(failing))), await finish(room.read())]).toEqual([code, [1, 2]])
+    expect(database.get('x')?.ops).toEqual(hasSave ? [1, 2] : undefined)
+  })
+})
+
+it('work that a failed method has left running cannot change the state', async () => {
+  const { cluster, start, job, sleep, finish } = scene()
+  const room = (await start('a')).rooms.for('x')
+  const method = job(({ ops }) => Promise.all([sleep(100).then(() => ops.push('late')), sleep(1).then(fail)]))
+  await finish(codeOf(room.run(method)))
+  await cluster.wait(200)
+  expect(await finish(room.read())).toEqual([])
+})
+
+it('changes from before a failed method still count when the last host stops', async () => {
+  const { start, job, finish } = scene()
+  const { rooms, node } = await start('a', { load: () => new Model(), snapshot, restore })
+  await finish(Promise.all([rooms.for('x').append(1), codeOf(rooms.for('x').run(job(fail)))]))
+  await finish(rooms.for('x').read())
+  await finish(node.leave())
+  expect(rooms.metrics().discardedKeys).toBe(1)
+})
