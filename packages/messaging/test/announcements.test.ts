@@ -9,7 +9,7 @@ it('stops waiting for an unknown member on close, and keeps no timer', async () 
     timers.add(run)
     return () => timers.delete(run)
   }
-  const messaging = { handleSystem: vi.fn(), isClosed: false, releasedAtMs: 0 }
+  const messaging = { handleSystem: vi.fn(), isClosed: false }
   const skipped = vi.fn()
   const announcements = new Announcements({
     memberlist: Object.assign(new EventEmitter(), { member: () => undefined, members: () => [] }),
@@ -19,9 +19,10 @@ it('stops waiting for an unknown member on close, and keeps no timer', async () 
     receiveNotice: vi.fn(),
     skipped,
   } as unknown as AnnouncementsHost)
+  await announcements.announceStart()
   const [answer] = messaging.handleSystem.mock.calls[0]!
 
-  const reply = answer(encodeBody({ digest: 1, skippedAgoMs: 10 }), { from: 'unknown' })
+  const reply = answer(encodeBody({ digest: 1, skippedAgoMs: 0 }), { from: 'unknown' })
   // One timer waits for the member's join, and the other delays the gap for its skipped broadcast.
   expect(timers.size).toBe(2)
   messaging.isClosed = true

@@ -139,7 +139,7 @@ export class Commands {
     this.#settle(request, { type: 'send', result: 'sent' })
   }
 
-  ping(request: RequestId, node: string, address: string, now: number): void {
+  ping(request: RequestId, node: string, address: string, now: number, isIntroduction = false): void {
     const { out, tuning } = this.#context
     if (this.#pings.size >= MAX_PENDING_PINGS) return this.#settle(request, { type: 'ping', result: 'no-answer' })
     const seqNo = this.#context.nextSeqNo()
@@ -147,7 +147,9 @@ export class Commands {
     const ping: PendingPing = { at, heapNode: undefined, request, type: 'ping', seqNo, sentAtMs: now }
     this.#pings.set(seqNo, ping)
     this.#deadlines.add(ping)
-    out.sendWithBroadcasts(address, this.#context.ping(node, seqNo))
+    const message = this.#context.ping(node, seqNo)
+    if (isIntroduction) out.send(address, [this.#localMember.statement(), message], 'probe')
+    else out.sendWithBroadcasts(address, message)
   }
 
   /** Handles an ack. Returns true if it acknowledges an application ping or a leave message. */

@@ -573,6 +573,21 @@ export class Memberlist {
     })
   }
 
+  /** @internal Sends this member's status to another in one packet. Resolves with whether that was acknowledged. */
+  introduceTo(name: string): Promise<boolean> {
+    const address = this.member(name)?.address
+    if (address === undefined || this.#closing) return Promise.resolve(false)
+    return this.#calls.ask({ kind: 'ping', node: name, address, isIntroduction: true }, undefined).then(
+      ({ result }) => result === 'answered',
+      () => false,
+    )
+  }
+
+  /** @internal Whether another member has listed this one's name at another address. */
+  get hasMoved(): boolean {
+    return this.#machine?.hasMoved ?? false
+  }
+
   /**
    * Opens a persistent stream to a live member and sends it `hello` (1 to 64 bytes). Resolves with `undefined` if the
    * member declines or supports only memberlist's protocol. Rejects with `UNKNOWN_MEMBER`, `CONNECT_FAILED` or
