@@ -43,6 +43,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'update-keeps-the-deadline' },
   { changeset: 'faulty-files-never-start' },
   { changeset: 'fewer-exports' },
+  { changeset: 'broadcasts-reach-everyone' },
   { changeset: 'leadership-ends-with-its-loop' },
   { changeset: 'lease-deadlocks-are-errors' },
   { changeset: 'lease-stores-must-exclude' },

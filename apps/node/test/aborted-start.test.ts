@@ -56,7 +56,7 @@ it('aborting the startup signal has no effect on a running node', async () => {
   controller.abort()
   await node.kv.idle()
   expect(statuses(node)).toEqual({ a: 'alive' })
-  expect(() => node.broadcast(new Uint8Array(1))).not.toThrow()
+  expect(() => node.broadcast(new Uint8Array(1), { reliable: false })).not.toThrow()
 })
 
 it('timeouts may exceed the maximum delay of a Node.js timer', async () => {

@@ -53,8 +53,9 @@ describe('a node', () => {
     [(node) => node.ring('ring').owns('key', 'other'), 'owner(key)?.instance.id'],
     [(node) => node.members({ status: 'alive' }), 'use members().filter'],
     [(node) => node.member(node.members()[0]), 'pass member.name'],
-    [(node) => node.broadcast(bytes, 'all'), "use `{ to: 'all' }`"],
-    [(node) => node.broadcast(bytes, { too: 'all' }), 'node.broadcast() got "too"'],
+    [(node) => node.broadcast(bytes, 'all'), 'such as { signal'],
+    [(node) => node.broadcast(bytes, { too: 'all' }), 'too'],
+    [(node) => node.broadcast(bytes, { key: 'key' }), 'broadcast(bytes, { reliable: false, key })'],
     [(node) => node.handle('job', callback, { signal })(), 'node.handle() got an argument'],
     [(node) => node.rpc(defineRequest('job'), callback), 'call handle() or request()'],
     [(node) => node.topic('news', callback), 'call subscribe() or publish()'],
@@ -88,7 +89,7 @@ describe('a node', () => {
     ;['a'].map(node.presence('room').track)
     node.events({ signal })
     node.member(undefined)
-    node.broadcast(bytes, { key: 'key' })
+    node.broadcast(bytes, { reliable: false, key: 'key' })
     await node.send(seed.name, bytes, { reliable: false })
     await node.announce()
     const ring = node.ring('ring')

@@ -60,8 +60,12 @@ it('using two value types for one key fails with an explanation', async () => {
 
 it('gossiping text or data instead of bytes fails with an error that explains the fix', async () => {
   const node = await start({ transport })
-  expect(() => node.broadcast('hello' as never)).toThrow('such as new TextEncoder().encode(text), not "hello"')
-  expect(() => node.broadcast({ text: 'hello' } as never)).toThrow("broadcast(body, { to: 'all' }) to send plain data")
+  expect(() => node.broadcast('hello' as never, { reliable: false })).toThrow(
+    'such as new TextEncoder().encode(text), not "hello"',
+  )
+  expect(() => node.broadcast({ text: 'hello' } as never, { reliable: false })).toThrow(
+    'Omit `reliable: false` to send plain data',
+  )
 })
 
 it('a broadcast from a closed node rejects with CLOSED', async () => {

@@ -22,7 +22,7 @@ it.each([
   'with packetSizeBytes %s a broadcast of %i bytes is delivered (over a stream: %s)',
   async (packetSizeBytes, length, isOnStream) => {
     const { sender, lengths } = await pair({ packetSizeBytes })
-    sender.broadcast(randomBytes(length))
+    sender.broadcast(randomBytes(length), { reliable: false })
     await soon(() => expect(lengths).toContain(length))
     expect('stream-user' in sender.metrics().membership.messagesOut).toBe(isOnStream)
   },

@@ -42,7 +42,7 @@ it('a Uint8Array from another realm is sent as bytes', async () => {
   const bytes = runInNewContext('Uint8Array.of(1, 2)') as Uint8Array
   await a!.send('b', bytes)
   await a!.send('b', bytes, { reliable: false })
-  a!.broadcast(bytes)
+  a!.broadcast(bytes, { reliable: false })
   await soon(() => expect(received.slice(0, 3)).toEqual(new Array(3).fill([1, 2])))
 })
 

@@ -55,7 +55,9 @@ it.each(['serf', 'alertmanager'] as const)(
     const messages: Uint8Array[] = []
     two.on('message', ({ payload }) => messages.push(payload))
     await one.kv.update('k', orSet, (set) => set.add('x'))
-    expect(() => one.broadcast(hello)).toThrow(expect.objectContaining({ code: 'PAYLOAD_FOREIGN' }))
+    expect(() => one.broadcast(hello, { reliable: false })).toThrow(
+      expect.objectContaining({ code: 'PAYLOAD_FOREIGN' }),
+    )
     await expect(one.send('two', hello)).rejects.toMatchObject({ code: 'PAYLOAD_FOREIGN' })
     await one.leave()
     await soon(() => expect(statuses(two)).toMatchObject({ one: 'left' }))

@@ -14,7 +14,7 @@ export type {
 } from './calls/call-types.ts'
 export { MAX_WAITING_MESSAGES } from './node/message-readers.ts'
 export { MessagingFacade, nameOf } from './node/messaging-facade.ts'
-export type { MessagingMethods } from './node/messaging-methods.ts'
+export type { BroadcastOptions, GossipOptions, MessagingMethods } from './node/messaging-methods.ts'
 export { NodeListeners } from './node/node-listeners.ts'
 export { bindRpc, type Rpc } from './node/rpc.ts'
 export {
@@ -27,5 +27,4 @@ export {
   type TopicDefinition,
   type TopicListener,
 } from './topics/definition.ts'
-export { isBytes } from './wire/bodies.ts'
 export { MAX_BODY_BYTES } from './wire/frames.ts'

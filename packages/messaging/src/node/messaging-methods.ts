@@ -7,6 +7,20 @@ import type { Presence } from '../presence/types.ts'
 import type { Topic, TopicDefinition } from '../topics/definition.ts'
 import type { Rpc } from './rpc.ts'
 
+export interface BroadcastOptions extends Abortable {
+  /** The recipients. Default `'all'`, which is the only value. */
+  readonly to?: 'all' | undefined
+  /** Default true. */
+  readonly reliable?: true | undefined
+}
+
+export interface GossipOptions {
+  /** Selects gossip. */
+  readonly reliable: false
+  /** A broadcast replaces a queued one with the same key. */
+  readonly key?: string | undefined
+}
+
 /** Messages, broadcasts and requests between members. */
 export interface MessagingMethods {
   /**
@@ -22,20 +36,20 @@ export interface MessagingMethods {
     options?: Abortable & { readonly reliable?: boolean | undefined },
   ): Promise<void>
   /**
-   * Best-effort gossip that **may miss members**, without an error or a `gap` event. To reach every member, pass
-   * `{ to: 'all' }`.
+   * Best-effort gossip that **may miss members**, without an error or a `gap` event. To reach every member, omit
+   * `reliable: false`.
    *
    * The bytes are sent in `retransmitMultiplier × ceil(log10(n + 1))` packets to random members, which do not forward
    * them: by default, to at most 8 in a cluster of 20. A broadcast with a `key` replaces a queued broadcast with the
    * same key.
    */
-  broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
+  broadcast(payload: Uint8Array, options: GossipOptions): void
   /**
    * Sends bytes or plain data once to every other live member. The result lists the members that acknowledged it. The
    * message is retained for a minute for members that are declared dead; a member that returns after it was discarded
    * receives a `gap` event.
    */
-  broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
+  broadcast(body: unknown, options?: BroadcastOptions): Promise<BroadcastResult>
   /**
    * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies
    * and answers are bytes or plain data. An answer may also contain the result of a store write, which is sent without
@@ -65,9 +79,9 @@ export interface MessagingMethods {
   /** Returns typed `handle`, `request` and `notify` methods for a request from `defineRequest`. */
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   /**
-   * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every
-   * member that they know. Await it before serving data that depends on broadcasts. It also waits up to 5 s for their
-   * presence entries. `missed` lists the members that did not respond.
+   * Resolves once every live member knows this node, and this node knows every member that they know. `createNode` does
+   * this at the start, so call it only after a later `join()`, or to find out which members respond: `missed` lists
+   * those that did not. It connects to every member, and waits up to 5 s for their presence entries.
    */
   announce(options?: Abortable): Promise<BroadcastResult>
   /**

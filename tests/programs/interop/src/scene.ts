@@ -92,7 +92,7 @@ export class Scene {
     const [node] = this.ours
     await node.send('go-1', bytes('by packet'), { reliable: false })
     await node.send('go-1', allBytes)
-    node.broadcast(bytes('by broadcast'))
+    node.broadcast(bytes('by broadcast'), { reliable: false })
     await go.send('ts-1', bytes('by packet'), 'packet')
     await go.send('ts-1', allBytes, 'stream')
     await go.broadcast(bytes('by broadcast'))

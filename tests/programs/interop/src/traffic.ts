@@ -85,7 +85,7 @@ export const partiesOf = (scene: Scene): Party[] => [
     (node): Party => ({
       name: node.name,
       send: (to, payload) => node.send(to, payload),
-      broadcast: (payload) => node.broadcast(payload),
+      broadcast: (payload) => node.broadcast(payload, { reliable: false }),
       heard: () => scene.heardBy(node).messages,
     }),
   ),

@@ -62,7 +62,7 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
     const bytes = Uint8Array.from({ length: 256 }, (_, index) => index)
     await node.send('go-1', text('packet'), { reliable: false })
     await node.send('go-1', bytes)
-    node.broadcast(text('broadcast'))
+    await node.broadcast(text('broadcast'))
     await go.send('ts-1', text('packet'), 'packet')
     await go.send('ts-1', bytes, 'stream')
     await go.broadcast(text('broadcast'))

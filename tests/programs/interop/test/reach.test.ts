@@ -72,7 +72,7 @@ describe('300 broadcasts of two bytes in one tick', () => {
       join: [go.address],
     })
     await waitFor('Go lists us', async () => (await go.members()).length === 2)
-    for (const payload of numbered) node.broadcast(payload)
+    for (const payload of numbered) node.broadcast(payload, { reliable: false })
     await waitFor('all are there', () => {
       const messages = new Set(go.messages())
       return asText.every((each) => messages.has(each))

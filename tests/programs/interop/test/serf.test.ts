@@ -98,6 +98,8 @@ describe('a member among Serf agents', () => {
 
   it('refuses to send messages that agents would mistake for Serf messages', async () => {
     await using node = await ourNode('ours', options([]))
-    expect(() => node.broadcast(encodeText('hello'))).toThrow(/members would parse them as their own protocol/)
+    expect(() => node.broadcast(encodeText('hello'), { reliable: false })).toThrow(
+      /members would parse them as their own protocol/,
+    )
   })
 })

@@ -42,7 +42,7 @@ it.each([
       results: await Promise.all([
         Promise.all(old.map(({ node }) => node.request('new', 'name'))),
         Promise.all(old.map(({ node }) => joiner.node.request(node.name, 'name'))),
-        Promise.all(old.map(({ node }) => node.broadcast(node.name, { to: 'all' }))),
+        Promise.all(old.map(({ node }) => node.broadcast(node.name))),
       ]),
     })),
   )
@@ -100,4 +100,18 @@ it('a start waits at most 3 s for an unreachable member, and none for a Go membe
   await cluster.finish(go.start().then(() => go.join([a.node.address])))
   process.pause(60_000)
   expect(await startMs(cluster, 'second', a)).toBeLessThan(100)
+})
+
+it('a broadcast of bytes reaches each of 20 members once, also one that has only the memberlist protocol', async () => {
+  const cluster = new Cluster()
+  const members = await group(cluster, 19)
+  const bare = new Memberlist({ name: 'bare', logger: false, ...cluster.hosts.named('bare').spawn().options })
+  const heardByBare: unknown[] = []
+  bare.on('message', ({ payload }) => heardByBare.push(payload))
+  await cluster.finish(bare.start().then(() => bare.join([members[0]!.node.address])))
+  const [sender, ...receivers] = members
+  const payloads = upTo(10).map((index) => Uint8Array.of(index))
+  for (const payload of payloads) await cluster.finish(sender!.node.broadcast(payload))
+  await cluster.wait(3000)
+  for (const heard of [...receivers.map(({ heard }) => heard), heardByBare]) expect(heard).toEqual(payloads)
 })

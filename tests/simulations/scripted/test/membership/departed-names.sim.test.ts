@@ -73,7 +73,8 @@ function broadcasts(sizeBytes: number) {
     for (const { node } of members)
       node.on('message', ({ payload }) => received.add(`${node.name} ${Buffer.from(payload).toString().trim()}`))
     return {
-      send: async ({ node }: Member, text: string) => node.broadcast(Buffer.from(text.padEnd(sizeBytes))),
+      send: async ({ node }: Member, text: string) =>
+        node.broadcast(Buffer.from(text.padEnd(sizeBytes)), { reliable: false }),
       has: ({ node }: Member, text: string) => received.has(`${node.name} ${text}`),
     }
   }
