@@ -68,7 +68,6 @@ it('the README’s replicas share members, a counter and a ring when the second 
 
   const witness = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [`127.0.0.1:${ports.get('7947')}`] })
   onTestFinished(() => witness.close())
-  await witness.announce()
   const left: string[] = []
   witness.on('member', ({ type, member }) => type === 'leave' && left.push(member.address))
   second.kill('SIGINT')

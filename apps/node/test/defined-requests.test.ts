@@ -14,7 +14,6 @@ async function pair(): Promise<{ a: HearsayNode; b: HearsayNode; warnings: unkno
   const logger = { warn: (_: string, fields: unknown) => void warnings.push(fields), error() {}, info() {}, debug() {} }
   const a = await start({ name: 'a', transport })
   const b = await start({ name: 'b', transport, join: [a.address], logger })
-  await b.announce()
   return { a, b, warnings }
 }
 

@@ -18,7 +18,6 @@ async function pair() {
   const a = await start({ ...options, name: 'a', ringStore: stores.a })
   const b = await start({ ...options, name: 'b', ringStore: stores.b, join: [a.address] })
   onTestFinished(async () => void (await Promise.all([stores.a.close(), stores.b.close()])))
-  await b.announce()
   const ran: string[] = []
   for (const node of [a, b])
     node.handle('who', (_, { headers }) => {

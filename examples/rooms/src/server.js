@@ -56,8 +56,6 @@ const node = await createNode({
 })
 
 const rooms = await openRooms(node, database, rateLimit)
-// Fetches the presence entries of the other replicas.
-await node.announce()
 
 addRoomRoutes(app, rooms, node.name)
 const url = await app.listen({ host: '127.0.0.1', port: Number(values.http) })

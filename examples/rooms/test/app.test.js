@@ -22,7 +22,6 @@ const two = await startReplica('two', [one.node.address])
 async function startReplica(name, seeds) {
   const node = await createNode({ name, bindAddress: '127.0.0.1', bindPort: 0, join: seeds })
   const rooms = await openRooms(node, database, RATE_LIMIT)
-  await node.announce()
   const app = await createApp()
   addRoomRoutes(app, rooms, name)
   return { node, rooms, app, url: await app.listen({ host: '127.0.0.1', port: 0 }) }

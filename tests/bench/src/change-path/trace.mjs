@@ -33,7 +33,6 @@ async function takeCalled() {
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0 }
 const writer = await createNode(loopback)
 const receiver = await createNode({ ...loopback, join: [writer.address] })
-await receiver.announce()
 const changes = receiver.kv.watch('key')
 
 const counts = new Map()

@@ -32,7 +32,6 @@ export const startNode = (options: NodeOptions = {}): Promise<HearsayNode> =>
 export async function startPair(): Promise<[HearsayNode, HearsayNode]> {
   const one = await startNode()
   const two = await startNode({ join: [one.address] })
-  await two.announce()
   return [one, two]
 }
 

@@ -97,7 +97,6 @@ app.get('/status', (_, response) => {
   })
 })
 
-await node.announce()
 const server = app.listen(0, '127.0.0.1', () =>
   console.log(JSON.stringify({ address: node.address, url: `http://127.0.0.1:${server.address().port}` })),
 )

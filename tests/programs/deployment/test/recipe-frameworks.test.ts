@@ -46,7 +46,6 @@ it('node:http, Fastify and Express on three members enforce one shared limit', a
     nodes.push(node)
     const server = await serve(await clusterLimiter(node, 'api', WINDOW_MS))
     onTestFinished(() => server.close().closeAllConnections())
-    await node.announce()
     await once(server.listen(0, '127.0.0.1'), 'listening')
     urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   }

@@ -28,7 +28,6 @@ it.concurrent('a deploy and a full stop after a crash are quiet', async ({ onTes
     onTestFinished(() => member[Symbol.dispose]())
     members.push(member)
     await member.subscribe('news')
-    await member.announce()
     await member.publish('news', 0)
   }
   while (members.length < 3) await add()

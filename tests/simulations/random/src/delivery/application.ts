@@ -67,7 +67,6 @@ export class Application extends Workload {
       return call
     })
     await this.#joined()
-    await node.announce()
     broadcasts.sinceMs = this.#history.now
     await this.#subscribe()
     this.member.readyMs = this.#history.now

@@ -16,7 +16,7 @@ export interface Member {
   readonly name: string
   readonly address: string
   readonly isJob: boolean
-  /** Time at which the process had joined, announced itself and subscribed. */
+  /** Time at which the process had started and subscribed. */
   readyMs: number
   /** Time at which the process began to leave, or crashed. */
   stopMs: number
@@ -42,7 +42,7 @@ export interface Call {
 export interface Listener {
   readonly member: Member
   readonly channel: Channel
-  /** When `subscribe` or `announce` resolved. */
+  /** When `subscribe` or `createNode` resolved. */
   sinceMs: number
   untilMs: number
   /** `call` is an index into the calls, so it grows with each message of a sender. */

@@ -93,7 +93,6 @@ export class Application extends Workload {
     if (this.#kind !== 'node') ledger.trace(`${label} is ${this.#kind}`)
     const node = await this.#timed('start', this.#createMember(options, logger), CALL_MS + seedWaitMs)
     this.node = node
-    ledger.lastCreatedAtMs = ledger.now
     this.#firstIncarnation = node.member(node.name)!.incarnation
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
     onCreated?.(node)
@@ -110,7 +109,6 @@ export class Application extends Workload {
     }
     await this.#timed('ring.join', node.ring('workers').join({ tokens: 16 }))
     if (this.#environment.hasShardedState) await this.#hostRooms(logger)
-    if (wholeNode) await this.#timed('announce', wholeNode.announce())
     this.state = 'serving'
     this.readyAtMs = ledger.now
     ledger.trace(`${label} is ready`)
@@ -284,8 +282,7 @@ export class Application extends Workload {
     const { ledger } = this.#environment
     const startedAtMs = ledger.now
     const result = await call
-    // An announcement waits for every member (docs/messages.md), including those that are still starting.
-    this.#checkDuration(what, Math.max(startedAtMs, what === 'announce' ? ledger.lastCreatedAtMs : 0), limitMs)
+    this.#checkDuration(what, startedAtMs, limitMs)
     return result
   }
 

@@ -22,8 +22,6 @@ export class Ledger extends Journal<Invariant> {
   readonly writes = new Map<string, { readonly writer: string; readonly atMs: number }>()
   /** The labels of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
-  /** When `createNode`, or the start of a composed member, last resolved. */
-  lastCreatedAtMs = 0
 
   /** Whether a process crashed within `windowMs` after a time, and so may have been the only one with some data. */
   crashedSoonAfter(label: string, atMs: number, windowMs: number): boolean {

@@ -42,7 +42,14 @@ async function trio(seed = 1, options = {}) {
   return { cluster, a, b, c, ann, bob, cy }
 }
 
-describe('the first event after announce()', () => {
+/** Starts a member alone and then joins it, so that a test can observe what `createNode` would wait for. */
+async function joinLater(cluster: Cluster, name: string, seed: Member): Promise<Member> {
+  const member = await cluster.start(name)
+  await cluster.finish(member.node.join([seed.node.address]))
+  return member
+}
+
+describe('the first event on a new member', () => {
   async function busyTrio(count: number) {
     const members = await trio()
     const { cluster, a, b, c } = members
@@ -54,27 +61,23 @@ describe('the first event after announce()', () => {
 
   it('lists all 20,000 users of three members', async () => {
     const { cluster, a } = await busyTrio(20_000)
-    const fresh = await cluster.start('fresh', a)
-    const joins = await cluster.finish(
-      fresh.node.announce().then(() => firstJoins(fresh)),
-      2000,
-    )
+    const fresh = await cluster.finish(cluster.spawn('fresh', a), 2000)
+    const joins = await firstJoins(fresh)
     expect([joins.length, fresh.warnings]).toEqual([20_000, []])
   })
 
   it('lists the users of the other members if one member never responds', async () => {
     const { cluster, a, c } = await busyTrio(6000)
     c.process.pause(600_000)
-    const fresh = await cluster.start('fresh', a)
-    const announced = fresh.node.announce().then(async ({ missed }) => [missed, (await firstJoins(fresh)).length])
-    expect(await cluster.finish(announced, 11_000)).toEqual([['c'], 4000])
+    const fresh = await cluster.finish(cluster.spawn('fresh', a), 3100)
+    expect(await firstJoins(fresh)).toHaveLength(4000)
   })
 
   it.each(['waits 5 s at most', 'can be aborted'])(
-    '%s if a member stalls partway through sending its entries',
+    'announce() %s if a member stalls partway through sending its entries',
     async (how) => {
       const { cluster, a, c } = await busyTrio(30_000)
-      const fresh = await cluster.start('fresh', a)
+      const fresh = await joinLater(cluster, 'fresh', a)
       const abort = new AbortController()
       const announced = fresh.node.announce({ signal: abort.signal }).catch(({ code }) => code)
       await cluster.until(() => room(fresh).has('user-20000'), 2000)
@@ -115,7 +118,7 @@ describe('replication', () => {
     const cluster = new Cluster()
     const a = await cluster.start('a')
     const handles = Array.from({ length: 100_000 }, (_, index) => room(a).track(`user-${index}`, index))
-    const b = await cluster.start('b', a)
+    const b = await joinLater(cluster, 'b', a)
     const presence = room(b)
     let [size, largestStep] = [presence.size, presence.size]
     const reaches = (wanted: number) => () => {
@@ -169,7 +172,8 @@ describe('replication', () => {
   it('warns when a live member cannot be connected', async () => {
     const cluster = new Cluster()
     const a = await cluster.start('a', undefined, { kvTraffic: false })
-    const b = await cluster.start('b', a, { kvTraffic: false })
+    const b = await cluster.start('b', undefined, { kvTraffic: false })
+    await cluster.finish(b.node.join([a.node.address]))
     for (const { process } of [a, b]) process.options.transport.dial = () => Promise.reject(new Error('refused'))
     room(a).track('ann')
     await cluster.wait(120_000)
@@ -265,7 +269,7 @@ describe('the presence entries of a member', () => {
     // Delays gossip to c, but not its connections.
     for (const from of [a.node.address, b.node.address, '10.0.0.4:7946'])
       cluster.network.link(from, c.node.address, { reorder: 1, reorderByMs: 200 })
-    const d = await cluster.start('d', a)
+    const d = await joinLater(cluster, 'd', a)
     room(d).track('dee')
     await cluster.wait(10)
     expect([statusOf(c, 'd'), room(c).has('dee')]).toEqual([undefined, false])
