@@ -68,6 +68,8 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'incompatible-members' },
   { changeset: 'key-changes-are-saved' },
   { changeset: 'kv-put-takes-plain-json' },
+  { changeset: 'publish-rejects-dropped-messages' },
+  { changeset: 'unread-iterators-drop-nothing' },
   { changeset: 'put-stores-all-or-nothing' },
   { changeset: 'invalid-arguments-throw' },
   { changeset: 'ring-keys' },

@@ -41,3 +41,16 @@ it('a listener that forwards to a slow listener on 09d4d519 keeps slowing its pu
   await cluster.wait(301_000)
   expect([received, current.metrics().messaging.topicGaps]).toEqual([150, 0])
 })
+
+it('a full queue keeps its limit against a publisher on 09d4d519, which still reaches other listeners', async () => {
+  const { cluster, current, old, sleep } = await mixedCluster()
+  const counts = { slow: 0, healthy: 0, gaps: 0 }
+  const gate = sleep(60_000)
+  const slow = () => gate.then(() => counts.slow++)
+  await cluster.finish(current.topic('x').subscribe(slow, { onGap: () => counts.gaps++ }))
+  await cluster.finish(current.topic('x').subscribe(() => counts.healthy++))
+  void loop(old, 100, new Uint8Array(1 << 20))
+  await cluster.wait(65_000)
+  expect(counts).toMatchObject({ healthy: 100, gaps: 1 })
+  expect(counts.slow).toBeLessThan(70)
+})

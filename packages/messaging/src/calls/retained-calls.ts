@@ -62,6 +62,8 @@ class WatchedCall implements RetainedCall {
   readonly count: number
   readonly startedAtMs: number
   isSettled = false
+  /** Whether the call has been released, and its caller has not been told yet. */
+  #isReleasing = false
   readonly #call: RetainedCall
   readonly #recipient: Recipient
   readonly #host: RetainedCallsHost
@@ -83,7 +85,10 @@ class WatchedCall implements RetainedCall {
   reject(error: MessagingError): void {
     // NOT_SUPPORTED means that a Go program answered the dial, so the member is responsive.
     if (error.code === 'NOT_SUPPORTED') this.#recipient.isUnresponsive = false
-    if (this.#settle()) this.#call.reject(error)
+    // A call for an unresponsive member is released before it is queued, but a full queue does not retain it.
+    const isRefused = this.#isReleasing && error.code === 'MEMBER_SLOW'
+    if (isRefused) this.#isReleasing = false
+    if (this.#settle() || isRefused) this.#call.reject(error)
     else this.#call.failedLater?.(error)
   }
 
@@ -95,7 +100,12 @@ class WatchedCall implements RetainedCall {
     if (!this.#settle()) return
     this.#recipient.isUnresponsive ||= this.#host.system.now() - this.startedAtMs >= SLOW_FAILURE_MS
     this.#host.released(this.#recipient.member)
-    void this.#host.yieldIfBusy().then(() => this.#call.retained())
+    this.#isReleasing = true
+    void this.#host.yieldIfBusy().then(() => {
+      if (!this.#isReleasing) return
+      this.#isReleasing = false
+      this.#call.retained()
+    })
   }
 
   /** Marks the call as settled. Returns false if it already was. */

@@ -5,7 +5,7 @@
 import { EventStream } from '@hearsay/runtime'
 import { Fifo } from '@hearsay/runtime/internal'
 import type { NodeMessage } from '../calls/call-types.ts'
-import { CONSUMER_STALL_MS, PAUSE_BYTES } from '../calls/inbox.ts'
+import { PAUSE_BYTES } from '../calls/inbox.ts'
 import { ReceivedMessage } from './node-message.ts'
 
 /**
@@ -15,10 +15,9 @@ import { ReceivedMessage } from './node-message.ts'
 export const MAX_WAITING_MESSAGES = 4096
 
 export interface ReadersHost {
-  now(): number
   /** Called when a reader has consumed a message or has ended. */
   resume(): void
-  /** Called when a message was dropped because a reader's buffer was full. */
+  /** Called when a message that has no backpressure was dropped because a reader's buffer was full. */
   dropped(): void
 }
 
@@ -26,23 +25,12 @@ export interface ReadersHost {
 export interface MessageFeed {
   /** Returns a function that ends the subscription. */
   subscribe(push: (message: NodeMessage) => void): () => void
-  /** The total number of readers and listeners. */
-  consumerCount(): number
 }
 
 class Backlog {
-  readonly feed: MessageFeed
   readonly #waiting = new Fifo<NodeMessage>()
   #sizeBytes = 0
   #unpausableCount = 0
-  /** The time since which the reader has applied backpressure without consuming a message. */
-  blockingSinceMs: number | undefined
-  /** Whether the reader has stalled and was blocking other consumers. Its messages are dropped until it reads again. */
-  isAbandoned = false
-
-  constructor(feed: MessageFeed) {
-    this.feed = feed
-  }
 
   isFull(moreCount: number, moreBytes: number): boolean {
     return this.#waiting.length + moreCount >= MAX_WAITING_MESSAGES || this.#sizeBytes + moreBytes >= PAUSE_BYTES
@@ -50,7 +38,7 @@ class Backlog {
 
   push(message: NodeMessage): boolean {
     const isPausable = message instanceof ReceivedMessage
-    if (this.isAbandoned || (!isPausable && this.#unpausableCount >= MAX_WAITING_MESSAGES)) return false
+    if (!isPausable && this.#unpausableCount >= MAX_WAITING_MESSAGES) return false
     if (!isPausable) this.#unpausableCount++
     this.#waiting.push(message)
     this.#sizeBytes += ReceivedMessage.sizeOf(message)
@@ -62,8 +50,6 @@ class Backlog {
     if (message === undefined) return undefined
     if (!(message instanceof ReceivedMessage)) this.#unpausableCount--
     this.#sizeBytes -= ReceivedMessage.sizeOf(message)
-    this.blockingSinceMs = undefined
-    this.isAbandoned = false
     return message
   }
 }
@@ -85,13 +71,7 @@ export class MessageReaders {
 
   /** Whether every reader has free capacity. */
   accepts(): boolean {
-    for (const backlog of this.#backlogs) {
-      if (backlog.isAbandoned || !backlog.isFull(this.#reservedCount, this.#reservedBytes)) continue
-      backlog.blockingSinceMs ??= this.#host.now()
-      const isStalled = this.#host.now() - backlog.blockingSinceMs >= CONSUMER_STALL_MS
-      backlog.isAbandoned = isStalled && backlog.feed.consumerCount() > 1
-      if (!backlog.isAbandoned) return false
-    }
+    for (const backlog of this.#backlogs) if (backlog.isFull(this.#reservedCount, this.#reservedBytes)) return false
     return true
   }
 
@@ -108,7 +88,7 @@ export class MessageReaders {
 
   /** Returns an iterator over future messages, which ends when one of the signals aborts. */
   open(feed: MessageFeed, signals: readonly (AbortSignal | undefined)[]): AsyncIterableIterator<NodeMessage> {
-    const backlog = new Backlog(feed)
+    const backlog = new Backlog()
     let unsubscribe = (): void => {}
     const stream = new EventStream<NodeMessage>({
       signals,

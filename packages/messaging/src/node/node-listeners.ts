@@ -82,8 +82,7 @@ export class NodeListeners {
       this.add('message', push)
       return () => this.remove('message', push)
     }
-    const feed = { subscribe, consumerCount: () => this.#added.message.size }
-    return this.#messages.readers.open(feed, [signal, this.#closing.signal])
+    return this.#messages.readers.open({ subscribe }, [signal, this.#closing.signal])
   }
 
   /** Ends all streams. */

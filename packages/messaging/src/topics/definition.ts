@@ -61,7 +61,8 @@ export interface Topic<Body = unknown, Input = Body> {
   /**
    * Sends bytes or plain data to every subscription of this topic, local ones included. Resolves when each subscribing
    * member has acknowledged the message or cannot be reached; await it to apply backpressure. An unreachable member
-   * gets the message later, or a gap.
+   * gets the message later, or a gap. If a full queue drops the message, the other subscribers still get it, and the
+   * call rejects with MEMBER_SLOW and the members in `missed`. That causes no unhandled rejection.
    */
   readonly publish: (body: Input, options?: PublishOptions) => Promise<void>
   /**

@@ -23,10 +23,15 @@ export const MAX_HELD_TOPIC_BYTES = MAX_WAITING_BYTES
 /** Estimated memory overhead of a held frame, excluding its content. */
 const HELD_FRAME_BYTES = 512
 
+/** Ends a publisher's wait for one member. `isDropped` selects the topics whose messages the member may have missed. */
+export type Done = (isDropped?: (topic: string) => boolean) => void
+
+export const everyTopic = (): boolean => true
+
 interface Held {
   readonly frame: Uint8Array
   /** Resolves the publisher's wait. Set to `undefined` once called. */
-  done: (() => void) | undefined
+  done: Done | undefined
 }
 
 /** The subscription table and held messages of one remote member. */
@@ -36,8 +41,15 @@ export class Route {
   table: 'unknown' | 'partial' | 'complete' = 'unknown'
   topics = new Set<string>()
   readonly paused = new Set<string>()
+  /**
+   * The topics with a full queue. The member drops their messages only between our reply to the update that adds a topic
+   * and its update that removes it, so the acknowledgement of a dropped message always finds its topic here.
+   */
+  readonly full = new Set<string>()
   held: Held[] = []
   heldBytes = 0
+  /** The waits whose held frames were discarded. The table will show whether the member wanted them. */
+  readonly discarded: Done[] = []
   /** Whether publishers wait for the table. */
   isResponsive = true
   /** Whether the snapshot request could not be sent. `leave()` does not wait for an unreachable member. */
@@ -137,6 +149,11 @@ export class Routes {
     return recipients
   }
 
+  /** Whether a member has reported a full queue. */
+  hasFullQueue(member: string): boolean {
+    return (this.#routes.get(member)?.full.size ?? 0) > 0
+  }
+
   isPaused(topic: string): boolean {
     for (const { paused, arePausesIgnored } of this.#routes.values())
       if (paused.size > 0 && !arePausesIgnored && paused.has(topic)) return true
@@ -153,13 +170,13 @@ export class Routes {
    * Sends a frame, or holds it until the member's subscriptions are known. Calls `done` once, on acknowledgement or
    * when the wait ends.
    */
-  send(route: Route, frame: Uint8Array, done: () => void): void {
+  send(route: Route, frame: Uint8Array, done: Done): void {
     if (this.#routes.get(route.member) !== route) return done()
     if (route.table === 'complete') return this.#transmit(route, frame, done)
     const sizeBytes = HELD_FRAME_BYTES + frame.length
     if (route.heldBytes + sizeBytes > MAX_HELD_TOPIC_BYTES) {
       this.#host.released(route.member)
-      this.#takeHeld(route, (held) => held.done?.())
+      this.#takeHeld(route, (held) => held.done && route.discarded.push(held.done))
       this.#host.counters.drop('topic-messages-discarded')
       route.loss = 'unreported'
     }
@@ -177,7 +194,11 @@ export class Routes {
     if (flags & UpdateFlag.sawLoss && route.loss === 'reported') route.loss = 'none'
     if (flags & UpdateFlag.first) this.#clear(route, 'partial')
     if (route.table === 'unknown') return ReplyFlag.needsSnapshot
-    for (const [topic, interest] of changes) this.#apply(route, topic, interest)
+    for (const [index, [topic, interest]] of changes.entries()) {
+      this.#apply(route, topic, interest)
+      if (changes[index - 1]?.[0] === topic && route.topics.has(topic)) route.full.add(topic)
+      else route.full.delete(topic)
+    }
     let reply = route.hasFiltered ? ReplyFlag.hasFiltered : 0
     if (route.table === 'complete') return reply
     route.isResponsive = true
@@ -233,6 +254,7 @@ export class Routes {
     route.disarmExpiry?.()
     this.#clear(route, 'unknown')
     this.#takeHeld(route, (held) => held.done?.())
+    for (const done of route.discarded.splice(0)) done()
   }
 
   /** Handles a member that does not support topics. If it later subscribes, it sends a snapshot and receives a gap. */
@@ -340,13 +362,14 @@ export class Routes {
 
   #stopWaiting(route: Route): void {
     route.isResponsive = false
+    for (const done of route.discarded.splice(0)) done(everyTopic)
     for (const held of route.held) {
       if (held.done) this.#stopWaitingFor(route, held.done)
       held.done = undefined
     }
   }
 
-  #stopWaitingFor(route: Route, done: () => void): void {
+  #stopWaitingFor(route: Route, done: Done): void {
     this.#host.released(route.member)
     done()
   }
@@ -354,7 +377,9 @@ export class Routes {
   #complete(route: Route): void {
     route.disarmSync?.()
     route.table = 'complete'
+    for (const topic of route.full) if (!route.topics.has(topic)) route.full.delete(topic)
     this.revision++
+    for (const done of route.discarded.splice(0)) done((topic) => route.topics.has(topic))
     this.#takeHeld(route, ({ frame, done = ignore }) => {
       const wanted = filterFrame(frame, (topic) => route.admits(topic))
       if (wanted) this.send(route, wanted, done)
@@ -369,16 +394,18 @@ export class Routes {
     for (const each of held) use(each)
   }
 
-  #transmit(route: Route, frame: Uint8Array, done: () => void): void {
+  #transmit(route: Route, frame: Uint8Array, done: Done): void {
+    const { full } = route
+    const sent = (): void => done(full.size > 0 ? (topic) => full.has(topic) : undefined) // mutant: reject-dropped
     const call: RetainedCall = {
       resolve: () => {
         this.#ignorePauses(route, false)
-        done()
+        sent()
       },
-      retained: done,
+      retained: sent,
       reject: (error) => {
         this.#failed(route, error)
-        done()
+        done(error.code === 'MEMBER_SLOW' ? everyTopic : undefined)
       },
       failedLater: (error) => this.#failed(route, error),
     }

@@ -31,7 +31,7 @@ import { callInSpan } from './tracing.ts'
 
 /**
  * Memory limit of one subscription's queue, reached if publishers do not await or the listener is stuck. Further
- * messages are dropped and reported as a gap.
+ * messages are dropped: `publish` rejects, and the subscription gets a gap.
  */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
 /**
@@ -39,6 +39,13 @@ export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
  * so that stuck listeners leave capacity for the others.
  */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
+/**
+ * Memory limit of all subscription queues, including the messages that a full queue accepts because their publisher has
+ * not yet confirmed that it is full.
+ */
+export const MAX_OVERFULL_QUEUE_BYTES = 2 * MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES
+/** A full queue accepts messages again at this share of its capacity, which avoids an update for each message. */
+const REOPEN_SHARE = 0.75
 /**
  * Additional capacity of a queue whose limit has been increased. An increase resumes all waiting publishers at once,
  * and each sends another message.
@@ -87,6 +94,9 @@ export interface SubscriberHost {
   hasDiscarded: boolean
   countGap(topic: string): void
   pauseChanged(topic: string, publishers: Publishers, isPausing: boolean): void
+  fullChanged(topic: string, isFull: boolean): void
+  /** Whether a member knows that a queue of the topic is full, so that its calls of `publish` reject. */
+  isInformed(topic: string, member: string): boolean
 }
 
 /** Selects either the local publishers or those on other members. */
@@ -122,6 +132,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
   #pausesLocal = false
   /** Whether remote publishers are paused. Always true if {@link #pausesLocal} is. */
   #pausesRemote = false
+  #isFull = false
   #isEnded = false
 
   constructor(
@@ -142,15 +153,16 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     return this.#backlog?.runningSinceMs
   }
 
-  receive(message: BorrowedMessage): void {
-    if (this.#isEnded) return
+  /** Returns false if the message was dropped. */
+  receive(message: BorrowedMessage): boolean {
+    if (this.#isEnded) return true
     if (this.#backlog === undefined && this.#host.budget.step() === undefined) {
       const running = this.#deliver(message)
       if (running) this.#drainAfterCall(running)
-      return
+      return true
     }
     if (this.#backlog === undefined) this.#drainInNextSlice()
-    this.#enqueue(this.#backlog!, message.keep())
+    return this.#enqueue(this.#backlog!, message.keep())
   }
 
   /** Signals a gap after the queued messages. */
@@ -223,24 +235,30 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     return capacityAt(this.#host.queuedBytes + bytes + otherBytes, MAX_QUEUE_OVERSHOOT_BYTES) - RESERVE_BYTES - bytes
   }
 
-  #enqueue(backlog: Backlog, message: KeptMessage): void {
+  #enqueue(backlog: Backlog, message: KeptMessage): boolean {
     const host = this.#host
     const limitBytes = capacityAt(host.queuedBytes)
     const isOwn = message.context.from === host.name
     const wasPausing = this.#pausesRemote
     const overshootBytes = backlog.limit?.isRaised && !this.isStalled ? MAX_QUEUE_OVERSHOOT_BYTES : 0
-    if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > capacityAt(host.queuedBytes, overshootBytes)) {
+    const addedBytes = SLOT_BYTES + message.sizeBytes
+    if (backlog.sizeBytes + addedBytes > capacityAt(host.queuedBytes, overshootBytes)) this.#setFull(true)
+    // The acknowledgement of a message resolves its call, unless the publisher already knows that the queue is full.
+    const mayDrop = this.#isFull && host.isInformed(this.topic, message.context.from)
+    const isDropped = mayDrop || host.queuedBytes + addedBytes > MAX_OVERFULL_QUEUE_BYTES
+    if (isDropped) {
       host.counters.drop('subscription-full')
       this.gap(message.context.from)
     } else {
       backlog.entries.push(message)
       backlog.endsWithGap = false
-      backlog.sizeBytes += SLOT_BYTES + message.sizeBytes
+      backlog.sizeBytes += addedBytes
       if (isOwn) backlog.ownBytes += message.sizeBytes
       host.queuedBytes += SLOT_BYTES + (message.holders++ === 0 ? message.sizeBytes : 0)
     }
     if (backlog.sizeBytes > Math.min(TOPIC_PAUSE_BYTES, limitBytes / 4)) this.#pauseIfFull(backlog, limitBytes)
     if (this.#pausesRemote) backlog.limit?.overshot(message.sizeBytes, !isOwn, !wasPausing, host.system.now())
+    return !isDropped
   }
 
   #pauseIfFull(backlog: Backlog, capacityBytes: number): void {
@@ -401,6 +419,7 @@ export class Subscriber implements Watched, PausingQueue, Origin {
         this.#callOnGap(entry.gapOf)
         continue
       }
+      if (this.#isFull && backlog.sizeBytes <= REOPEN_SHARE * capacityAt(this.#host.queuedBytes)) this.#setFull(false)
       if (backlog.limit) this.#resumeIfDrained(backlog, backlog.limit, SLOT_BYTES + entry.sizeBytes)
       const running = this.#deliver(entry)
       if (running) return this.#drainAfterCall(running)
@@ -413,7 +432,14 @@ export class Subscriber implements Watched, PausingQueue, Origin {
     while (backlog && backlog.entries.length > 0) this.#dequeue(backlog)
     this.#backlog = undefined
     this.#host.busy.delete(this)
+    this.#setFull(false)
     this.resumePublishers()
+  }
+
+  #setFull(isFull: boolean): void {
+    if (this.#isFull === isFull) return
+    this.#isFull = isFull
+    this.#host.fullChanged(this.topic, isFull)
   }
 
   #setPausing(pausesLocal: boolean, pausesRemote: boolean): void {

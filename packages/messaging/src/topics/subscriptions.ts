@@ -34,6 +34,10 @@ interface LocalTopic {
   pausingLocal: number
   /** The number of subscribers that are pausing remote publishers. */
   pausingRemote: number
+  /** The number of subscribers whose queue is full. */
+  full: number
+  /** While a queue is full, the members whose calls of `publish` are known to reject. */
+  informed: Set<string> | undefined
   received: number
   gaps: number
 }
@@ -79,10 +83,13 @@ export class Subscriptions {
         if (topic) topic.gaps++
       },
       pauseChanged: (topic, publishers, isPausing) => this.#pauseChanged(topic, publishers, isPausing),
+      fullChanged: (topic, isFull) => this.#fullChanged(topic, isFull),
+      isInformed: (topic, member) => this.#topics.get(topic)?.informed?.has(member) ?? false,
     }
     this.feeds = new InterestFeeds(host, {
       names: () => Array.from(this.#topics.keys()),
       interestIn: (topic) => this.interestIn(topic),
+      informedOfFull: (topic) => this.#topics.get(topic)?.informed,
       missed: (member, after, upTo) => {
         if (this.gap(member, after, upTo)) reports.gap(member, false)
       },
@@ -146,7 +153,17 @@ export class Subscriptions {
     let topic = this.#topics.get(name)
     if (topic === undefined) {
       const { version, established } = this.feeds.added(name)
-      topic = { subscribers: new Set(), version, established, pausingLocal: 0, pausingRemote: 0, received: 0, gaps: 0 }
+      topic = {
+        subscribers: new Set(),
+        version,
+        established,
+        pausingLocal: 0,
+        pausingRemote: 0,
+        full: 0,
+        informed: undefined,
+        received: 0,
+        gaps: 0,
+      }
       this.#topics.set(name, topic)
       this.#onChange(name)
     }
@@ -167,8 +184,12 @@ export class Subscriptions {
     this.#changed(name)
   }
 
-  /** Delivers the messages of a frame. `content` is borrowed: valid only during the call. */
-  receive(from: string, content: Uint8Array): void {
+  /**
+   * Delivers the messages of a frame. `content` is borrowed: valid only during the call.
+   *
+   * @param dropped Called for each message that a full queue has dropped.
+   */
+  receive(from: string, content: Uint8Array, dropped?: (topic: string) => void): void {
     if (this.#shared.drainByMs !== undefined && from !== this.#host.name) return
     this.feeds.delivered(from)
     const reader = new TopicReader(content)
@@ -190,7 +211,7 @@ export class Subscriptions {
       const isSame = last?.topic === topic && last.from === from && last.headers === headers
       this.#lastContext = isSame ? last : Object.freeze({ from, topic, headers })
       message.moved(this.#lastContext, subscribers.length)
-      for (const subscriber of subscribers) subscriber.receive(message)
+      for (const subscriber of subscribers) if (!subscriber.receive(message)) dropped?.(topic)
     }
     if (!reader.isMalformed) return
     this.#host.counters.drop('topic-frame-malformed')
@@ -236,6 +257,14 @@ export class Subscriptions {
     if (topic[count] !== (isPausing ? 1 : 0)) return
     if (publishers === 'local') this.#onChange(name)
     else this.#changed(name)
+  }
+
+  #fullChanged(name: string, isFull: boolean): void {
+    const topic = this.#topics.get(name)!
+    topic.full += isFull ? 1 : -1
+    if (topic.full !== (isFull ? 1 : 0)) return
+    topic.informed = isFull ? new Set([this.#host.name]) : undefined
+    this.feeds.changed(name)
   }
 
   #changed(name: string): void {

@@ -18,6 +18,10 @@ const MAX_LISTENER_MS = 200
 /** Messages per burst. Their total size is well above the 1 MiB at which a subscriber applies backpressure. */
 const BURST_MESSAGES = 24
 const BURST_PADDING = new Uint8Array(64 * 1024)
+const FLOOD_AFTER_MS = 32_000
+/** With {@link FLOOD_BYTES}, more than the 64 MiB of a listener's queue. The length identifies a message. */
+const FLOOD_MESSAGES = 10
+const FLOOD_BYTES = 8 * 1024 * 1024
 const THROWN = [new Error('a listener failed'), 'a string', undefined, null, Object.create(null), Symbol('thrown')]
 const version = register<number>()
 
@@ -26,6 +30,10 @@ type Body = { readonly call: number; readonly isReply?: boolean; readonly paddin
 interface Role {
   readonly isJob: boolean
   readonly publishes: boolean
+}
+
+function ignoreOverflow(error: { readonly code?: string }): void {
+  if (error.code !== 'MEMBER_SLOW') throw error
 }
 
 export class Application extends Workload {
@@ -126,13 +134,33 @@ export class Application extends Workload {
     for (let count = 0; count < BURST_MESSAGES; count++) void this.#send('re-entrant', { padding: BURST_PADDING })
   }
 
-  /** Resolves when a listener has hung for {@link HANG_MS} on the only message of its topic. */
-  async hang(): Promise<void> {
-    const topic = this.node.topic('quiet')
+  /**
+   * Hangs a listener for {@link HANG_MS} on the only message of its topic. Once it has been reported, `publisher`
+   * overflows its queue.
+   */
+  async hang(publisher: Application): Promise<void> {
+    const topic = this.node.topic<Uint8Array>('quiet')
     const hanging = this.sleep(HANG_MS)
-    const subscription = await topic.subscribe(() => hanging)
-    await topic.publish('the only message')
+    const arrived = new Set<number>()
+    const listener = ({ length }: Uint8Array): Promise<void> => {
+      arrived.add(length)
+      return hanging
+    }
+    const subscription = await topic.subscribe(listener, { onGap: () => {} })
+    await topic.publish(new Uint8Array(0))
+    await this.sleep(FLOOD_AFTER_MS)
+    const resolved: number[] = []
+    for (let count = 0; count < FLOOD_MESSAGES; count++) {
+      const body = new Uint8Array(FLOOD_BYTES + count)
+      await publisher.node
+        .topic('quiet')
+        .publish(body)
+        .then(() => resolved.push(body.length), ignoreOverflow)
+    }
     await hanging
+    await this.sleep(TICK_MS)
+    const lostCount = resolved.filter((length) => !arrived.has(length)).length
+    this.#history.floods.push({ member: this.member, atMs: this.#history.now, lostCount })
     subscription.unsubscribe()
   }
 

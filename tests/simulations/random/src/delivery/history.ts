@@ -83,6 +83,8 @@ export class History extends Journal {
   readonly listeners: Listener[] = []
   readonly readings: Reading[] = []
   readonly periods: Period[] = []
+  /** For each overflow of a listener's queue, the number of messages that resolved and did not arrive. */
+  readonly floods: { readonly member: Member; readonly atMs: number; readonly lostCount: number }[] = []
   /** The index of a request's call, for each time that a handler ran. */
   readonly handled: number[] = []
 

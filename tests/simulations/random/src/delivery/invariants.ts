@@ -74,6 +74,11 @@ const invariants = {
     }
   },
 
+  *'resolved-arrives'({ floods }) {
+    for (const { member, atMs, lostCount } of floods)
+      if (lostCount > 0) yield [atMs, `the full queue of ${member.label} dropped ${lostCount} resolved messages`]
+  },
+
   *'no-needless-gap'({ listeners, periods, members }) {
     for (const listener of listeners)
       for (const { from, atMs } of listener.gaps) {

@@ -20,6 +20,14 @@ export const deliveryMutants: readonly Mutant<DeliveryViolation['checker']>[] = 
     seed: 3,
   },
   {
+    name: 'dropped message resolves',
+    wrong: 'publish resolves although the full queue of a listener drops its message',
+    at: 'reject-dropped',
+    change: condition(false),
+    invariants: ['resolved-arrives'],
+    seed: 1,
+  },
+  {
     name: 'nothing retained for the dead',
     wrong: 'a member that was declared dead for seconds gets a gap instead of its messages',
     at: 'include-absent',

@@ -142,7 +142,9 @@ class Trial {
     if (change.kind !== 'crash') await application.sleep(0)
     note(application)
     if (change.kind === 'leave') this.#lagsMs.set(host.address, change.lagMs ?? 0)
-    await (change.kind === 'leave' ? application.leave(change.timeoutMs) : application[change.kind]())
+    if (change.kind === 'leave') await application.leave(change.timeoutMs)
+    else if (change.kind === 'hang') await application.hang(this.#running.find((other) => other !== application)!)
+    else await application[change.kind]()
     this.#lagsMs.clear()
     note(application)
     if (!('successor' in change) || change.successor === 'later') return

@@ -252,15 +252,19 @@ describe('a consumer that is stuck', () => {
     expect([count, b.warnings]).toEqual([20_000, []])
   })
 
-  it('stops blocking other listeners after 30 s if it is an unread iterator', async () => {
+  it('loses no acknowledged message if it is an unread iterator beside other listeners', async () => {
     const { cluster, a, b } = await trio()
-    const abandoned = b.node.messages()
+    const unread = b.node.messages()
     for (let part = 0; part < 10; part++)
       await cluster.finish(Promise.all(upTo(1000).map((index) => a.node.send('b', part * 1000 + index))))
     await cluster.wait(32_000)
-    expect(numbers(b)).toEqual(upTo(10_000))
-    expect(b.warnings).toEqual(['HEARSAY_MESSAGES_LOST'])
-    expect((await abandoned.next()).value.data).toBe(0)
+    expect(b.warnings).toEqual(['HEARSAY_CONSUMER_STALLED'])
+    const read: unknown[] = []
+    void (async () => {
+      for await (const { data } of unread) read.push(data)
+    })()
+    await cluster.wait(1000)
+    expect([read, numbers(b)]).toEqual([upTo(10_000), upTo(10_000)])
   })
 })
 

@@ -187,7 +187,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     await cluster.publish(a, 'other', 0)
-    await cluster.finish(Promise.all(upTo(70).map(() => a.node.topic('news').publish(kilobytes(1024)))))
+    await cluster.finish(Promise.allSettled(upTo(70).map(() => a.node.topic('news').publish(kilobytes(1024)))))
     await cluster.publish(a, 'news', 'last')
     expect(heard.slice(-2)).toEqual(['gap of a', 'last'])
     expect(heard.length).toBeGreaterThan(60)
@@ -293,7 +293,7 @@ describe.each(['remote', 'local'])('a slow %s subscriber', (where) => {
 
   it('that is stuck for 30 s is reported, unblocks the publisher, and receives a gap event beyond 64 MiB', async () => {
     const { cluster, a, subscriber, state, publishAll } = await blocked()
-    await cluster.finish(publishAll(800), 40_000)
+    await expect(cluster.finish(publishAll(800), 40_000)).rejects.toMatchObject({ code: 'MEMBER_SLOW' })
     expect(subscriber.node.problems().map(({ code }) => code)).toEqual(['HEARSAY_CONSUMER_STALLED'])
     state.open()
     await cluster.wait(100)
