@@ -25,7 +25,7 @@ export const deliveryMutants: readonly Mutant<DeliveryViolation['checker']>[] = 
     at: 'reject-dropped',
     change: condition(false),
     invariants: ['resolved-arrives'],
-    seed: 1,
+    seed: 0,
   },
   {
     name: 'nothing retained for the dead',
