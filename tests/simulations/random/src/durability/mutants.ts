@@ -1,4 +1,4 @@
-/** Mutants of the saving of sharded state. The scenario is the level of durability. */
+/** Mutants of the saving of sharded state. The scenario is the level: with or without `save`. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
 export const durabilityMutants: readonly Mutant[] = [
@@ -17,7 +17,7 @@ export const durabilityMutants: readonly Mutant[] = [
     at: 'follow-redirect',
     change: drop,
     invariants: ['no-failure'],
-    scenario: 'durable',
+    scenario: 'saved',
     seed: 1,
   },
   {
@@ -31,29 +31,38 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     name: 'reply before commit',
-    wrong: 'a durable call resolves before its save',
+    wrong: 'a call resolves before its save',
     at: 'await-commit',
     change: condition(true),
     invariants: ['saved-before-reply'],
-    scenario: 'durable',
+    scenario: 'saved',
     seed: 1,
   },
   {
-    name: 'no periodic save',
-    wrong: 'a changed key is not scheduled for saving',
-    at: 'save-periodically',
+    name: 'failed method kept',
+    wrong: 'the changes of a method that throws are not undone',
+    at: 'undo-method',
+    change: code('true'),
+    invariants: ['throw-undone'],
+    scenario: 'saved',
+    seed: 1,
+  },
+  {
+    name: 'outdated copy answers',
+    wrong: 'a call that changes nothing resolves without a look at the row',
+    at: 'check-row',
     change: drop,
-    invariants: ['saved-in-time'],
+    invariants: ['fresh-result'],
     scenario: 'saved',
     seed: 1,
   },
   {
     name: 'unknown outcome denied',
-    wrong: 'a durable save that throws is said to have had no effect',
+    wrong: 'a save that throws is said to have had no effect',
     at: 'tell-refusal',
     change: code('true'),
     invariants: ['honest-error'],
-    scenario: 'durable',
+    scenario: 'saved',
     seed: 3,
   },
 ]
