@@ -143,10 +143,10 @@ it.each([
   [{ maxKey: 1 }, 'maxKeys'],
   [{ idleMs: 0 }, 'idleMs'],
   [{ durable: true }, 'save'],
-  [{ save: () => true }, 'version: is required with save'],
-  [{ save: () => true, durable: true }, 'version: is required with save'],
-  [{ save: () => true, version: 'v', durable: false }, 'omit save'],
-  [{ save: () => true, version: 'v', saveIntervalMs: 1000 }, 'saveIntervalMs: must be removed'],
+  [{ save: (): boolean => true }, 'version: is required with save'],
+  [{ save: (): boolean => true, durable: true }, 'version: is required with save'],
+  [{ save: (): boolean => true, version: 'v', durable: false }, 'omit save'],
+  [{ save: (): boolean => true, version: 'v', saveIntervalMs: 1000 }, 'saveIntervalMs: must be removed'],
   [{ maxSnapshotBytes: 2 ** 30 }, 'maxSnapshotBytes'],
 ])('shardedState rejects the options %o', async (wrong, named) => {
   const error = await shardedState(node, 'rooms', { ...options, ...wrong } as never).catch((each) => each)

@@ -1,6 +1,5 @@
 // Goal: replacing the hosts of a release one at a time loses no call, although they may save in the background.
 // Method: its real code on virtual time, under steady calls, and a ledger that is compared with the rows at the end.
-import { DatabaseSync } from 'node:sqlite'
 import { expect, it } from 'vitest'
 import * as today from '../../../packages/sharding/src/index.ts'
 import { importReleased, RELEASE } from '../../kit/releases.ts'
@@ -16,6 +15,11 @@ interface Storage {
   load(key: string): Promise<Room>
   save(key: string, room: Room): Promise<unknown>
 }
+
+/** Node.js 20 lacks it. */
+const sqlite = process.getBuiltinModule('node:sqlite') as
+  | { DatabaseSync: new (file: string) => Parameters<typeof today.sqliteStorage>[0] }
+  | undefined
 
 const HOT_KEYS = Array.from({ length: 12 }, (_, at) => `room-${at}`)
 const HOST_COUNT = 3
@@ -33,7 +37,7 @@ const conditional = (database: Database, version: Version): Storage => ({
 /** Each creates a database, and returns the storage with which a version opens it. */
 const STORAGES = {
   sqliteStorage() {
-    const database = new DatabaseSync(':memory:')
+    const database = new sqlite!.DatabaseSync(':memory:')
     return async (version) =>
       (await shardingOf(version)).sqliteStorage(database, { table: 'rooms', initial: (): Room => ({ ops: [] }) })
   },
@@ -115,7 +119,7 @@ async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: r
   expect([...ledger.values()].flat()).toHaveLength(callCount)
 }
 
-const kinds = Object.keys(STORAGES) as (keyof typeof STORAGES)[]
+const kinds = (Object.keys(STORAGES) as (keyof typeof STORAGES)[]).filter((kind) => sqlite || kind !== 'sqliteStorage')
 
 it.each(kinds.flatMap((kind) => [false, true].map((durable) => [kind, durable] as const)))(
   'an upgrade under load loses no call with %s (durable: %s)',
@@ -123,5 +127,5 @@ it.each(kinds.flatMap((kind) => [false, true].map((durable) => [kind, durable] a
 )
 
 it.each([false, true])('an upgrade and its rollback lose no call (durable: %s)', (durable) =>
-  deploy('sqliteStorage', durable, ['today', RELEASE]),
+  deploy(kinds[0]!, durable, ['today', RELEASE]),
 )

@@ -43,7 +43,7 @@ describe('calls', () => {
 
   it('are rejected if a later method discards the copy before their save', async () => {
     const { start, save, finish } = scene()
-    const room = (await start('a', { save: custom })).rooms.for('x')
+    const room = (await start('a', { save })).rooms.for('x')
     expect(await finish(Promise.all([room.append(1), room.discard(), room.read()].map(codeOf)))).toEqual([
       'NOT_SAVED',
       'NOT_SAVED',
@@ -85,7 +85,7 @@ it.each([true, false])('ten minutes after a crash, a change costs no load (host:
   const { cluster, database, start, save, finish } = scene()
   let loadCount = 0
   const load = (key: string) => ++loadCount && structuredClone(database.get(key) ?? { ops: [], version: 0 })
-  const options = { load, save }
+  const options = { load, save, reads: ['read'] }
   const [{ rooms, node }, crashing] = [await start('a', options), await start('b', { ...options, host })]
   const appendAll = () => finish(Promise.all(KEYS.map((key) => rooms.for(key).append(1))))
   await cluster.wait(3000)

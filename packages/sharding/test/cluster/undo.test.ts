@@ -9,7 +9,7 @@ class Model {
     return this.#ops
   }
 }
-const snapshot = ({ ops, version }: Room) => ({ ops, version })
+const snapshot = ({ ops, version = 0 }: Room) => ({ ops, version })
 function restore({ ops, version }: Room) {
   const model = Object.assign(new Model(), { version })
   model.ops.push(...ops)

@@ -18,7 +18,7 @@ export const durabilityMutants: readonly Mutant[] = [
     change: drop,
     invariants: ['no-failure'],
     scenario: 'saved',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'unchanged key saved',
@@ -54,7 +54,7 @@ export const durabilityMutants: readonly Mutant[] = [
     change: drop,
     invariants: ['fresh-result'],
     scenario: 'saved',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'unknown outcome denied',

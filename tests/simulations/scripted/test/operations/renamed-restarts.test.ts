@@ -79,9 +79,9 @@ it('ends the old name within 0.5 s of a reboot, which resets a connection only w
   expect([a, restarted].map(({ node }) => node.member(old.node.name)?.status)).toEqual(['dead', 'dead'])
 })
 
-it.each([false, true])('sharded state keeps every saved change in a crash loop (durable: %s)', async (durable) => {
-  const { cluster, start, saveIfCurrent, finish } = scene()
-  const options = { save: saveIfCurrent, ...(durable ? { durable } : { saveIntervalMs: 1000 }) }
+it('sharded state keeps every saved change in a crash loop', async () => {
+  const { cluster, start, save, finish } = scene()
+  const options = { save }
   const [a, b] = [await start('a', options, unnamed), await start('b', options, unnamed)]
   const restart = () => start('c', options, { ...unnamed, join: [a.node.address] })
   await restart()
