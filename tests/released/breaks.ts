@@ -79,6 +79,17 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'member-settings-that-cannot-work' },
   { changeset: 'unknown-primary-store' },
   { changeset: 'prefix-watchers-miss-nothing' },
+  { changeset: 'sharded-calls-wait-for-their-save' },
+  {
+    changeset: 'sharded-saves-name-their-version',
+    error: /version: is required with save/,
+    edits: [
+      { file: 'docs/custom-storage.md', before: '  durable: true,\n', after: "  durable: true, version: 'version',\n" },
+      { file: 'docs/custom-storage.md', before: '  snapshot,\n', after: "  snapshot, version: '_etag',\n" },
+      { file: 'examples/rooms/src/rooms.js', before: 'durable: true,', after: "durable: true, version: 'version'," },
+    ],
+  },
+  { changeset: 'failed-sharded-methods-change-nothing' },
   { changeset: 'sorted-keys-without-tombstones' },
   { changeset: 'unconfirmed-writes' },
   { changeset: 'updates-transform-once' },
