@@ -42,8 +42,8 @@ export class Route {
   topics = new Set<string>()
   readonly paused = new Set<string>()
   /**
-   * The topics with a full queue. The member drops their messages only between our reply to the update that adds a topic
-   * and its update that removes it, so the acknowledgement of a dropped message always finds its topic here.
+   * The topics with a full queue. The member drops their messages only between our reply to the update that adds a
+   * topic and its update that removes it, so the acknowledgement of a dropped message always finds its topic here.
    */
   readonly full = new Set<string>()
   held: Held[] = []
