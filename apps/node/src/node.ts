@@ -21,7 +21,7 @@ import type {
   RequestHandler,
   RequestOptions,
 } from '@hearsay/messaging/internal'
-import type { PartitionRing, Ring } from '@hearsay/ring'
+import type { DefinedRingOptions, PartitionRing, Ring, RingDefinition } from '@hearsay/ring'
 import type { DelayMetrics, NodeRingOptions as RingOptions } from '@hearsay/ring/internal'
 import type { SerfNode } from '@hearsay/serf/internal'
 import type { TransportStats } from '@hearsay/transport'
@@ -98,6 +98,8 @@ export interface HearsayNode extends MessagingMethods {
    * keyring has a key.
    */
   readonly encryption: { readonly verifyIncoming: boolean; readonly verifyOutgoing: boolean }
+  /** Returns the hash ring that `defineRing` describes. `options` describe this node's instance, such as its zone. */
+  ring(definition: RingDefinition, options?: DefinedRingOptions): Ring
   /**
    * Returns the hash ring stored under `key`. Lookups need no registration; call `ring.join()` to register this node as
    * an instance.

@@ -22,6 +22,12 @@ import { withoutWildcard } from '../instances/wildcard.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
+import {
+  type DefinedRingOptions,
+  isRingDefinition,
+  optionsOfDefinition,
+  type RingDefinition,
+} from '../options/ring-definition.ts'
 import type { NodeRingOptions, RingStore } from '../options/ring-options.ts'
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
@@ -143,11 +149,18 @@ export class MemberRings {
   }
 
   /**
-   * Returns the ring with this key and these options, like `node.ring`. Call it after `memberlist.start()`, which
+   * Returns the ring with this definition or key, like `node.ring`. Call it after `memberlist.start()`, which
    * determines the member's address.
    */
-  get(key: string, options: Omit<NodeRingOptions, 'tokensFile'> = {}): Ring {
-    assertOptionsObject('node.ring()', options, 'an object, such as { replicationFactor }')
+  get(definition: RingDefinition, options?: Omit<DefinedRingOptions, 'tokensFile'>): Ring
+  get(key: string | RingDefinition, options?: Omit<NodeRingOptions, 'tokensFile'>): Ring
+  get(ring: string | RingDefinition, options: NodeRingOptions = {}): Ring {
+    assertOptionsObject('node.ring()', options, 'an object, such as { zone }')
+    if (isRingDefinition(ring)) return this.#open(ring.key, optionsOfDefinition(ring, options))
+    return this.#rings.usual(ring, options) ?? this.#open(ring, options)
+  }
+
+  #open(key: string, options: NodeRingOptions): Ring {
     return this.#rings.get(key, options, () => {
       const requestOwner = this.#requestOwner
       const ask: AskInstance | undefined =

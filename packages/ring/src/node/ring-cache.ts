@@ -5,6 +5,9 @@ import type { Ring } from './ring.ts'
 /** Left out of the cache key, so that a default id and an equal explicit one select the same ring. */
 const ORIGIN_OF_ID = ['hasDefaultId', 'hasHostId']
 
+const givenIn = (options: object): [string, unknown][] =>
+  Object.entries(options).filter(([name, value]) => value !== undefined && !ORIGIN_OF_ID.includes(name))
+
 export class RingCache {
   /** The rings by key and options. */
   readonly #rings = new Map<string, Ring>()
@@ -12,12 +15,9 @@ export class RingCache {
   readonly #byKey = new Map<string, readonly Ring[]>()
   readonly #slots = new Map<string, InstanceSlots>()
 
-  /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
+  /** Returns the ring for a key and options. */
   get(key: string, options: object, create: () => Ring): Ring {
-    const given = Object.entries(options).filter(([name, value]) => value !== undefined && !ORIGIN_OF_ID.includes(name))
-    const usual = given.length === 0 ? this.#usual(key) : undefined
-    if (usual) return usual
-    const id = JSON.stringify([key, given.sort(([a], [b]) => (a < b ? -1 : 1))])
+    const id = JSON.stringify([key, givenIn(options).sort(([a], [b]) => (a < b ? -1 : 1))])
     const known = this.#rings.get(id)
     if (known) return known
     const ring = create()
@@ -37,7 +37,9 @@ export class RingCache {
     return [...this.#rings.values()]
   }
 
-  #usual(key: string): Ring | undefined {
+  /** If no option is given, returns the key's joined ring, or else its newest one. */
+  usual(key: string, options: object): Ring | undefined {
+    if (givenIn(options).length > 0) return undefined
     const rings = this.#byKey.get(key) ?? []
     const latest = rings.at(-1)
     if (latest === undefined || latest.isJoiner) return latest

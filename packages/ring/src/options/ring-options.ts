@@ -222,7 +222,7 @@ function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions):
 }
 
 /** The resolution of heartbeat timestamps. With a shorter timeout, instances would be healthy only intermittently. */
-const MIN_HEARTBEAT_TIMEOUT_MS = 1000
+export const MIN_HEARTBEAT_TIMEOUT_MS = 1000
 /** The default heartbeat period, as in dskit. */
 const HEARTBEAT_PERIOD_MS = 15_000
 /** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
