@@ -3,7 +3,7 @@
 
 import { expect, it } from 'vitest'
 import { upTo } from '../../../../tests/kit/simulation/cluster.ts'
-import { codeOf, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
+import { codeOf, type Room, scene } from '../../../../tests/kit/simulation/sharding-scene.ts'
 import { methodContext, shardedState } from '../../src/index.ts'
 
 it.each([
@@ -71,7 +71,8 @@ it('the unawaited calls of a key keep their order through a rolling deploy', asy
 
 it('more unawaited calls than a member accepts at once are each sent once, in order', async () => {
   const { start, finish } = scene()
-  await start('a')
+  // Every write inspects the whole state, so it counts the calls instead of listing them.
+  await start('a', { methods: { append: ({ ops }: Room) => (ops[0] = Number(ops[0] ?? 0) + 1) } })
   const { rooms, node } = await start('client', { host: false })
   const room = rooms.for('x')
   await finish(room.read())

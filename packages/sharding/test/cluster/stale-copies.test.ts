@@ -125,12 +125,9 @@ it('a call that restores the cached value is saved on either side of a replaced 
   }
 })
 
-it.each([
-  ['nothing', undefined],
-  ['a value', 'done'],
-])('a call that returns %s and sets the value held is not lost behind a slow method', async (_, result) => {
+it('a call that sets the value held is not acknowledged behind a slow method', async () => {
   const { cluster, database, start, save, job, sleep, finish } = scene()
-  const set = (room: Room, value: boolean) => Object.assign(room, { ops: [value] }) && result
+  const set = (room: Room, value: boolean) => Object.assign(room, { ops: [value] }) && 'done'
   const options = { save, methods: { append: set } }
   // Without `join`, the scene adds a third member, which would bridge the partition.
   const [a, b] = [await start('a', options, { join: [] }), await start('b', options)]
@@ -142,7 +139,8 @@ it.each([
   void codeOf(b.rooms.for('x').run(job(() => sleep(15))))
   await cluster.wait(2)
   await finish(a.rooms.for('x').append(false))
-  await finish(b.rooms.for('x').append(true))
+  const setTrue = () => finish(codeOf(b.rooms.for('x').append(true)))
+  expect([await setTrue(), await setTrue()]).toEqual(['NOT_SAVED', 'done'])
   expect(database.get('x')!.ops).toEqual([true])
 })
 
