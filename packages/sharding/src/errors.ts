@@ -3,8 +3,8 @@ import { brandError } from '@hearsay/runtime/internal'
 /** Stable codes of {@link ShardingError}. */
 export type ShardingErrorCode =
   /**
-   * An option or argument of `shardedState` is invalid, the name is in use on this node, or the node lacks direct
-   * replication. Fix: correct what the message names.
+   * An option or argument of `shardedState` is invalid, the name is in use on this node, the node lacks direct
+   * replication, or the table of the ready-made storage is unsafe to use. Fix: correct what the message names.
    */
   | 'CONFIG_INVALID'
   /**
@@ -17,7 +17,10 @@ export type ShardingErrorCode =
    * of the error. Fix: see `cause` and the holder's log.
    */
   | 'METHOD_FAILED'
-  /** The key's holder has no such method, so nothing ran. Fix: deploy a new method on every host before calling it. */
+  /**
+   * The key's holder has no such method, or cannot delete keys, so nothing ran. Fix: deploy a new method, or the
+   * `delete` option, on every host before calling it.
+   */
   | 'UNKNOWN_METHOD'
   /**
    * `load` or `restore` threw or timed out, so the method did not run. The next call tries again. Fix: see the holder's

@@ -14,11 +14,13 @@ import {
 import { ShardingError } from '../errors.ts'
 import {
   assertValidOptions,
+  firstRow,
   isStorableText,
   quoted,
   type StateStorage,
   type StorageOptions,
   tableStorage,
+  type Write,
 } from './storage.ts'
 
 /** The subset of a `pg` `Pool` that {@link postgresStorage} uses. */
@@ -58,6 +60,47 @@ const ROLLED_BACK: ReadonlySet<unknown> = new Set(['40001', '40P01'])
 const MAX_ATTEMPTS = 50
 const MIN_BACKOFF_MS = 2
 const MAX_BACKOFF_MS = 100
+
+/** The errors after which a statement may have committed: those of the connection, a shutdown, or the server itself. */
+const INDEFINITE = /^(08|40003|57P|58|XX)/
+/** Time for which a group of inserts waits for another transaction, before its rows are tried alone. */
+const GROUP_LOCK_TIMEOUT_MS = 100
+
+/** Makes the commit of this transaction alone wait for the disk, and for a synchronous standby if there is one. */
+const SYNCHRONOUS = `set_config('synchronous_commit', CASE WHEN current_setting('synchronous_commit') LIKE 'remote%'
+  THEN current_setting('synchronous_commit') ELSE 'on' END, true)`
+/** A table's partitions have their own persistence. */
+const VOLATILE = `SELECT 1 FROM pg_class WHERE relpersistence <> 'p' AND oid IN
+  (SELECT $1::text::regclass::oid UNION SELECT inhrelid FROM pg_inherits WHERE inhparent = $1::text::regclass)`
+/** The start time tells a server from its clones and standbys, which have its system identifier and its OIDs. */
+const IDENTITY = `SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(),
+  $1::text::regclass::oid)`
+/** Drivers differ in how they send arrays, so a group is JSON and the concatenation of its states. */
+const GROUP = `WITH hearsay_group AS (SELECT key, version, etag, previous, substring($2::bytea FROM start FOR size) AS state
+  FROM json_to_recordset($1::text::json) AS sent (key text, version bigint, etag text, previous text, start int, size int))`
+
+/** Hosts insert in one order, so they cannot deadlock. */
+const insertGroup = (name: string): string => `${GROUP}
+  INSERT INTO ${name} (key, version, etag, state) SELECT key, version, etag, state FROM hearsay_group
+  WHERE set_config('lock_timeout', '${GROUP_LOCK_TIMEOUT_MS}', true) IS NOT NULL ORDER BY key COLLATE "C"
+  ON CONFLICT (key) DO NOTHING RETURNING etag, ${SYNCHRONOUS}`
+
+/** Skips locked rows, so it neither deadlocks nor lets one row delay the others. */
+const updateGroup = (name: string): string => `${GROUP}
+  UPDATE ${name} AS stored SET version = sent.version, etag = sent.etag, state = sent.state FROM hearsay_group AS sent
+  WHERE stored.key = sent.key AND stored.version = sent.version - 1 AND stored.etag = sent.previous
+  AND stored.key = ANY (ARRAY(
+    SELECT key FROM ${name} WHERE key = ANY (ARRAY(SELECT key FROM hearsay_group)) FOR NO KEY UPDATE SKIP LOCKED))
+  RETURNING stored.etag, ${SYNCHRONOUS}`
+
+function valuesOf(group: readonly Write[]): unknown[] {
+  let end = 1
+  const rows = group.map(({ key, version, etag, previousEtag, state }) => {
+    end += state.length
+    return { key, version, etag, previous: previousEtag, start: end - state.length, size: state.length }
+  })
+  return [JSON.stringify(rows), Buffer.concat(group.map(({ state }) => state))]
+}
 
 const tableName = must(`a table name or schema.table, each of 1 to ${MAX_IDENTIFIER_BYTES} bytes`, (value) => {
   if (!isStorableText(value)) return false
@@ -103,14 +146,24 @@ export function postgresStorage<State extends object>(
     }
   }
 
+  const name = qualified(table)
+  const [inserts, updates] = [insertGroup(name), updateGroup(name)]
   return tableStorage(
     {
-      name: qualified(table),
+      name,
       parameter: (position) => `$${position}`,
       // As text, which the application's parsers for bigint and bytea do not see.
       columns: "version::text, etag, encode(state, 'hex') AS state",
       read: async (sql, values) => (await query(sql, values)).rows,
-      write: async (sql, values) => (await query(sql, values)).rowCount ?? 0,
+      write: async (sql, values) => (await query(`${sql} RETURNING ${SYNCHRONOUS}`, values)).rowCount ?? 0,
+      writeGroup: async (group) =>
+        (await query(group[0]!.version === 1 ? inserts : updates, valuesOf(group))).rows.map(
+          (row) => firstRow([row])[0],
+        ),
+      // Only an error from the server has a severity.
+      isRejection: (error) => 'severity' in Object(error) && !INDEFINITE.test(String(codeOf(error))),
+      isVolatile: async () => (await query(VOLATILE, [name])).rows.length > 0,
+      identify: async () => JSON.stringify(firstRow((await query(IDENTITY, [name])).rows)),
       isMissing: (error) => codeOf(error) === UNDEFINED_TABLE,
       isIncompatible: (error) => INCOMPATIBLE_TABLE.has(codeOf(error)),
       create,
@@ -154,7 +207,7 @@ function preparing(pool: PostgresPool): Query {
 
 /**
  * Returns the SQL that creates the table of {@link postgresStorage}, for a service that is not allowed to create it.
- * The service's role needs SELECT, INSERT and UPDATE on the table.
+ * The service's role needs SELECT, INSERT and UPDATE on the table, and DELETE if it deletes keys.
  */
 export function postgresStorageSql(table: string): string {
   const invalid = (message: string): Error => new ShardingError('CONFIG_INVALID', `postgresStorageSql: ${message}`)

@@ -1,12 +1,15 @@
 /** Storage in SQLite, through a synchronous driver. */
-import { hasMethods, messageOf, must, OptionProblems } from '@hearsay/runtime/internal'
+import { randomUUID } from 'node:crypto'
+import { backoff, hasMethods, messageOf, must, nodeClock, OptionProblems, pause } from '@hearsay/runtime/internal'
 import {
   assertValidOptions,
+  firstRow,
   isStorableText,
   quoted,
   type StateStorage,
   type StorageOptions,
   tableStorage,
+  untilSuccess,
 } from './storage.ts'
 
 /** The subset of a `node:sqlite` or `libsql` database that {@link sqliteStorage} uses. */
@@ -17,6 +20,15 @@ export interface SqliteDatabase {
 
 const COLUMNS = 'key TEXT PRIMARY KEY, version INTEGER NOT NULL, etag TEXT NOT NULL, state BLOB NOT NULL'
 const INCOMPATIBLE_TABLE = /no such column|ON CONFLICT clause|NOT NULL constraint|datatype mismatch|cannot store/
+const LOCKED = /database is locked|SQLITE_BUSY/
+/** Time for which SQLite itself waits for a lock, unless the application has set more. It blocks the event loop. */
+const BUSY_TIMEOUT_MS = 5
+/** Time for which the SQLite storage waits for a lock on the file, which is half the default `methodTimeoutMs`. */
+export const MAX_LOCK_WAIT_MS = 5000
+const MIN_BACKOFF_MS = 1
+const MAX_BACKOFF_MS = 20
+/** Has one row with a random id. Each storage replaces it once, so a copy of the file soon has another. */
+const IDENTITY_TABLE = 'hearsay_identity'
 
 /**
  * Returns a conditional `load` and `save` on a SQLite table, from a database of `node:sqlite` or `libsql`. All hosts
@@ -41,25 +53,78 @@ export function sqliteStorage<State extends object>(
     throw new TypeError('sqliteStorage needs a synchronous driver, such as `node:sqlite` or `libsql`')
   }
 
+  const setBusyTimeout = untilSuccess(async () => {
+    if (Number(firstRow(run('PRAGMA busy_timeout', []))[0]) < BUSY_TIMEOUT_MS)
+      database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`)
+  })
+  // With a write-ahead log, readers and the writer do not block each other.
+  const setJournalMode = untilSuccess(() => whenUnlocked(() => database.exec('PRAGMA journal_mode = WAL')))
+
+  async function read(sql: string, values: unknown[]): Promise<unknown[]> {
+    await setBusyTimeout()
+    return whenUnlocked(() =>
+      transaction(database, 'DEFERRED', () => {
+        // Takes the read lock.
+        database.exec('SELECT 1 FROM sqlite_master WHERE 0')
+        return run(sql, values)
+      }),
+    )
+  }
+
+  async function commit<Result>(work: () => Result): Promise<Result> {
+    await setBusyTimeout()
+    await setJournalMode()
+    return whenUnlocked(() => {
+      // Each time, because the application may lower it for its own writes.
+      database.exec('PRAGMA synchronous = FULL')
+      return transaction(database, 'IMMEDIATE', work)
+    })
+  }
+
+  const write = (sql: string, values: unknown[]): number => run(`${sql} RETURNING 1`, values).length
+  const renewIdentity = untilSuccess(() =>
+    commit(() => {
+      database.exec(`CREATE TABLE IF NOT EXISTS ${IDENTITY_TABLE} (id TEXT NOT NULL)`)
+      run(`REPLACE INTO ${IDENTITY_TABLE} (rowid, id) VALUES (1, ?) RETURNING 1`, [randomUUID()])
+    }),
+  )
+
   return tableStorage(
     {
       name,
       parameter: () => '?',
       columns: 'version, etag, state',
-      read: async (sql, values) =>
-        transaction(database, 'DEFERRED', () => {
-          // Takes the read lock.
-          database.exec('SELECT 1 FROM sqlite_master WHERE 0')
-          return run(sql, values)
-        }),
-      write: async (sql, values) => transaction(database, 'IMMEDIATE', () => run(`${sql} RETURNING 1`, values).length),
+      read,
+      write: (sql, values) => commit(() => write(sql, values)),
+      writeGroup: (group) => commit(() => group.flatMap(({ sql, values, etag }) => (write(sql, values) ? [etag] : []))),
+      isRejection: (error) => !LOCKED.test(messageOf(error)),
+      isVolatile: async () =>
+        (await read('SELECT 1 FROM sqlite_temp_master WHERE name = ? COLLATE NOCASE', [options.table])).length > 0,
+      async identify() {
+        await renewIdentity()
+        return String(firstRow(await read(`SELECT id || lower(?) FROM ${IDENTITY_TABLE}`, [name]))[0])
+      },
       isMissing: (error) => messageOf(error).includes('no such table'),
       isIncompatible: (error) => INCOMPATIBLE_TABLE.test(messageOf(error)),
-      create: async () =>
-        transaction(database, 'IMMEDIATE', () => database.exec(`CREATE TABLE IF NOT EXISTS ${name} (${COLUMNS})`)),
+      create: () => commit(() => database.exec(`CREATE TABLE IF NOT EXISTS ${name} (${COLUMNS})`)),
     },
     options.initial,
   )
+}
+
+/** Waits between attempts, because a long busy timeout would keep this member from answering probes. */
+async function whenUnlocked<Result>(work: () => Result): Promise<Result> {
+  const deadlineMs = nodeClock.now() + MAX_LOCK_WAIT_MS
+  let nextDelayMs: (() => number) | undefined
+  for (;;) {
+    try {
+      return work()
+    } catch (error) {
+      if (!LOCKED.test(messageOf(error)) || nodeClock.now() >= deadlineMs) throw error
+    }
+    nextDelayMs ??= backoff(MIN_BACKOFF_MS, MAX_BACKOFF_MS, nodeClock.random)
+    await pause(nodeClock, nextDelayMs())
+  }
 }
 
 /**

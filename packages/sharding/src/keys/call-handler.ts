@@ -2,7 +2,7 @@
 import type { RequestContext } from '@hearsay/node'
 import { shown } from '@hearsay/runtime/internal'
 import { holderError } from '../errors.ts'
-import { type CallReply, parseCall, parseProbe, UNLOAD } from '../protocol.ts'
+import { type CallReply, DELETE, parseCall, parseProbe, UNLOAD } from '../protocol.ts'
 import type { Entry, Invocation } from './entry.ts'
 import type { Shards } from './shards.ts'
 import type { Unloading } from './unloading.ts'
@@ -39,12 +39,16 @@ export class CallHandler {
     if (after !== 0 && admitted[after % REMEMBERED_CALLS] !== after) return { refused: 'order' } // mutant: keep-order
     let entry = shard.entries.get(key)
     if (entry === undefined) this.#unloading.keyAdded()
-    const isFull = entry === undefined && shards.keyCount >= maxKeys && methodName !== UNLOAD
+    const isDelete = methodName === DELETE
+    const isRemoval = isDelete || methodName === UNLOAD
+    const isFull = entry === undefined && shards.keyCount >= maxKeys && !isRemoval
     if (isFull && this.#unloading.canFreeCapacity) return { refused: 'full' }
     admitted[id % REMEMBERED_CALLS] = id
     const method = methods.get(methodName)
-    if (method === undefined && methodName !== UNLOAD)
+    if (method === undefined && !isRemoval)
       throw holderError('UNKNOWN_METHOD', `the holder has no method ${shown(methodName)}`)
+    if (isDelete && shards.settings.save && !shards.settings.delete)
+      throw holderError('UNKNOWN_METHOD', 'the holder has save but no delete option, so it cannot remove the row')
     if (isFull) throw holderError('TOO_MANY_KEYS', `the holder has ${maxKeys} live keys (maxKeys)`)
     entry ??= shard.entry(key)
     if (chain && entry.waitsFor(chain)) throw cycleError()
@@ -53,7 +57,14 @@ export class CallHandler {
     const refused = (): void => {
       if (admitted[id % REMEMBERED_CALLS] === id) admitted[id % REMEMBERED_CALLS] = 0
     }
-    const invocation = { method, args: Array.isArray(given) ? given : Array.from(given), chain, context, refused }
+    const invocation = {
+      method,
+      isDelete,
+      args: Array.isArray(given) ? given : Array.from(given),
+      chain,
+      context,
+      refused,
+    }
     const reply = entry.call(invocation)
     if (chain === undefined || !(reply instanceof Promise)) return reply
     const token = `${id} ${context.from}`

@@ -25,6 +25,7 @@ describe.each([
   [
     'a wrapped storage',
     (storage: Storage): Storage => ({
+      ...storage,
       version: '_etag',
       load: async (key) => ({ ...(await storage.load(key)) }),
       save: (key, state) => storage.save(key, state),

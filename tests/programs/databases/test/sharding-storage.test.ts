@@ -2,111 +2,45 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
-import {
-  postgresStorage,
-  postgresStorageSql,
-  type SqliteDatabase,
-  type StateStorage,
-  type StorageOptions,
-  shardedState,
-  sqliteStorage,
-} from '@hearsay/sharding'
-import Libsql from 'libsql'
+import { postgresStorage, postgresStorageSql, shardedState, sqliteStorage } from '@hearsay/sharding'
 import pg from 'pg'
 import postgres from 'postgres'
 import { beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import * as Y from 'yjs'
-import { HOST, temporaryFolder } from '../../../kit/processes/programs.ts'
-import { importReleased, RELEASE, writersSince } from '../../../kit/releases.ts'
+import { HOST } from '../../../kit/processes/programs.ts'
+import { importReleased, writersSince } from '../../../kit/releases.ts'
 import { startNetwork } from '../../../kit/servers/cut-network.ts'
 import { USER } from '../../../kit/servers/postgres.ts'
-import { type TestDatabase, usePostgres } from '../src/postgres-fixture.ts'
+import type { TestDatabase } from '../src/postgres-fixture.ts'
+import {
+  type Account,
+  beforeUpdate,
+  type Client,
+  current,
+  database,
+  drivers,
+  keysOf,
+  methods,
+  newTable,
+  pgClient,
+  postgresDrivers,
+  postgresJsClient,
+  released,
+  set,
+  sqliteDrivers,
+  startNode,
+  startNodeOf,
+  useDatabases,
+} from '../src/storage-clients.ts'
 
-const current = { postgresStorage, sqliteStorage, shardedState }
-const released = await importReleased<typeof current>(RELEASE, 'sharding')
+const createDatabase = useDatabases()
 const writers = await Promise.all(
   writersSince('8a3fc914').map(
     async (release) => [release, await importReleased<typeof current>(release, 'sharding')] as const,
   ),
 )
-
-interface Client {
-  storage<State extends object>(options: StorageOptions<State>, from?: typeof current): StateStorage<State>
-  run(sql: string): unknown
-}
-
-const createDatabase = usePostgres()
-type Sqlite = SqliteDatabase & { close(): unknown }
-const nodeSqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: new (file: string) => Sqlite } | undefined
-let database: TestDatabase
-let file: string
-beforeAll(async () => {
-  database = await createDatabase()
-  file = join(temporaryFolder(), 'states.db')
-})
-
-function pgClient(config: pg.PoolConfig = {}): Client {
-  const pool = database.open(config)
-  return { storage: (options, from = current) => from.postgresStorage(pool, options), run: (sql) => pool.query(sql) }
-}
-
-function postgresJsClient(config: object = {}): Client {
-  const sql = postgres({
-    host: HOST,
-    port: database.port,
-    user: USER,
-    database: database.name,
-    onnotice() {},
-    ...config,
-  })
-  onTestFinished(() => sql.end())
-  return { storage: (options, from = current) => from.postgresStorage(sql, options), run: (text) => sql.unsafe(text) }
-}
-
-function sqliteClient(sqlite: Sqlite): Client {
-  onTestFinished(() => void sqlite.close())
-  sqlite.exec('PRAGMA busy_timeout = 0; PRAGMA synchronous = OFF')
-  return { storage: (options, from = current) => from.sqliteStorage(sqlite, options), run: (sql) => sqlite.exec(sql) }
-}
-
-const sqliteDrivers: Record<string, () => Client> = {
-  libsql: () => sqliteClient(new Libsql(file)),
-  // Node.js 20 lacks it.
-  ...(nodeSqlite && { 'node:sqlite': () => sqliteClient(new nodeSqlite.DatabaseSync(file)) }),
-}
-const postgresDrivers: Record<string, (config?: { database: string }) => Client> = {
-  pg: pgClient,
-  'pg behind PgBouncer': (config) => pgClient({ ...config, port: database.poolerPort }),
-  postgres: postgresJsClient,
-  'postgres behind PgBouncer': (config) =>
-    postgresJsClient({ ...config, port: database.poolerPort, prepare: false, max_pipeline: 0 }),
-}
-const drivers = { ...postgresDrivers, ...sqliteDrivers }
-
-interface Account {
-  balance: number
-}
-
-let tableCount = 0
-const newTable = (): StorageOptions<Account> => ({ table: `table_${++tableCount}`, initial: () => ({ balance: 0 }) })
-const methods = { deposit: (account: Account, amount: number) => (account.balance += amount) }
-
-const set = async ({ load, save }: StateStorage<Account>, key: string, balance: number): Promise<boolean> =>
-  save(key, { ...(await load(key)), balance })
-
-const keysOf = (length: number): string[] => Array.from({ length }, (_, index) => `key-${index}`)
-
-/** Returns the SQL of a trigger that runs `body` before each update of a row. */
-const beforeUpdate = (table: string, body: string): string => `
-  CREATE FUNCTION on_${table}() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ${body}; RETURN NEW; END $$;
-  CREATE TRIGGER test BEFORE UPDATE ON ${table} FOR EACH ROW EXECUTE FUNCTION on_${table}()`
-
-async function startNode(transport = memoryNetwork(), join: string[] = []): Promise<HearsayNode> {
-  const node = await createNode({ transport, join, logger: false })
-  onTestFinished(() => node.close())
-  return node
-}
 
 describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
   it('creates its table from several clients at once, and accepts one of their equal writes', async () => {
@@ -199,7 +133,7 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
   ] as const)('stores exactly the acknowledged deposits beside a durable holder of %s', async (_version, other) => {
     const options = newTable()
     const start = async (from: typeof current) =>
-      from.shardedState(await startNode(), 'accounts', {
+      from.shardedState(await startNodeOf(from), 'accounts', {
         ...connect().storage(options, from),
         durable: true,
         methods,
@@ -216,15 +150,16 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
 
 describe.each(Object.entries(sqliteDrivers))('sqliteStorage on %s', (_name, connect) => {
   it.each(['BEGIN EXCLUSIVE', 'BEGIN IMMEDIATE', 'BEGIN; SELECT * FROM sqlite_master'])(
-    'rejects a save during another connection’s %s, and commits the next',
+    'commits a save that has met another connection’s %s',
     async (lock) => {
       const [other, options] = [connect(), newTable()]
       const { load, save } = connect().storage(options)
       const state = { ...(await load('a')), balance: 1 }
       other.run(lock)
-      await expect(save('a', state)).rejects.toThrow('locked')
+      const saving = save('a', state)
+      await nextTurn()
       other.run('COMMIT')
-      expect(await save('a', state)).toBe(true)
+      expect(await saving).toBe(true)
       expect(await other.storage(options).load('a')).toMatchObject({ balance: 1 })
       expect(await set(other.storage(options), 'a', 2)).toBe(true)
     },
@@ -236,7 +171,7 @@ describe.each(Object.entries(sqliteDrivers))('sqliteStorage on %s', (_name, conn
     await set(storage, 'a', 1)
     const state = { ...(await storage.load('a')), balance: 2 }
     client.run('BEGIN')
-    await expect(storage.save('a', state)).rejects.toThrow('within a transaction')
+    await expect(storage.save('a', state)).rejects.toThrow(/(within|inside) a transaction/)
     client.run('COMMIT')
     expect(await storage.load('a')).toMatchObject({ balance: 1 })
   })
@@ -369,7 +304,7 @@ describe('postgresStorage', () => {
     expect([await set(storage, 'a', 1), await set(storage, 'a', 2)]).toEqual([true, true])
   })
 
-  it('saves changes that were handed over unsaved', async () => {
+  it('saves the changes to keys that were handed over', async () => {
     const [options, network] = [newTable(), memoryNetwork()]
     const host = (node: HearsayNode) =>
       shardedState(node, 'accounts', {
@@ -390,40 +325,18 @@ describe('postgresStorage', () => {
       expect(await postgresStorage(database.admin, options).load(key)).toMatchObject({ balance: 2 })
   })
 
-  it('passes a change to onConflict if another holder has saved an equal one', async () => {
-    const storage = postgresStorage(database.admin, newTable())
-    await set(storage, 'a', 10)
-    const accounts = await shardedState(await startNode(), 'accounts', {
-      ...storage,
-      saveIntervalMs: 600_000,
-      onConflict: (_key, kept, discarded) => methods.deposit(kept, discarded.balance - 10),
-      methods,
-    })
-    await accounts.for('a').deposit(1)
-    await set(storage, 'a', 11)
-    await accounts.unload('a')
-    expect(await storage.load('a')).toMatchObject({ balance: 12 })
-  })
-
-  it('keeps a row that was restored from a backup, and passes unsaved changes to onConflict', async () => {
+  it('keeps a row that was restored from a backup, and runs later calls on it', async () => {
     const options = newTable()
     const { table } = options
     const storage = postgresStorage(database.admin, options)
     await set(storage, 'a', 10)
     await database.admin.query(`CREATE TABLE ${table}_backup AS TABLE ${table}`)
-    await set(storage, 'a', 20)
-    const conflicts: number[][] = []
-    const accounts = await shardedState(await startNode(), 'accounts', {
-      ...storage,
-      saveIntervalMs: 600_000,
-      onConflict: (_key, kept, discarded) => conflicts.push([kept.balance, discarded.balance]),
-      methods,
-    })
+    const accounts = await shardedState(await startNode(), 'accounts', { ...storage, methods })
     await accounts.for('a').deposit(1)
     await database.admin.query(`DELETE FROM ${table}; INSERT INTO ${table} TABLE ${table}_backup`)
-    await accounts.unload('a')
-    expect(conflicts).toEqual([[10, 21]])
-    expect(await storage.load('a')).toMatchObject({ balance: 10 })
+    const deposit = () => accounts.for('a').deposit(5)
+    expect(await deposit().catch(deposit)).toBe(15)
+    expect(await storage.load('a')).toMatchObject({ balance: 15 })
   })
 
   it('copies the initial state, and rejects a state that it cannot store', async () => {
@@ -482,7 +395,7 @@ describe('the sharding guide on PostgreSQL', () => {
   }
   const balanceOf = async (id: string): Promise<unknown> =>
     (await database.column(`SELECT balance FROM accounts WHERE id = '${id}'`))[0]
-  beforeAll(async () => void (await database.admin.query(blockWith('CREATE TABLE'))))
+  beforeAll(async () => void (await database.admin.query(blockWith('CREATE TABLE accounts'))))
 
   it('prints 1 in the first sample, and 2 after a restart', async () => {
     const printed: unknown[] = []
@@ -532,33 +445,6 @@ describe('the sharding guide on PostgreSQL', () => {
     },
   )
 
-  it.each([true, false])('lists stored keys, and deletes them for good (durable: %s)', async (durable) => {
-    const [options, network] = [newTable(), memoryNetwork()]
-    const host = (node: HearsayNode) =>
-      shardedState(node, 'rooms', { ...postgresStorage(database.admin, options), durable, methods })
-    const first = await startNode(network)
-    const rooms = await host(first)
-    const second = await startNode(network, [first.address])
-    await host(second)
-    async function query(sql: string, values?: string[]): Promise<unknown> {
-      if (values?.[0] === 'busy') await rooms.for('busy').deposit(1)
-      return database.admin.query(sql.replace('rooms', options.table), values)
-    }
-    const { storedKeys, deleteKey } = await run(`${blockWith('deleteKey')} return { storedKeys, deleteKey }`, {
-      rooms,
-      pool: { query },
-    })
-    for (const key of ['kept', 'unloaded', 'loaded', 'busy']) await rooms.for(key).deposit(1)
-    await rooms.unload('unloaded')
-    expect(await storedKeys()).toContain('unloaded')
-    for (const key of ['unloaded', 'loaded', 'busy']) {
-      await deleteKey(key)
-      expect(await rooms.for(key).deposit(0)).toBe(0)
-    }
-    for (const node of [first, second]) await node.leave()
-    expect(await storedKeys()).toEqual(['kept'])
-  })
-
   it('stores a Yjs document, and merges the edits of two holders', async () => {
     const code = `${blockWith("table: 'documents'")} return { documents, storage, restore }`
     const start = async () => run(code, { ...current, node: await startNode(), pool: database.admin, Y })
@@ -595,28 +481,19 @@ describe('the sharding guide on PostgreSQL', () => {
     expect(await balanceOf('stale')).toBe(2)
   })
 
-  it('rejects durable calls, and names the mistake, if save returns the result of an UPDATE of no row', async () => {
+  it('rejects calls, and names the mistake, if save returns the result of its query', async () => {
     const { accounts: options, UPDATE } = await handWritten({ shardedState: (...args: unknown[]) => args[2] })
     await database.admin.query("INSERT INTO accounts VALUES ('existing', 0, 1)")
-    // A host without peers reads the row before each call, which would hide the mistake.
-    const network = memoryNetwork()
-    const node = await startNode(network)
-    await startNode(network, [node.address])
-    const accounts = await shardedState(node, 'accounts', {
+    const accounts = await shardedState(await startNode(), 'accounts', {
+      version: 'version',
       load: (id): Promise<Account & { version: number }> => options.load(id),
-      save: (id, { balance, version }) => database.admin.query(UPDATE, [id, balance, version]),
-      durable: true,
+      save: (id, { balance, version }) => database.admin.query(UPDATE, [id, balance, version]) as never,
       methods,
     })
-    for (const id of ['existing', 'missing']) {
-      const errors: Error[] = []
-      for (let count = 0; count < 50; count++)
-        await accounts
-          .for(id)
-          .deposit(1)
-          .catch((error) => errors.push(error))
-      expect((await balanceOf(id)) ?? 0).toBe(50 - errors.length)
-      for (const { message } of errors) expect(message).toMatch(/save\(\) returned .*rowCount/)
-    }
+    for (const id of ['existing', 'missing'])
+      await expect(accounts.for(id).deposit(1)).rejects.toMatchObject({
+        code: 'OUTCOME_UNKNOWN',
+        message: expect.stringContaining('save() must return true'),
+      })
   })
 })
