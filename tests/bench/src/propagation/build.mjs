@@ -37,7 +37,7 @@ export async function bundleAt(commit, options) {
       ...options,
       // An alias is resolved from the working directory, even one that maps a name to itself.
       absWorkingDir: scratch,
-      alias: { '@hearsay/node': '@hearsay/node' },
+      alias: { '@hearsay/node': '@hearsay/node', '@hearsay/sharding': '@hearsay/sharding' },
       // Third-party dependencies are those installed now.
       nodePaths: [join(root, 'packages', 'kv', 'node_modules')],
     })

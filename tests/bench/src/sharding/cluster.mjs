@@ -3,15 +3,20 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withSourceModule } from '../../../kit/processes/typescript.mjs'
-import { bundle } from '../messaging/build.mjs'
 import { startChild } from '../processes/child.mjs'
+import { bundleAt } from '../propagation/build.mjs'
 
-const folder = join(import.meta.dirname, '..', '..', '.build', 'sharding')
+const folderOf = (commit = 'current') => join(import.meta.dirname, '..', '..', '.build', 'sharding', commit)
 const SHARDS = 1024
 const SETTLE_TIMEOUT_MS = 60_000
 
-export const buildMember = () =>
-  bundle({ entryPoints: [join(import.meta.dirname, 'processes', 'member.ts')], outdir: folder, splitting: true })
+/** @param {string} [commit] The commit whose packages the member gets, instead of those of the working tree. */
+export const buildMember = (commit) =>
+  bundleAt(commit, {
+    entryPoints: { member: join(import.meta.dirname, 'processes', 'member.ts') },
+    outdir: folderOf(commit),
+    splitting: true,
+  })
 
 /** Calls `use` with a settled cluster, and then ends its processes. */
 export async function withCluster({ hosts, ...settings }, use) {
@@ -44,7 +49,7 @@ class Cluster {
 
   /** Resolves with a process that has loaded its code, and has no node yet. */
   async spawn() {
-    const child = startChild(process.execPath, [join(folder, 'member.mjs')])
+    const child = startChild(process.execPath, [join(folderOf(this.#settings.commit), 'member.mjs')])
     const name = `member-${this.#children.push(child)}`
     const ask = async (...words) => JSON.parse(await child.ask(words.join(' ')))
     await ask('ready')

@@ -7,12 +7,12 @@ import { isNumber, linesOf } from '../messaging/page.mjs'
 import { installServers, versionOf } from '../messaging/servers.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { buildMember } from './cluster.mjs'
-import { calls, deploy, durable, firstCall, leave, storage, unawaited } from './measurements.mjs'
+import { calls, deploy, durable, firstCall, hotKey, leave, storage, unawaited } from './measurements.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'sharding-speed.md')
 
 /** The measurements, in table order. */
-const measurements = { calls, deploy, leave, 'first-call': firstCall, durable, storage, unawaited }
+const measurements = { calls, deploy, leave, 'first-call': firstCall, durable, storage, 'hot-key': hotKey, unawaited }
 
 /** `deployRate` is in calls per second. `slowRounds` is for the measurements that start processes in every round. */
 const fullSize = {

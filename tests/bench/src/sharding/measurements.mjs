@@ -1,10 +1,11 @@
 // The measurements of sharded state. Each returns rows for the table, and throws if a call was lost or ran twice.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RELEASE } from '../../../../scripts/releases.mjs'
 import { compare, takeTurns } from '../messaging/contest.mjs'
 import { startServer } from '../messaging/servers.mjs'
 import { median } from '../statistics.mjs'
-import { until, withCluster, withPostgres } from './cluster.mjs'
+import { buildMember, until, withCluster, withPostgres } from './cluster.mjs'
 
 const HOSTS = 3
 /** A burst blocks the caller's event loop. On a busy machine, it would be declared dead, or its calls time out. */
@@ -214,7 +215,7 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
       const rows = [
         ...(await measure(`${what} to one key`, 1, { aim: { least: 5, guard: 5 } })),
         ...(await measure(`${what} to ${count(durableKeys)} keys`, durableKeys, {
-          aim: { least: 1 },
+          aim: { least: isReadyMade ? 3 : 1 },
         })),
       ]
       // The calls must be in the table, not only in the memory of the hosts.
@@ -226,6 +227,30 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
 
 /** Like {@link durable}, with `postgresStorage` instead of a hand-written `save`. */
 export const storage = (size) => durable(size, true)
+
+/**
+ * Calls to one key in `postgresStorage`, beside a cluster of the release on the same server.
+ *
+ * @param {{ rounds: number, warmUpRounds: number, roundMs: number }} size
+ */
+export async function hotKey({ rounds, warmUpRounds, roundMs }) {
+  await buildMember(RELEASE)
+  return withPostgres((databasePort) => {
+    const settings = { hosts: HOSTS, stateBytes: 1000, databasePort, isReadyMade: true }
+    return withCluster(settings, (current) =>
+      withCluster({ ...settings, commit: RELEASE }, async (released) => {
+        const sides = { current, released }
+        const round = ({ caller }) => caller.ask('saturate', 'sharding', 1, roundMs)
+        const warmUp = await takeTurns(sides, 2 * warmUpRounds, round)
+        const found = await takeTurns(sides, rounds, round)
+        for (const [side, cluster] of Object.entries(sides))
+          await cluster.assertCounted('saved', 1, total(warmUp[side]) + total(found[side]))
+        const row = { what: 'postgresStorage, durable calls to one key', other: RELEASE, unit: '/s', aim: { least: 1 } }
+        return [compare(row, column(found.current, 'rate'), column(found.released, 'rate'))]
+      }),
+    )
+  })
+}
 
 /**
  * The CPU time of a burst of unawaited calls, beside a burst of half the size.

@@ -27,6 +27,8 @@ export interface Settings {
   readonly databasePort?: number
   /** Whether the state is saved by `postgresStorage`, instead of a hand-written `save`. */
   readonly isReadyMade?: boolean
+  /** The commit whose packages the members run. Default: the working tree. */
+  readonly commit?: string
   readonly tuning?: NodeOptions['tuning']
   readonly callTimeoutMs?: number
 }
@@ -48,10 +50,11 @@ interface Storage {
   load(key: string): State | Promise<State>
 }
 
-async function storage({ isReadyMade }: Settings): Promise<Storage> {
+async function storage({ isReadyMade, commit }: Settings): Promise<Storage> {
   if (databasePort) {
     const { database, readyMade } = await import('./postgres.ts')
-    if (isReadyMade) return readyMade(databasePort, CONNECTIONS_PER_HOST, stateBytes)
+    if (isReadyMade)
+      return readyMade(databasePort, `ready_made_${commit ?? 'current'}`, CONNECTIONS_PER_HOST, stateBytes)
     return database(databasePort, 'sharding', CONNECTIONS_PER_HOST)
   }
   // Nothing is stored, so a key that is reloaded instead of handed over fails the run.
@@ -62,6 +65,8 @@ async function shardedCounters(settings: Settings): Promise<Counters> {
   const counters = await shardedState(node, 'counters', {
     host: isHost,
     callTimeoutMs: settings.callTimeoutMs,
+    // Without it, the release saves in the background.
+    ...(databasePort ? { durable: true } : {}),
     ...(await storage(settings)),
     methods: { increment: (state: State) => ++state.count, read: (state: State) => state.count },
   })

@@ -50,8 +50,8 @@ export function database(port: number, table: string, connections: number): Data
   }
 }
 
-export const readyMade = (port: number, connections: number, stateBytes: number): StateStorage<State> =>
-  postgresStorage(connect(port, connections), { table: 'ready_made', initial: (key) => newState(key, stateBytes) })
+export const readyMade = (port: number, table: string, connections: number, stateBytes: number): StateStorage<State> =>
+  postgresStorage(connect(port, connections), { table, initial: (key) => newState(key, stateBytes) })
 
 export function transactionCounters(port: number, table: string, connections: number): Counters {
   const pool = connect(port, connections)
