@@ -90,6 +90,7 @@ export const BREAKS: readonly Break[] = [
     ],
   },
   { changeset: 'failed-sharded-methods-change-nothing' },
+  { changeset: 'storage-refuses-unsafe-tables' },
   { changeset: 'sorted-keys-without-tombstones' },
   { changeset: 'unconfirmed-writes' },
   { changeset: 'updates-transform-once' },
