@@ -10,7 +10,7 @@ import type { Channel, Replica } from './replica.ts'
 export interface Churn {
   /** The number of members on the far side. Go members are on the far side if `isGoCutOff`. */
   readonly farCount: number
-  readonly receiver: 'member' | 'late subscriber' | 'joiner' | 'announced joiner'
+  readonly receiver: 'member' | 'late subscriber' | 'joiner'
   readonly receiverAtMs: number
   readonly sender: 'member' | 'warm member' | 'job'
   readonly channel: Channel
@@ -27,7 +27,7 @@ export function churnCase(between: (min: number, max: number) => number): ChurnC
   const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
   const goCount = oneOf(0, 0, 0, 0, 1, 2)
   const size = oneOf(goCount > 0 ? 1 : 2, 2, 3, 3, 4, 5)
-  const receiver = size === 1 ? 'announced joiner' : oneOf('member', 'late subscriber', 'joiner', 'announced joiner')
+  const receiver = size === 1 ? 'joiner' : oneOf('member', 'late subscriber', 'joiner', 'joiner')
   const isEarly = oneOf(true, false, false)
   // Without any witness, a joiner cannot tell an outage from an earlier crash, so the sender must have noticed it.
   const receiverAtMs = (size === 1 ? 4000 : 0) + between(0, isEarly ? 300 : oneOf(5000, 20_000))
@@ -41,8 +41,7 @@ export function churnCase(between: (min: number, max: number) => number): ChurnC
     ...(size === 1 && { protocol: 'both', direction: 'both' }),
     isOneLink: false,
     resetsOnWrite: receiver === 'late subscriber',
-    // Broadcasts may skip a member that is discovered as soon as in an ordinary join.
-    durationMs: Math.max(receiverAtMs + (receiver === 'joiner' ? 3000 : 100), sendAtMs + healMs),
+    durationMs: Math.max(receiverAtMs + 100, sendAtMs + healMs),
   }
   const churn: Churn = {
     farCount: size === 1 ? 0 : between(1, size - 1),

@@ -38,7 +38,6 @@ export class Replica extends Workload {
   firstMemberCount = 0
   /** Such a replica does not broadcast, because that would reveal the outage to it. */
   subscribesLate = false
-  announces = true
   /** When `start` resolved. */
   startedAtMs = Number.POSITIVE_INFINITY
   subscribedAtMs = Number.POSITIVE_INFINITY
@@ -82,7 +81,6 @@ export class Replica extends Workload {
     node.handle<string>('news', (id) => void this.received.add(id))
     node.on('gap', ({ member }) => this.#gap('broadcast', member))
     if (!this.subscribesLate) await this.subscribe()
-    if (this.announces) await node.announce()
     this.state = 'running'
     this.startedAtMs = this.#world.now
   }

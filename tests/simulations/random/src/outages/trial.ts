@@ -62,8 +62,6 @@ export async function outageTrial(each: OutageCase): Promise<JournalResult> {
       const replica = new Replica(world, host, name, trace)
       replica.subscribesLate =
         complication?.subscribeAfterMs !== undefined || each.churn?.receiver === 'late subscriber'
-      const isUnannounced = name === 'job' ? each.churn && each.seed % 100 === 50 : each.churn?.receiver === name
-      replica.announces = !isUnannounced
       try {
         await replica.start(proxies, options)
         return replica
