@@ -85,7 +85,7 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
   [
     'a broadcast target other than all',
     (a) => a.broadcast(1, { to: 'b' as never }),
-    "to: must be 'all', or omitted for gossip, not",
+    "to: must be 'all', or omitted, not",
   ],
   ['a class instance in a response', (a) => a.request('b', 'instance'), 'answer.set: an instance of Set cannot be'],
   ['a 30 MiB message', (a) => a.send('b', new Uint8Array(30 << 20)), 'Split it into smaller messages'],

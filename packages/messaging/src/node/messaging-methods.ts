@@ -80,7 +80,7 @@ export interface MessagingMethods {
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   /**
    * Resolves once every live member knows this node, and this node knows every member that they know. `createNode` does
-   * this at the start, so call it only after a later `join()`, or to find out which members respond: `missed` lists
+   * this at the start, so call it only after joining two clusters, or to find out which members respond: `missed` lists
    * those that did not. It connects to every member, and waits up to 5 s for their presence entries.
    */
   announce(options?: Abortable): Promise<BroadcastResult>

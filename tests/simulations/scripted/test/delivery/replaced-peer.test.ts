@@ -94,7 +94,7 @@ describe('the last member of a full stop', () => {
     // Neither gossip nor a push/pull of `peer` may introduce `old`.
     sidecar.holdPackets()
     cluster.isolate(last, [peer])
-    await cluster.finish(old.node.join([peer.node.address]))
+    await cluster.finish(peer.node.join([old.node.address]))
     await cluster.finish(old.node.send('last', 1))
     expect(last.node.member('old')).toBeUndefined()
     await cluster.finish(last.node.join([old.node.address]))

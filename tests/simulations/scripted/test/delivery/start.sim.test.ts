@@ -66,12 +66,20 @@ it.each([4, 40])('members that join %i others together know each other, without 
   expect(strangers).toEqual([])
 })
 
+it('join() of a member that started alone resolves once every member knows it', async () => {
+  const cluster = new Cluster()
+  const old = await group(cluster, 12)
+  const { node } = await cluster.start('new')
+  const knowing = node.join([old[0]!.node.address]).then(() => old.filter((other) => other.node.member('new')))
+  expect(namesOf(await cluster.finish(knowing))).toEqual(namesOf(old))
+})
+
 it('a start in a large cluster connects to few members, and has all presence entries', async () => {
   const cluster = new Cluster()
   const old = await group(cluster, 60)
   // Measured first, because members that hold presence entries connect to every member that joins.
-  const first = await cluster.start('first', old[9])
-  await cluster.wait(3000)
+  // The store opens connections of its own, unless it only gossips.
+  const first = await cluster.start('first', old[9], { replication: 'gossip' })
   expect(first.node.metrics().messaging.openConnections).toBeLessThan(30)
 
   old[31]!.node.presence('room').track('ada', {})

@@ -42,10 +42,10 @@ async function trio(seed = 1, options = {}) {
   return { cluster, a, b, c, ann, bob, cy }
 }
 
-/** Starts a member alone and then joins it, so that a test can observe what `createNode` would wait for. */
+/** Starts a member alone and lets the seed join it, so that a test can observe what `createNode` would wait for. */
 async function joinLater(cluster: Cluster, name: string, seed: Member): Promise<Member> {
   const member = await cluster.start(name)
-  await cluster.finish(member.node.join([seed.node.address]))
+  await cluster.finish(seed.node.join([member.node.address]))
   return member
 }
 
@@ -173,8 +173,16 @@ describe('replication', () => {
     const cluster = new Cluster()
     const a = await cluster.start('a', undefined, { kvTraffic: false })
     const b = await cluster.start('b', undefined, { kvTraffic: false })
+    const refuse = () => Promise.reject(new Error('refused'))
+    const { transport } = b.process.options
+    const dial = transport.dial.bind(transport)
+    a.process.options.transport.dial = refuse
+    // Only the push/pull of the join gets a connection.
+    transport.dial = (...args) => {
+      transport.dial = refuse
+      return dial(...args)
+    }
     await cluster.finish(b.node.join([a.node.address]))
-    for (const { process } of [a, b]) process.options.transport.dial = () => Promise.reject(new Error('refused'))
     room(a).track('ann')
     await cluster.wait(120_000)
     expect(a.warnings).toContain('HEARSAY_PRESENCE_NOT_REPLICATED')

@@ -19,6 +19,7 @@ function slowLink() {
   /** Streams stall once `sentBytes` has reached `stallsAfterBytes`. */
   const link = { sentBytes: 0, stallsAfterBytes: Number.POSITIVE_INFINITY, losesOpenTransfers: false }
   const reasons: unknown[] = []
+  const warnedAtMs: number[] = []
 
   async function start(address: string, options: NodeOptions = {}) {
     const { system, transport } = hosts.add(address).spawn().options
@@ -65,8 +66,10 @@ function slowLink() {
       close: () => transport.close(),
     }
     const ignore = (): void => {}
-    const warn = (_: string, fields?: Record<string, unknown>): void =>
-      void reasons.push(`${fields?.code}: ${fields?.reason}`)
+    const warn = (_: string, fields?: Record<string, unknown>): void => {
+      reasons.push(`${fields?.code}: ${fields?.reason}`)
+      warnedAtMs.push(world.now)
+    }
     const logger = { debug: ignore, info: ignore, warn, error: warn }
     const tuning = { streamTimeoutMs: STREAM_TIMEOUT_MS }
     return world.finish(createNode({ name: address, system, transport: slow, logger, tuning, ...options }))
@@ -82,7 +85,7 @@ function slowLink() {
     await world.advance(10_000)
     return node
   }
-  return { world, network, link, reasons, start, startWithStore }
+  return { world, network, link, reasons, warnedAtMs, start, startWithStore }
 }
 
 it('a join receives a store once, although the transfer outlasts the stream timeout', async () => {
@@ -137,11 +140,11 @@ it('a transfer that outlasts joinTimeoutMs is reported as such, and is not repea
 })
 
 it('a join fails within three stream timeouts after the state has stopped arriving', async () => {
-  const { world, link, reasons, start, startWithStore } = slowLink()
+  const { world, link, reasons, warnedAtMs, start, startWithStore } = slowLink()
   await startWithStore(SEED)
   link.stallsAfterBytes = 500_000
   const stallsAt = world.now + (link.stallsAfterBytes / CHUNK_BYTES) * CHUNK_MS
   await start('10.0.0.2:7946', { join: [SEED] })
-  expect(reasons).toContainEqual(expect.stringContaining('its state stopped arriving'))
-  expect(world.now - stallsAt).toBeLessThan(3 * STREAM_TIMEOUT_MS)
+  expect(reasons[0]).toContain('its state stopped arriving')
+  expect(warnedAtMs[0]! - stallsAt).toBeLessThan(3 * STREAM_TIMEOUT_MS)
 })
