@@ -147,8 +147,8 @@ export interface HearsayNode extends MessagingMethods {
    */
   messages(options?: Abortable): AsyncIterableIterator<NodeMessage>
   /**
-   * Joins the cluster through the given seeds immediately. If this node was alone, it then waits like `createNode` until
-   * every live member knows it.
+   * Joins the cluster through the given seeds immediately. If this node was alone, it then waits like `createNode`
+   * until every live member knows it.
    */
   join(seeds: readonly string[], options?: Abortable): Promise<JoinResult>
   /** Returns the result of the latest join attempt for each configured seed. */

@@ -67,7 +67,8 @@ describe('packets between two nodes', () => {
 
   it('cause no suspicion when their connection is silently dropped', async () => {
     const { transport, dropOpenStreams } = droppableTransport()
-    const [a, b] = await pair({ transport }, { ...anyPort, transport: 'tcp' })
+    // The member that joins dials the connection.
+    const [a, b] = await pair({ ...anyPort, transport: 'tcp' }, { transport })
     // Wait for the join gossip to end, so that the first lost packet is a probe.
     await soon(() => expect(Math.min(acksOf(a), acksOf(b))).toBeGreaterThan(1))
     const events: string[] = []

@@ -10,7 +10,7 @@ import type { Rpc } from './rpc.ts'
 export interface BroadcastOptions extends Abortable {
   /** The recipients. Default `'all'`, which is the only value. */
   readonly to?: 'all' | undefined
-  /** Default true. */
+  /** Whether the message goes to every member and is acknowledged. Default true. */
   readonly reliable?: true | undefined
 }
 
