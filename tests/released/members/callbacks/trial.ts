@@ -1,4 +1,7 @@
-/** Runs one program on a current and a released host through one fault, and compares the rows with a ledger of the acknowledged calls. */
+/**
+ * Runs one program on a current and a released host through one fault, and compares the rows with a ledger of the
+ * acknowledged calls.
+ */
 import * as today from '../../../../packages/sharding/src/index.ts'
 import { importReleased, RELEASE } from '../../../kit/releases.ts'
 import { MixedCluster, type Version } from '../../mixed-cluster.ts'

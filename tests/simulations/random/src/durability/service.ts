@@ -152,8 +152,7 @@ export class Service implements Process {
       const isSilent = this.traffic === 'none' || this.#calls.size >= MAX_CALLS_IN_FLIGHT
       for (let count = isSilent ? 0 : pick(this.#random, [1, 1, 1, 3]); count > 0; count--)
         if (!mayWrite || this.#random() < 0.25) void this.#track(key, () => this.#read(key))
-        else if (this.#random() < 0.1)
-          void this.#track(key, (op) => this.rooms.for(key).appendAndThrow(key, op))
+        else if (this.#random() < 0.1) void this.#track(key, (op) => this.rooms.for(key).appendAndThrow(key, op))
         else void this.append(key)
       if (setup.level === 'saved' && this.traffic === 'writes' && !isSilent) await this.#setTwice()
       await this.#sleep(2 * BURST_INTERVAL_MS * setup.hostCount)
