@@ -1,7 +1,7 @@
 /** Tracks which method is making a call, so that a call cycle back to the same key fails instead of deadlocking. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { onStoredRow, type RowVersionGuard } from '../copies/row-versions.ts'
 import { ShardingError } from '../errors.ts'
+import { onStoredRow, type RowVersionGuard } from '../row-versions.ts'
 
 let lastFrameId = 0
 

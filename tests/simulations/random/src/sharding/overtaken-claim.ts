@@ -24,7 +24,7 @@ export async function overtakenClaim(): Promise<Violation[]> {
     const { options } = hosts.add(hostAddress(index)).spawn()
     const node = await createNode({ ...options, name, join: index > 1 ? ['10.0.0.1:7946'] : [], logger: false })
     const ring: HearsayNode['ring'] = (key, ringOptions) =>
-      overriding(node.ring(key, ringOptions), {
+      overriding(node.ring(key as string, ringOptions), {
         owner: () => ({ instance: { id: views[name] } }),
         changes: () => on(viewChanges, 'change'),
       })

@@ -222,7 +222,7 @@ export class Service implements Replica {
       return answer
     }
     const ring: HearsayNode['ring'] = (key, options) =>
-      confusedRing(node.ring(key, options), this.process.options.system)
+      confusedRing(node.ring(key as string, options), this.process.options.system)
     // Without seeds, the first hosts do not wait before they claim shards, so their claims race.
     return overriding(node, { request, seeds: () => [], ...(this.#environment.isConfused && { ring }) })
   }

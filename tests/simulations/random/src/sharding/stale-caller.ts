@@ -18,7 +18,7 @@ export async function staleCaller(): Promise<Violation[]> {
     const { options } = hosts.add(hostAddress(index)).spawn()
     const node = await createNode({ ...options, name, join: index > 1 ? ['10.0.0.1:7946'] : [], logger: false })
     const ring: HearsayNode['ring'] = (key, ringOptions) =>
-      overriding(node.ring(key, ringOptions), {
+      overriding(node.ring(key as string, ringOptions), {
         instances: () => [{ id: 'stayer' }, { id: 'leaver' }],
         owner: () => ({ instance: { id: node.member('leaver')?.status === 'alive' ? 'leaver' : 'stayer' } }),
       })
