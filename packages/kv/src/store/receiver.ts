@@ -301,6 +301,14 @@ export class Receiver {
     })
   }
 
+  /** Like {@link pairs}, but merges a small batch of routed changes before it returns. */
+  mergeNow(state: Uint8Array, member: string): void {
+    const reader = new FullStateReader(state, MAX_STATE_PAIRS)
+    for (let pair = reader.next(); pair && !this.#isClosed; pair = reader.next())
+      this.#options.merge([{ pair, channel: 'broadcast', source: 'routed', member, message: reader.message }])
+    if (reader.fault) this.#counters.peerMessagesInvalid++
+  }
+
   /**
    * Queues keys to which the deletion log has to be applied. They are handled in slices, and {@link idle} waits for
    * them.

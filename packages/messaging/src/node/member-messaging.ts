@@ -75,7 +75,7 @@ export class Messaging extends MessagingCalls {
   }
 
   /** @internal Called by `replicate`, which has checked that the host is a `Memberlist`. */
-  connectStore(receive: StorePort['receive'], isGossipOnly: boolean): StoreConnections {
+  connectStore(receive: StorePort['receive'], isGossipOnly: boolean, writes?: StorePort['writes']): StoreConnections {
     const memberlist = this.#host as Memberlist
     const { system, logger } = memberlist.storeSupport()
     const parts = { memberlist, messaging: this, system, logger }
@@ -85,6 +85,7 @@ export class Messaging extends MessagingCalls {
     this.attachStore({
       receive,
       isGossipOnly,
+      writes,
       connected: (member) => replacements.connected(member),
       defaults: {
         ...reports.callbacks(),

@@ -1,0 +1,40 @@
+// Goal: calls between today's members follow their senders' writes beside released members, which keep exchanging calls
+// and writes with them. Method: their real code, on virtual time.
+import { expect, it } from 'vitest'
+import { register } from '../../../apps/node/src/index.ts'
+import { RELEASE } from '../../kit/releases.ts'
+import { CALLS, OrderProbes, WRITES } from '../../kit/simulation/write-order.ts'
+import { MixedCluster } from '../mixed-cluster.ts'
+
+async function start() {
+  const cluster = new MixedCluster()
+  const a = await cluster.start('a', 'today')
+  const old = await cluster.start('b', RELEASE)
+  const c = await cluster.start('c', 'today')
+  await cluster.wait(3000)
+  return { cluster, a, old, c }
+}
+
+it('calls between current members follow writes beside a released member', async () => {
+  const { cluster, a, c } = await start()
+  const probes = new OrderProbes(cluster)
+  for (const node of [a, c]) await probes.serve(node)
+  for (const write of WRITES) for (const call of CALLS) await cluster.finish(probes.probe(a, c, write, call))
+  await cluster.wait(100)
+  // A topic message has two readers.
+  expect([probes.stale, probes.readCount]).toEqual([[], WRITES.length * (CALLS.length + 1)])
+})
+
+it.each([1, 100_000])('a write of %i bytes blocks no call to or from a released member', async (size) => {
+  const { cluster, a, old } = await start()
+  for (const [from, to] of [
+    [a, old],
+    [old, a],
+  ] as const) {
+    to.handle('name', () => to.name)
+    void from.kv.update(from.name, register, (held) => held.set('x'.repeat(size)))
+    expect(await cluster.finish(from.request(to.name, 'name'), 100)).toBe(to.name)
+    await cluster.until(() => to.kv.get(from.name, register) !== undefined, 1000)
+  }
+  expect([...cluster.warningsOf('a'), ...cluster.warningsOf('b')]).toEqual([])
+})
