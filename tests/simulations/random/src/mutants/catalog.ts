@@ -7,6 +7,7 @@ import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
 import { outageMutants } from '../outages/mutants.ts'
+import { routineMutants } from '../routine/mutants.ts'
 import { shardingMutants } from '../sharding/mutants.ts'
 import { membershipMutants } from '../swarm/mutants.ts'
 import { tickMutants } from '../ticks/mutants.ts'
@@ -24,6 +25,7 @@ export const mutantsBySimulation = {
   sharding: shardingMutants,
   durability: durabilityMutants,
   clocks: clockMutants,
+  routine: routineMutants,
 }
 
 /** The mutants that scripted tests kill, by the name of their package. */

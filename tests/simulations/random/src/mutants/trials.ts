@@ -15,6 +15,7 @@ import { drawNodesCase } from '../nodes/case.ts'
 import { nodesTrial } from '../nodes/trial.ts'
 import { drawOutageCase, scenarioNames } from '../outages/scenarios.ts'
 import { outageTrial } from '../outages/trial.ts'
+import { writeOrderTrial } from '../routine/write-order.ts'
 import { shardingTrial } from '../sharding/trial.ts'
 import { drawCase } from '../swarm/case.ts'
 import { guarded } from '../swarm/run.ts'
@@ -37,4 +38,5 @@ serveTrials({
   durability: (seed, level = '') => durabilityTrial(oneOf('level', level, LEVELS), seed),
   clocks: (seed, name) =>
     clocksTrial(name ? { ...clockScenarios[oneOf('scenario', name, clockNames)], seed } : drawClocksCase(seed)),
+  routine: (seed) => writeOrderTrial(seed, 5),
 } satisfies Record<keyof typeof mutantsBySimulation, Trial>)

@@ -7,6 +7,7 @@ import { drawComposedCase } from './composed-case.ts'
 import { withInitialValues } from './initial-values.ts'
 import { withJobBesideRelease } from './stranded-job.ts'
 import { routineTrial } from './trial.ts'
+import { withWriteOrder } from './write-order.ts'
 
 const usage = `  --seed S      instead: one run, with its case and its trace
   --composed    members composed from the individual packages, alone and mixed with nodes
@@ -24,7 +25,8 @@ export async function run(args: readonly string[]): Promise<number> {
       command: `routine${values.composed ? ' --composed' : ''}${values.released ? ' --released' : ''}`,
       async trial(seed) {
         const result = await withInitialValues(await routineTrial(draw(seed)), seed, values.released)
-        return values.released ? withJobBesideRelease(result, seed) : result
+        if (values.released) return withJobBesideRelease(result, seed)
+        return values.composed ? result : withWriteOrder(result, seed)
       },
       details: ({ lines }, seed) => [JSON.stringify(draw(seed)), ...lines.map(lineText)],
     },
