@@ -46,7 +46,7 @@ export class OrderProbes {
     }
     if (call === 'response') return to.request(from.name, 'write', probe).then(() => this.#read(to, probe))
     await write(from, probe)
-    if (call === 'broadcast') await from.broadcast(probe, { to: 'all' })
+    if (call === 'broadcast') await from.broadcast(probe)
     else if (call === 'topic') await from.topic('read').publish(probe)
     else if (call === 'send') await from.send(to.name, probe)
     else await from[call](to.name, 'read', probe)

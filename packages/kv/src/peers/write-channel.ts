@@ -26,6 +26,14 @@ import {
   type WritesMessage,
 } from './write-messages.ts'
 
+/** What the store provides to messaging, so that a call is handled after its sender's earlier writes. */
+export interface WriteOrder {
+  /** The number of local writes so far. */
+  count(): number
+  /** Opens the channel to one process of a member. `wake` is called when it may have another message. */
+  open(member: string, wake: () => void): Pick<WriteChannel, keyof WriteChannel>
+}
+
 /** The parts of a store that a {@link WriteChannel} depends on. */
 export interface WriteChannelStore {
   readonly log: WriteLog

@@ -1,4 +1,9 @@
 /** The interface through which a session sends the store's earlier writes ahead of a call. */
+import type { Frame, ReceivedFrame } from '../wire/frames.ts'
+
+/** Whether a frame may reach a handler or a listener of the application. System requests have no name. */
+export const isOfApplication = (frame: Frame | ReceivedFrame): boolean =>
+  frame.kind === 'request' ? frame.name !== '' : frame.kind !== 'store'
 
 /** Matches the type of this name in `@hearsay/kv`. */
 export interface WriteOrder {

@@ -88,16 +88,17 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     const { cluster, a, b, c } = await start({ replication })
     await cluster.finish(set(a, 'old', 'value').then(() => a.node.request('b', 'count')))
     let seen: unknown
-    b.node.on('message', () => (seen = ['old', 'new'].map((name) => b.node.kv.key(key(name)).get())))
+    b.node.on('message', () => (seen = ['old', 'new'].map((name) => b.node.kv.key(key(name)).get()?.length)))
     cluster.isolate(b, [a, c])
     await cluster.wait(4000)
-    void set(a, 'new', 'value')
+    // Replication needs longer for a large value than the message does.
+    void set(a, 'new', 'x'.repeat(3_000_000))
     void a.node.kv.delete(key('old').name)
-    void a.node.broadcast(1, { to: 'all' })
+    void a.node.broadcast(1)
     await cluster.wait(ms)
     cluster.network.heal()
     await cluster.until(() => seen !== undefined, 60_000)
-    expect(seen).toEqual([undefined, 'value'])
+    expect(seen).toEqual([undefined, 3_000_000])
   })
 })
 
