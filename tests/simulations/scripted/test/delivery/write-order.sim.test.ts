@@ -84,13 +84,12 @@ describe.each(['direct', 'gossip'] as const)('with %s replication', (replication
     expect(heard).toEqual({ a: expected, b: expected })
   })
 
-  it.each([8000, 45_000])('a message that is retained for %i ms follows writes and deletions', async (ms) => {
+  it.each([3500, 12_000, 45_000])('a message that is retained for %i ms follows writes and deletions', async (ms) => {
     const { cluster, a, b, c } = await start({ replication })
     await cluster.finish(set(a, 'old', 'value').then(() => a.node.request('b', 'count')))
     let seen: unknown
     b.node.on('message', () => (seen = ['old', 'new'].map((name) => b.node.kv.key(key(name)).get()?.length)))
     cluster.isolate(b, [a, c])
-    await cluster.wait(4000)
     // Replication needs longer for a large value than the message does.
     void set(a, 'new', 'x'.repeat(3_000_000))
     void a.node.kv.delete(key('old').name)
