@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import type { SeedOptions } from '@hearsay/discovery'
 import { seedChecks, seedDefaults } from '@hearsay/discovery/internal'
 import type { AnyValueType, KvStoreOptions } from '@hearsay/kv'
-import { leaveChecks, leaveDefaults, valueTypeProblems } from '@hearsay/kv/internal'
+import { leaveChecks, valueTypeProblems } from '@hearsay/kv/internal'
 import {
   encodeZoneMeta,
   lan,
@@ -44,6 +44,7 @@ import {
   flag,
   group,
   hexDigits,
+  leaveDefaults,
   loggerOf,
   must,
   number,

@@ -4,7 +4,7 @@ export { PublishedState } from './clients/published-state.ts'
 export type { KvBroadcast } from './contract/delegate.ts'
 export { valueTypeProblems } from './contract/options.ts'
 export { isStorePair } from './node/shared-channel.ts'
-export { leaveChecks, leaveDefaults } from './node/store-replication.ts'
+export { leaveChecks } from './node/store-replication.ts'
 export {
   decodeFullState,
   decodePair,

@@ -103,6 +103,7 @@ export class DataDir {
   readonly #incarnation: IncarnationFile
   readonly #tokens = new Map<string, TokensFile>()
   #isAbandoned = false
+  #closing: Promise<void> | undefined
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
   constructor(options: DataDirInit) {
@@ -126,6 +127,7 @@ export class DataDir {
     this.#lock = new DataDirLock(path, { name, logger, system }, (file) =>
       this.#abandon('another node has taken over the dataDir lock', file),
     )
+    store.closeFiles = () => this.close()
   }
 
   /**
@@ -155,10 +157,15 @@ export class DataDir {
   }
 
   /**
-   * Saves the store's latest changes and releases the lock. Close the memberlist first, because it writes its
-   * incarnation here.
+   * Saves the store's latest changes and releases the lock. If the store is replicated, `memberlist.leave()` and
+   * `memberlist.close()` do this last, because the memberlist writes its incarnation here.
    */
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
     await this.#storeFile.close()
     await this.#lock.release()
   }

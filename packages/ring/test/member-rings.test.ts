@@ -1,7 +1,6 @@
 // Goal: `MemberRings` gives a member's rings their defaults, and routes their requests. Method: real members on virtual
 // time.
 import { decodeBody, defineRequest, encodeBody } from '@hearsay/messaging'
-import { TimeLimit } from '@hearsay/runtime/internal'
 import { describe, expect, it, vi } from 'vitest'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { MemberRings } from '../src/node/member-rings.ts'
@@ -14,14 +13,6 @@ describe('MemberRings', () => {
     const { memberlist, store } = members.parts('a')
     await members.join(memberlist)
     expect(() => new MemberRings({ memberlist, store })).toThrow(/before memberlist.start\(\)/)
-  })
-
-  it('says that a ring must be left before the cluster', async () => {
-    const members = new Members()
-    const { rings, replication } = await members.start('a')
-    await members.finish(rings.get('jobs').join())
-    await members.finish(replication.leave())
-    await expect(members.finish(rings.get('jobs').leave())).rejects.toThrow(/Leave the ring before/)
   })
 
   it('names an instance after its member, unless the options say otherwise', async () => {
@@ -146,16 +137,24 @@ describe('MemberRings', () => {
     expect(members.warnings).toEqual([])
   })
 
-  it('leaves every ring within the limit even if a hook hangs, and returns a failure instead of throwing', async () => {
+  it('leaves every ring within the limit of memberlist.leave(), even if a hook hangs', async () => {
     const members = new Members()
-    const { rings, system, store } = await members.start('a')
+    const { rings, memberlist, store } = await members.start('a')
     const [slow, quick] = [rings.get('slow'), rings.get('quick')]
     await members.finish(Promise.all([slow.join({ onDrain: () => new Promise(() => {}) }), quick.join()]))
-    const leave = () => members.finish(rings.leaveWithin(new TimeLimit(system, 4000)), 3500)
-    expect([await leave(), listed(slow), listed(quick)]).toEqual([undefined, [], []])
-    await members.finish(quick.join())
+    const names = () => ['slow', 'quick'].flatMap((key) => store.get(key, ringDesc)?.names())
+    expect(names()).toEqual(['a', 'a'])
+    await members.finish(memberlist.leave({ timeoutMs: 4000 }), 3500)
+    expect(names()).toEqual([])
+  })
+
+  it('makes memberlist.leave() reject, after it has closed the member, if a ring cannot be left', async () => {
+    const members = new Members()
+    const { rings, memberlist, store } = await members.start('a')
+    await members.finish(rings.get('jobs').join())
     store.close()
-    expect(await leave()).toMatchObject({ code: 'LEAVE_FAILED' })
+    await expect(members.finish(memberlist.leave({ timeoutMs: 4000 }))).rejects.toMatchObject({ code: 'LEAVE_FAILED' })
+    expect(memberlist.phase).toBe('closed')
   })
 
   it('keeps the entries and leaves no timer when it is closed', async () => {

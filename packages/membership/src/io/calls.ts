@@ -38,7 +38,7 @@ export class Calls {
     signal: AbortSignal | undefined,
   ): Promise<OutcomeOf<Kind>> {
     if ('timeoutMs' in command) assertDuration(command.timeoutMs)
-    if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid('signal must be an AbortSignal', signal)
+    assertSignal(signal)
     if (signal?.aborted) throw aborted()
     const request = this.#nextId++
     let forget: (() => void) | undefined
@@ -91,8 +91,12 @@ const invalid = (wanted: string, value: unknown): MemberlistError =>
   new MemberlistError('INVALID_ARGUMENT', `${wanted}, not ${shown(value)}`)
 
 /** Throws unless `value` is a non-negative number of milliseconds. `Infinity` is allowed. */
-function assertDuration(value: unknown): void {
+export function assertDuration(value: unknown): void {
   if (typeof value !== 'number' || !(value >= 0)) throw invalid('timeoutMs must be a number of milliseconds', value)
+}
+
+export function assertSignal(value: unknown): void {
+  if (value !== undefined && !(value instanceof AbortSignal)) throw invalid('signal must be an AbortSignal', value)
 }
 
 export function bytes(value: unknown, name: string): Uint8Array {

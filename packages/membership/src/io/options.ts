@@ -123,6 +123,8 @@ export interface MemberlistOptions {
   readonly system?: NodeSystem | undefined
   /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
   readonly isPartOfNode?: boolean | undefined
+  /** @internal Whether the application supplied the clock of `system`. Default: whether `system` is set. */
+  readonly hasInjectedSystem?: boolean | undefined
   /** @internal Admits the private networks if no other option says who may join, as dskit's servers need. */
   readonly trustsPrivateNetworks?: boolean | undefined
 }
@@ -220,6 +222,7 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   maxDecompressedBytes: count(1),
   mapsAddress: flag,
   isPartOfNode: internal(flag),
+  hasInjectedSystem: internal(flag),
   trustsPrivateNetworks: internal(flag),
   seedPort: count(1, 65_535),
   packetSizeBytes: count(MIN_PACKET_BUDGET_BYTES, MAX_PACKET_SIZE_BYTES),
@@ -278,6 +281,7 @@ export function checkOptions(init: MemberlistInit) {
     tuning,
     policy,
     system: options.system ?? nodeSystem(),
+    hasInjectedSystem: options.hasInjectedSystem ?? options.system !== undefined,
     label: options.label ?? '',
     labelMode: options.labelMode ?? 'strict',
     // Protocol version 1 uses encryption version 0. A proxy keeps the other properties live, since they can change at

@@ -15,7 +15,17 @@ import { extendsHeardSuspicions } from '../contract/policy.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
 import { closed, MemberlistError, notStarted } from '../errors.ts'
-import { assertDelegate, bytes, Calls, memberName, payloadWithin, type SpreadResult, seedList } from '../io/calls.ts'
+import {
+  assertDelegate,
+  assertDuration,
+  assertSignal,
+  bytes,
+  Calls,
+  memberName,
+  payloadWithin,
+  type SpreadResult,
+  seedList,
+} from '../io/calls.ts'
 import { CarriedPackets, type PacketCarrier, type PacketEndpoint } from '../io/carried-packets.ts'
 import { type ConnectionHandler, Connections, type MemberConnection } from '../io/connections.ts'
 import { callGuarded, type Delegate, delegateHost } from '../io/delegates.ts'
@@ -43,10 +53,10 @@ import {
   type Receiver,
 } from './arguments.ts'
 import { MemberProblems } from './member-problems.ts'
+import { Shutdown } from './shutdown.ts'
 import { warnOfFailedJoin } from './split-diagnostics.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 
-const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
 const DEFAULT_META_TIMEOUT_MS = 10_000
 /** Minimum event loop lag that counts as a pause. It is below the 3 s for which senders wait for an acknowledgement. */
 const MIN_PAUSE_MS = 2000
@@ -67,13 +77,15 @@ const INTERNAL_JOIN_OPTIONS = ['isAutomatic', 'isRetry', 'isStartup', 'isReporte
 
 /**
  * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
- * `leave` and then `close`.
+ * `leave` and then `close`, or declare it with `await using`.
  */
 export class Memberlist {
   /** @internal Minimum time between retries of a seed. Set it before `join`. */
   minSeedPauseMs = 0
   /** @internal Whether this member was given seeds, even if a provider has listed none so far. */
   hasSeeds = false
+  /** @internal Each part that is built on this member registers its steps here. */
+  readonly shutdown: Shutdown
   #isSeed = false
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
@@ -109,6 +121,10 @@ export class Memberlist {
     const { system, tuning, policy, incarnationStore } = settings
     const counters = this.#counters
     this.#settings = settings
+    this.shutdown = new Shutdown(this, settings, {
+      announce: (timeoutMs) => this.#announceLeave({ timeoutMs }),
+      close: () => (this.#closing = this.#close()),
+    })
     this.#joinWarnings = new ThrottledLogger(system, settings.logger)
     this.#network = new Network(settings, counters, (input) => {
       if (input.kind === 'stream-request') this.#problems?.advertised.connectedFrom(input.from)
@@ -147,7 +163,7 @@ export class Memberlist {
    * listener is called before the promise resolves.
    */
   start(): Promise<void> {
-    if (this.#closing) return droppable(Promise.reject(closed()))
+    if (this.shutdown.isClosing) return droppable(Promise.reject(closed()))
     if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
     this.#starting = this.#start()
     return this.#starting
@@ -659,23 +675,46 @@ export class Memberlist {
   }
 
   /**
-   * Announces a graceful leave, so that peers record this member as left rather than failed. Resolves when the
-   * announcement has been gossiped, when there are no other members, or after `timeoutMs` (default 20 s); the member
-   * has left in every case. A second call waits for the same announcement. The member keeps listening and replying
-   * until `close`, and can return with `rejoin`.
+   * Leaves the cluster, so that peers record this member as left rather than failed. A second call waits for the first.
+   *
+   * If parts are built on this member, such as a replicated store, `Messaging`, `MemberRings` or a `SeedJoiner`, it
+   * stops them all as `node.leave` does: it leaves the rings, finishes pending calls, hands over the store, announces
+   * the leave, and closes the parts and this member. `timeoutMs` and `signal` end the waiting; by default, each step
+   * has its own timeout. Rejects, after closing, with `WRITES_UNCONFIRMED` if this member's writes end with it, or
+   * with the error of a ring.
+   *
+   * A member without parts only announces the leave. It resolves when that has been gossiped, when there are no other
+   * members, or after `timeoutMs` (default 20 s). It keeps listening and replying until `close`, and can `rejoin`.
    */
   leave(options: WaitOptions = {}): Promise<SpreadResult> {
+    return this.shutdown.hasParts ? this.#leaveWithParts(options) : this.#announceLeave(options)
+  }
+
+  async #leaveWithParts(options: WaitOptions): Promise<SpreadResult> {
+    if (!this.shutdown.isLeaving) this.#running()
+    const { timeoutMs = 0, signal } = this.#checked('leave()', options, WAIT_OPTIONS)
+    assertDuration(timeoutMs)
+    assertSignal(signal)
+    await this.shutdown.leave(options)
+    return this.shutdown.spread
+  }
+
+  #announceLeave(options: WaitOptions): Promise<SpreadResult> {
     return this.#call(async () => {
-      const { timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal } = this.#checked('leave()', options, WAIT_OPTIONS)
+      const { timeoutMs = this.shutdown.goodbyeTimeoutMs, signal } = this.#checked('leave()', options, WAIT_OPTIONS)
       return (await this.#calls.ask({ kind: 'leave', timeoutMs }, signal)).result
     })
   }
 
   /**
    * Rejoins after `leave` with a higher incarnation, so that peers accept the member immediately. Rejects with
-   * `NOT_LEFT` or `INCARNATION_EXHAUSTED`.
+   * `NOT_LEFT` or `INCARNATION_EXHAUSTED`, and with `CLOSED` if the leave has stopped this member's parts.
    */
   rejoin(options: SignalOption = {}): Promise<void> {
+    if (this.shutdown.isLeaving)
+      return Promise.reject(
+        new MemberlistError('CLOSED', 'leave() has stopped this member and its parts. Create them anew to rejoin.'),
+      )
     return this.#call(async () => {
       const { signal } = this.#checked('rejoin()', options, SIGNAL_OPTION)
       const { result } = await this.#calls.ask({ kind: 'rejoin' }, signal)
@@ -683,15 +722,20 @@ export class Memberlist {
     })
   }
 
-  /** Stops without notifying peers. Idempotent. Resolves when all timers are cancelled and all sockets are closed. */
+  /**
+   * Stops this member and its parts without notifying peers. Idempotent. Resolves when all timers are cancelled and all
+   * sockets are closed.
+   */
   close(): Promise<void> {
-    this.#closing ??= this.#close()
-    return this.#closing
+    return this.shutdown.close()
   }
 
-  /** The same as {@link close}. Await `leave()` first, or peers will declare this member dead. */
+  /**
+   * Leaves for at most 5 s, and then closes, so that `await using` keeps the member's writes. It throws
+   * `WRITES_UNCONFIRMED` like `leave`, and logs other failures. A member with the `system` option only closes.
+   */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+    return this.shutdown.dispose()
   }
 
   /** Returns cumulative counters and current gauges. */

@@ -15,7 +15,7 @@ import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
 import { assertStillOwner, type RequestOwner, unlessSuspect, withRingKey } from './ring-requests.ts'
-import { Shutdown } from './shutdown.ts'
+import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
 
 /** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
@@ -93,8 +93,8 @@ export class Messaging extends MessagingCalls {
         isBehind: () => isBehind(memberlist),
       },
     })
-    const shutdown = new Shutdown({ ...parts, reports })
-    return storeConnections({ ...parts, clocks: new ClockMonitor(parts), replacements, shutdown })
+    memberlist.shutdown.add({ ...leaveSteps({ ...parts, reports }), closeMessaging: () => this.close() })
+    return storeConnections({ ...parts, clocks: new ClockMonitor(parts), replacements })
   }
 
   /** @internal Called by `MemberRings`. */

@@ -6,7 +6,6 @@ import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Replacements } from './replacements.ts'
-import type { Shutdown } from './shutdown.ts'
 
 /** Matches `KvPeers` of `@hearsay/kv`, on which this package does not depend. */
 interface StorePeers {
@@ -20,11 +19,10 @@ interface StorePeers {
 export interface StoreConnections {
   readonly peers: StorePeers
   readonly clocks: ClockMonitor
-  readonly shutdown: Shutdown
   isReplaced(member: string): boolean
 }
 
-interface StoreConnectionParts extends Pick<StoreConnections, 'clocks' | 'shutdown'> {
+interface StoreConnectionParts extends Pick<StoreConnections, 'clocks'> {
   readonly memberlist: Memberlist
   readonly messaging: Messaging
   readonly system: MessagingSystem
@@ -34,7 +32,7 @@ interface StoreConnectionParts extends Pick<StoreConnections, 'clocks' | 'shutdo
 
 /** The connections of messaging, as the store uses them. The store itself selects its peers. */
 export function storeConnections(parts: StoreConnectionParts): StoreConnections {
-  const { memberlist, messaging, system, logger, clocks, shutdown, replacements } = parts
+  const { memberlist, messaging, system, logger, clocks, replacements } = parts
   const log = new ThrottledLogger(system, logger)
   const peers: StorePeers = {
     names: () => otherLiveMembers(memberlist),
@@ -48,5 +46,5 @@ export function storeConnections(parts: StoreConnectionParts): StoreConnections 
         advice: `allow TCP traffic to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
       }),
   }
-  return { peers, clocks, shutdown, isReplaced: (member) => replacements.isReplaced(member) }
+  return { peers, clocks, isReplaced: (member) => replacements.isReplaced(member) }
 }

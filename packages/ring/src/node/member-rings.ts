@@ -8,6 +8,7 @@ import {
   given,
   hasMethods,
   internal,
+  type MemberShutdown,
   mustWithoutValue,
   required,
   runsHearsay,
@@ -60,6 +61,8 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     readonly address: string
     /** @internal */
     readonly phase: string
+    /** @internal */
+    readonly shutdown: MemberShutdown
     /** @internal */
     storeSupport(): { readonly isDskitTransport: boolean }
   }
@@ -146,6 +149,7 @@ export class MemberRings {
         new Ring({ ...reading, key, instance: { id: memberlist.name, address: memberlist.address } }),
     })
     this.#requestOwner = messaging?.connectRings((key) => this.#ownedKeys.owns(key))
+    memberlist.shutdown.add({ leaveRings: ({ limit }) => this.#leave(limit), closeClients: () => this.close() })
   }
 
   /**
@@ -186,10 +190,11 @@ export class MemberRings {
     return known
   }
 
-  /** @internal Leaves every ring. Returns the first error instead of throwing it, so that the shutdown continues. */
-  async leaveWithin(limit: TimeLimit): Promise<RingError | undefined> {
+  /** Leaves every ring, and then throws the first error. */
+  async #leave(limit: TimeLimit): Promise<void> {
     const failures = await Promise.all(this.#rings.all().map((ring) => leaveRing(ring, limit)))
-    return failures.find((failure) => failure !== undefined)
+    const failure = failures.find((each) => each !== undefined)
+    if (failure) throw failure
   }
 
   /** Closes every ring without leaving it, and stops following the memberlist. */

@@ -20,7 +20,6 @@ declare function provides<Port, Provider extends Port>(
 type Connections = ReturnType<Messaging['connectStore']>
 provides<MembershipPort, Memberlist>()
 provides<MessagingPort, Messaging>()
-provides<StoreConnections['shutdown'], Connections['shutdown']>()
 provides<StoreConnections['clocks'], Connections['clocks']>()
 provides<KvPeers, Connections['peers']>()
 // `replicate` adds the omitted members.
