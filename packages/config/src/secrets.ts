@@ -126,8 +126,8 @@ export function readToken(file: string): {
       return wrong(`${file} must hold one token of at most ${MAX_TOKEN_BYTES} visible ASCII characters`)
     return { value, problems: [] }
   } catch (error) {
-    // A bare name may be the token itself.
-    if (codeOf(error) === 'ENOENT' && (keyProblem(file) === undefined || !/[./\\]/.test(file)))
+    // The name is not repeated, because it may be the token itself.
+    if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ENAMETOOLONG')
       return wrong('no such file; pass the path of a file that holds the token, not the token itself')
     return wrong(whyUnreadable(error, file))
   }

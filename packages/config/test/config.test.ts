@@ -403,3 +403,12 @@ describe('-help and -version', () => {
       expect(request.text).toContain(`\n  -${name}`)
   })
 })
+
+it.each(['s3cret', 'eyJhs3cret.eyJz.sig', 'a/s3cret+b==', 's3cret'.repeat(100)])(
+  'does not repeat a token that is given in place of its file: %#',
+  (token) => {
+    const [problem] = problems(`-server.api-token-file=${token}`)
+    expect(problem?.message).toMatch(/^no such file/)
+    expect(problem?.message).not.toContain('s3cret')
+  },
+)
