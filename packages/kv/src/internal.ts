@@ -3,8 +3,8 @@
 export { PublishedState } from './clients/published-state.ts'
 export type { KvBroadcast } from './contract/delegate.ts'
 export { valueTypeProblems } from './contract/options.ts'
-export { isStorePair } from './node/shared-channel.ts'
-export { leaveChecks } from './node/store-replication.ts'
+export { isStorePair } from './member/shared-channel.ts'
+export { leaveChecks } from './member/store-replication.ts'
 export {
   decodeFullState,
   decodePair,
@@ -18,10 +18,10 @@ export {
   LENGTH_BYTES,
   type Snapshot,
   snapshotHeader,
-} from './replication/codec.ts'
-export { concatLogs, EMPTY_LOG, isValidLog } from './replication/deletion-log.ts'
-export { PUBLISHED_PREFIX } from './replication/reserves.ts'
-export { LOG_PAIR } from './replication/stale-data.ts'
+} from './replica/codec.ts'
+export { concatLogs, EMPTY_LOG, isValidLog } from './replica/deletion-log.ts'
+export { PUBLISHED_PREFIX } from './replica/reserves.ts'
+export { LOG_PAIR } from './replica/stale-data.ts'
 export type { SavedStore, SavedValues } from './store/saved-store.ts'
 export { DEFAULT_BUCKETS_S, Histogram } from './telemetry/metrics.ts'
 export { toJsonValue } from './values/msgpack.ts'

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { asUnixMs } from '../src/contract/system.ts'
-import { decodeFullState, decodePair, encodeFullState, encodePair, type KvPair } from '../src/replication/codec.ts'
+import { decodeFullState, decodePair, encodeFullState, encodePair, type KvPair } from '../src/replica/codec.ts'
 
 const hex = (text: string) => Uint8Array.from(Buffer.from(text.replace(/\s+/g, ''), 'hex'))
 

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import type { KvMachineOptions } from '../src/contract/options.ts'
 import { asUnixMs } from '../src/contract/system.ts'
-import { decodePair, encodePair } from '../src/replication/codec.ts'
-import { Deletions } from '../src/replication/unknown-deletions.ts'
+import { decodePair, encodePair } from '../src/replica/codec.ts'
+import { Deletions } from '../src/replica/unknown-deletions.ts'
 import { contents, gossip, mapType, Peer, START, stateOf, stickyType } from './machine-peer.ts'
 
 const peerOf = (options: KvMachineOptions = {}): Peer => new Peer(options, [stickyType])

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { DueKeys } from '../src/replication/due-keys.ts'
+import { DueKeys } from '../src/replica/due-keys.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
 
 describe('the timestamp index of a large map', () => {

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { QueuedBroadcast } from '../src/contract/delegate.ts'
 import { asUnixMs, KvStore } from '../src/index.ts'
-import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
+import { decodeFullState, encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { START, stateOf, stickyType } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

@@ -1,11 +1,11 @@
 // The passes of a handover. The store and its peers are stand-ins.
 import { expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
+import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_COMPARED_KEYS } from '../src/direct/anti-entropy.ts'
+import { decodeStoreMessage, MAX_COMPARED_TYPES } from '../src/direct/messages.ts'
 import { Confirmations, type HandoverPeers } from '../src/handover/confirmations.ts'
 import { register } from '../src/index.ts'
-import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_COMPARED_KEYS } from '../src/peers/anti-entropy.ts'
-import { decodeStoreMessage, MAX_COMPARED_TYPES } from '../src/peers/messages.ts'
-import { BUCKETS, digestOf } from '../src/replication/digests.ts'
+import { BUCKETS, digestOf } from '../src/replica/digests.ts'
 
 const peers = { holders: () => [], beginHandover: () => {}, hadStore: () => true } as unknown as HandoverPeers
 

@@ -2,10 +2,10 @@
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import { expect, it, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
+import type { DirectReplicator, HandoverObserver } from '../src/direct/direct-replicator.ts'
 import { StoreHandover } from '../src/handover/store-handover.ts'
 import type { KvStore } from '../src/index.ts'
-import type { DirectReplicator, HandoverObserver } from '../src/peers/direct-replicator.ts'
-import { encodeFullState, encodePair } from '../src/replication/codec.ts'
+import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { OwnWrites } from '../src/store/own-writes.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

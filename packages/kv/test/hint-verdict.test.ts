@@ -1,6 +1,6 @@
 // Whether a pair from a stale snapshot returns to the store when a peer's value of its key arrives.
 import { expect, it } from 'vitest'
-import { type HintFacts, type HintVerdict, judgeHint, type Revived } from '../src/replication/hint-verdict.ts'
+import { type HintFacts, type HintVerdict, judgeHint, type Revived } from '../src/replica/hint-verdict.ts'
 
 /** The facts that decide a row. The verdict must hold for every value of the others. */
 interface Given extends Partial<Pick<HintFacts, 'isPeerOlder' | 'isPeerOutdated'>> {

@@ -1,7 +1,7 @@
 // Tests what a store receives and sends through its delegate.
 import { describe, expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
-import { encodeFullState, encodePair } from '../src/replication/codec.ts'
+import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import type { KvRejection } from '../src/store/subscribers.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { decodePair } from '../src/replication/codec.ts'
+import { decodePair } from '../src/replica/codec.ts'
 import { contents, GONE, mapType, Peer, START, stateOf } from './machine-peer.ts'
 
 const MINUTE = 60_000

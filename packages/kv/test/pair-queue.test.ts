@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
-import type { PairChannel } from '../src/replication/inputs-effects.ts'
+import type { PairChannel } from '../src/replica/inputs-effects.ts'
 import { PairQueue } from '../src/store/pair-queue.ts'
 
 const item = (key: string, tag: number, channel: PairChannel = 'broadcast', sizeBytes = 1) => ({

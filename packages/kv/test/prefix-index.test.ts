@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { KvStore, register } from '../src/index.ts'
-import { PrefixIndex } from '../src/replication/prefix-index.ts'
+import { PrefixIndex } from '../src/replica/prefix-index.ts'
 
 it('the prefix index finds the same keys, sorted, as a scan of a Set', () => {
   const prefixes = ['', 'a', 'a/', 'a/1', 'a/12', 'b', 'b/999', 'c', '\uffff']

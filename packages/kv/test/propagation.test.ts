@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { QueuedBroadcast } from '../src/contract/delegate.ts'
 import type { KvError } from '../src/contract/errors.ts'
-import { PROOF_ROUND_MS } from '../src/peers/propagation.ts'
+import { PROOF_ROUND_MS } from '../src/direct/propagation.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'

@@ -1,8 +1,8 @@
 // The repairs of anti-entropy, and the receipts that a handover requires for them.
 import { expect, it } from 'vitest'
-import { decodeStoreMessage, MAX_PAIR_BYTES, type PairsMessage } from '../src/peers/messages.ts'
-import { Repairs } from '../src/peers/repairs.ts'
-import type { Entry } from '../src/replication/entry.ts'
+import { decodeStoreMessage, MAX_PAIR_BYTES, type PairsMessage } from '../src/direct/messages.ts'
+import { Repairs } from '../src/direct/repairs.ts'
+import type { Entry } from '../src/replica/entry.ts'
 import { Counters } from '../src/telemetry/metrics.ts'
 
 /** Starts a repair of the member `peer` that completes its store. A value of 100 000 bytes fills a message. */

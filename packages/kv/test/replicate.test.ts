@@ -3,7 +3,7 @@ import { encodeBody } from '@hearsay/messaging'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { asUnixMs, replicate } from '../src/index.ts'
-import { encodePair } from '../src/replication/codec.ts'
+import { encodePair } from '../src/replica/codec.ts'
 import { ComposedMembers } from './composed-members.ts'
 
 describe('replicate', () => {

@@ -1,6 +1,6 @@
 // Tests what a store offers to `@hearsay/persistence`.
 import { expect, it } from 'vitest'
-import { STEP_BYTES } from '../src/replication/codec.ts'
+import { STEP_BYTES } from '../src/replica/codec.ts'
 import type { CapturedValues } from '../src/store/saved-store.ts'
 import { mapType } from './machine-peer.ts'
 import { Stores } from './stores.ts'

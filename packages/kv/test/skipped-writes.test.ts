@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { defineKey, type KvChange, type KvStore, lastWriterMap, register } from '../src/index.ts'
-import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replication/codec.ts'
+import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replica/codec.ts'
 import { growOnlySet } from './grow-only-set.ts'
 import { Stores } from './stores.ts'
 

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { counter, KvStore, lastWriterMap, register } from '../src/index.ts'
-import { MAX_DECODED_KEYS } from '../src/replication/decoded-states.ts'
+import { MAX_DECODED_KEYS } from '../src/replica/decoded-states.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
 import type { AnyValueType } from '../src/contract/value-type.ts'
-import { encodeFullState, encodePair } from '../src/replication/codec.ts'
+import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
 import { StorePeer } from './store-peer.ts'

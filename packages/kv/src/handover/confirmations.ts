@@ -2,11 +2,11 @@
  * Asks the other members to confirm the store of a leaving member, and records what is known about their copies. A
  * connected member confirms through a pass: comparisons that together cover every key, with a receipt for each repair.
  */
-import type { HandoverEvent, HandoverObserver } from '../peers/direct-replicator.ts'
-import { MAX_COMPARED_TYPES } from '../peers/messages.ts'
-import type { PeerLinks } from '../peers/peer-links.ts'
-import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
-import { digestOf } from '../replication/digests.ts'
+import type { HandoverEvent, HandoverObserver } from '../direct/direct-replicator.ts'
+import { MAX_COMPARED_TYPES } from '../direct/messages.ts'
+import type { PeerLinks } from '../direct/peer-links.ts'
+import { FullStateReader, MAX_STATE_PAIRS } from '../replica/codec.ts'
+import { digestOf } from '../replica/digests.ts'
 import { judgeCopy, judgeRoute } from './decisions.ts'
 
 /** Number of replies after which a member is known to lack a type. The first may answer an earlier comparison. */

@@ -1,5 +1,5 @@
 /** The decisions of a handover, as pure functions. In each, the first case that applies is the outcome. */
-import type { PeerLink } from '../peers/peer-link.ts'
+import type { PeerLink } from '../direct/peer-link.ts'
 
 /** Time without progress after which the handover is abandoned. */
 export const STALL_MS = 10_000

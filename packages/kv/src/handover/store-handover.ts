@@ -3,7 +3,7 @@
  * with a direct connection confirms through anti-entropy, and any other by answering a push/pull.
  */
 import { pause, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
-import type { DirectReplicator } from '../peers/direct-replicator.ts'
+import type { DirectReplicator } from '../direct/direct-replicator.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import { Confirmations, type StoreCopies } from './confirmations.ts'
 import { judgeConfirmation, judgeLoss, judgePushPull, judgeStore, judgeWait, QUIET_MS, STALL_MS } from './decisions.ts'

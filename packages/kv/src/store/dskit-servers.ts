@@ -2,7 +2,7 @@
 import { pause, runsHearsay, stableName } from '@hearsay/runtime/internal'
 import type { KvHost } from '../contract/delegate.ts'
 import type { KvSystem } from '../contract/system.ts'
-import type { KvMachine } from '../replication/machine.ts'
+import type { KvMachine } from '../replica/machine.ts'
 
 /** Interval for retrying a fetch, and for reading the members of a host that reports no changes. */
 const CHECK_EVERY_MS = 1000

@@ -1,6 +1,6 @@
 /** Tracks the application's writes on this member, so that a leave can tell whether they end with the process. */
-import { MAX_MISSING_MEMBERS } from '../peers/departures.ts'
-import { reserveOf } from '../replication/reserves.ts'
+import { MAX_MISSING_MEMBERS } from '../direct/departures.ts'
+import { reserveOf } from '../replica/reserves.ts'
 
 /** Maximum number of keys whose confirmations are tracked. Further keys count as unconfirmed. */
 export const MAX_TRACKED_KEYS = 1024

@@ -1,6 +1,6 @@
 /** The queue of received pairs waiting to be merged. */
 import { Fifo } from '@hearsay/runtime/internal'
-import type { RemotePair } from '../replication/inputs-effects.ts'
+import type { RemotePair } from '../replica/inputs-effects.ts'
 
 /** A group of received key-value pairs and full states, delimited by calls of `Receiver.idle`. */
 export interface Arrivals {

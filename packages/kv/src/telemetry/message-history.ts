@@ -2,9 +2,9 @@
 
 import type { KvBroadcast } from '../contract/delegate.ts'
 import type { UnixMs } from '../contract/system.ts'
-import { decodePair, type KvPair } from '../replication/codec.ts'
-import type { Entry } from '../replication/entry.ts'
-import type { KvEffect, PairChannel } from '../replication/inputs-effects.ts'
+import { decodePair, type KvPair } from '../replica/codec.ts'
+import type { Entry } from '../replica/entry.ts'
+import type { KvEffect, PairChannel } from '../replica/inputs-effects.ts'
 
 /** A key-value pair that was sent or received. */
 export interface KvMessage {

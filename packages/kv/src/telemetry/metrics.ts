@@ -1,6 +1,6 @@
 /** The counters, gauges and histograms of a store. */
-import type { KeyTombstones } from '../replication/entries.ts'
-import type { KvEffect, KvOutcome, PairChannel } from '../replication/inputs-effects.ts'
+import type { KeyTombstones } from '../replica/entries.ts'
+import type { KvEffect, KvOutcome, PairChannel } from '../replica/inputs-effects.ts'
 
 /** Number of received pairs by outcome. */
 export type OutcomeCounts = { readonly [outcome in KvOutcome]?: number }

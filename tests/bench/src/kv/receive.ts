@@ -3,7 +3,7 @@
  */
 
 import type { KvSystem } from '../../../../packages/kv/src/contract/system.ts'
-import { decodePair, encodePair } from '../../../../packages/kv/src/replication/codec.ts'
+import { decodePair, encodePair } from '../../../../packages/kv/src/replica/codec.ts'
 import { KvStore } from '../../../../packages/kv/src/store/kv-store.ts'
 import {
   BroadcastQueue,

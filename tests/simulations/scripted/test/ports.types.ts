@@ -9,7 +9,7 @@ import type { MemberRingsOptions, RingStore } from '@hearsay/ring'
 import type { MultiRingStore } from '@hearsay/ring-stores'
 import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '../../../../packages/admin/src/admin-node.ts'
 import type { KvHost, KvPeers } from '../../../../packages/kv/src/contract/delegate.ts'
-import type { MembershipPort, MessagingPort, StoreConnections } from '../../../../packages/kv/src/node/ports.ts'
+import type { MembershipPort, MessagingPort, StoreConnections } from '../../../../packages/kv/src/member/ports.ts'
 import type { MessagingHost } from '../../../../packages/messaging/src/sessions/host.ts'
 
 /** Compiles if `Provider` is assignable to `Port`, and also declares each of its optional members. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { asUnixMs } from '../../../../../packages/kv/src/contract/system.ts'
 import { lastWriterMap, orSet, register, type ValueType } from '../../../../../packages/kv/src/index.ts'
-import { KvMachine } from '../../../../../packages/kv/src/replication/machine.ts'
+import { KvMachine } from '../../../../../packages/kv/src/replica/machine.ts'
 import { type Collection, type Collections, editedIndex } from '../collection.ts'
 
 const START_MS = 1_700_000_000_000

@@ -1,5 +1,5 @@
 /** Numbers this member's writes, and finds those that still have to be sent ahead of a call. */
-import { reserveOf } from '../replication/reserves.ts'
+import { reserveOf } from '../replica/reserves.ts'
 
 /** Maximum memory for the deltas of recent writes. Older writes are known only by their keys. */
 export const MAX_LOGGED_BYTES = 1024 * 1024

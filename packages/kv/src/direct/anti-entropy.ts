@@ -7,16 +7,9 @@
 
 import { asUnixMs, randomBelow, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
-import type { DeletionLog } from '../replication/deletion-log.ts'
-import {
-  type BucketDigests,
-  type BucketSums,
-  bucketOf,
-  digestOf,
-  selectEntries,
-  totalOf,
-} from '../replication/digests.ts'
-import type { Entry } from '../replication/entry.ts'
+import type { DeletionLog } from '../replica/deletion-log.ts'
+import { type BucketDigests, type BucketSums, bucketOf, digestOf, selectEntries, totalOf } from '../replica/digests.ts'
+import type { Entry } from '../replica/entry.ts'
 import { addDigests } from '../values/common.ts'
 import { LOG_CODEC } from './log-sync.ts'
 import {

@@ -1,7 +1,7 @@
 /** Sends members the whole values that comparisons have found to differ, with one message in flight per member. */
 import type { KvSystem } from '../contract/system.ts'
-import { encodeFullState } from '../replication/codec.ts'
-import type { Entry } from '../replication/entry.ts'
+import { encodeFullState } from '../replica/codec.ts'
+import type { Entry } from '../replica/entry.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { encodeBatch, FIRST_REPAIR_RECEIPT, MAX_PAIR_BYTES, type ReceiptMessage } from './messages.ts'
 

@@ -1,5 +1,5 @@
 /** Distinguishes store messages from application messages on a shared gossip channel. */
-import { decodePair } from '../replication/codec.ts'
+import { decodePair } from '../replica/codec.ts'
 
 /**
  * The protobuf tag of a pair's codec field. A non-minimal varint of the tag starts with the same byte plus the high

@@ -3,7 +3,7 @@
  * later versions can add more. Integers are big-endian, and a digest has six bytes.
  */
 import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
-import { BUCKETS, type BucketSums, digestOf } from '../replication/digests.ts'
+import { BUCKETS, type BucketSums, digestOf } from '../replica/digests.ts'
 import type { NameRange } from './overlay.ts'
 
 /** The kinds of messages. `write-messages.ts` has two more. */

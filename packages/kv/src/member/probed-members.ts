@@ -2,7 +2,7 @@
  * Decides which failed members count as replaced, for a member without connections. A member is replaced if another has
  * joined since it last answered a probe, as happens after a crash but not while this member is cut off.
  */
-import { MAX_MISSING_MEMBERS } from '../peers/departures.ts'
+import { MAX_MISSING_MEMBERS } from '../direct/departures.ts'
 
 export class ProbedMembers {
   /** The members that have answered since the latest join. */

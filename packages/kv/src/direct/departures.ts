@@ -1,7 +1,7 @@
 /** Remembers the members that are leaving, and those that have recently failed and may still be running. */
 import type { KvHost } from '../contract/delegate.ts'
 import type { KvSystem } from '../contract/system.ts'
-import type { Absence } from '../replication/unknown-deletions.ts'
+import type { Absence } from '../replica/unknown-deletions.ts'
 
 /** Maximum number of failed members that a store remembers. The oldest is forgotten first. */
 export const MAX_MISSING_MEMBERS = 256

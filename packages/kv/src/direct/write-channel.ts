@@ -6,9 +6,9 @@
  * so that only what the receiver lacks is sent, and is merged in slices.
  */
 import type { KvSystem } from '../contract/system.ts'
-import { type EncodedPair, encodeFullState, fullStateBytes } from '../replication/codec.ts'
-import { BUCKETS, bucketOf, placeOf, selectEntries } from '../replication/digests.ts'
-import type { KvMachine } from '../replication/machine.ts'
+import { type EncodedPair, encodeFullState, fullStateBytes } from '../replica/codec.ts'
+import { BUCKETS, bucketOf, placeOf, selectEntries } from '../replica/digests.ts'
+import type { KvMachine } from '../replica/machine.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { addDigests } from '../values/common.ts'
 import { MAX_BATCH_BYTES } from './batches.ts'

@@ -5,7 +5,7 @@
 
 import type { ChangedPart } from '../contract/delegate.ts'
 import type { UnixMs } from '../contract/system.ts'
-import { encodeFullState, encodePair } from '../replication/codec.ts'
+import { encodeFullState, encodePair } from '../replica/codec.ts'
 import { NEVER } from '../rules/type-rules.ts'
 
 /** Maximum bytes of changes in one batch, unless a single change is larger. */

@@ -2,7 +2,7 @@
  * Remembers the received values that were rejected or had expired. A sender stops repairing a key that keeps differing,
  * so the receiver must request the value again once it can accept it.
  */
-import { placeOf } from '../replication/digests.ts'
+import { placeOf } from '../replica/digests.ts'
 
 /** Maximum number of keys remembered as rejected, and as expired. Anti-entropy retries the others once an hour. */
 export const MAX_UNAPPLIED_KEYS = 65_536

@@ -1,8 +1,8 @@
 /** The store messages that bring a member up to date before a call. Integers are big-endian. */
 import { ByteReader, ByteWriter } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
-import { decodeFullState, encodeFullState, encodePair } from '../replication/codec.ts'
-import { BUCKETS } from '../replication/digests.ts'
+import { decodeFullState, encodeFullState, encodePair } from '../replica/codec.ts'
+import { BUCKETS } from '../replica/digests.ts'
 import { NEVER } from '../rules/type-rules.ts'
 import { readAll, readDigest, writeDigest } from './messages.ts'
 

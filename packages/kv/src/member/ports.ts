@@ -1,9 +1,9 @@
 /** The parts of membership and messaging that `replicate` uses. This package depends on neither. */
 import type { MemberShutdown, TimeLimit } from '@hearsay/runtime/internal'
 import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
+import type { WriteOrder } from '../direct/write-channel.ts'
 import type { HandoverMembers } from '../handover/store-handover.ts'
-import type { WriteOrder } from '../peers/write-channel.ts'
-import type { ClusterClock } from '../replication/store-clock.ts'
+import type { ClusterClock } from '../replica/store-clock.ts'
 
 interface Member {
   readonly name: string
