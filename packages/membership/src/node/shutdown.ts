@@ -9,7 +9,6 @@ import {
 } from '@hearsay/runtime/internal'
 import type { SpreadResult } from '../io/calls.ts'
 import type { MemberlistSettings } from '../io/options.ts'
-import type { Memberlist, WaitOptions } from './memberlist.ts'
 
 /** Timeout of the leave with which `await using` ends. */
 const DISPOSE_TIMEOUT_MS = 5000
@@ -18,6 +17,17 @@ const LAST_JOIN_TIMEOUT_MS = 1000
 
 type CloseStage = Extract<keyof MemberPart, `close${string}`>
 type LeaveStage = Exclude<keyof MemberPart, CloseStage | 'follow'>
+
+type WaitOptions = Parameters<MemberShutdown['leave']>[0]
+
+/** What a leave needs from its `Memberlist`, which documents these members. */
+interface Member {
+  readonly phase: string
+  readonly isNameInUse: boolean
+  readonly hasPendingMoves: boolean
+  joinLast(signal: AbortSignal, evenIfNeverJoined: boolean): Promise<void>
+  finishMoves(signal: AbortSignal): Promise<void>
+}
 
 /** The steps of membership itself. */
 interface OwnSteps {
@@ -32,7 +42,7 @@ export class Shutdown implements MemberShutdown {
   goodbyeTimeoutMs = leaveDefaults.goodbyeTimeoutMs
   /** How far the announcement got. */
   spread: SpreadResult = 'timeout'
-  readonly #memberlist: Memberlist
+  readonly #memberlist: Member
   readonly #settings: MemberlistSettings
   readonly #own: OwnSteps
   readonly #parts: MemberPart[] = []
@@ -43,7 +53,7 @@ export class Shutdown implements MemberShutdown {
   #leaving: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
-  constructor(memberlist: Memberlist, settings: MemberlistSettings, own: OwnSteps) {
+  constructor(memberlist: Member, settings: MemberlistSettings, own: OwnSteps) {
     this.#memberlist = memberlist
     this.#settings = settings
     this.#own = own
