@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { runInThisContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { decodeValue, encodeValue, type PlainValue } from '../../packages/kv/src/index.ts'
-import { decodeBody, encodeBody } from '../../packages/messaging/src/index.ts'
+import { decodeBody, encodeBody } from '../../packages/messaging/src/wire/bodies.ts'
 
 const page = readFileSync(join(import.meta.dirname, '..', 'reference', 'store.md'), 'utf8')
 const rows = page

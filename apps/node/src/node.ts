@@ -11,16 +11,16 @@ import type {
   ZoneRoutingMetrics,
 } from '@hearsay/membership'
 import type { TaggedMember, TaggedMemberEvent } from '@hearsay/membership/internal'
-import type { MessagingMetrics } from '@hearsay/messaging'
 import type {
   Abortable,
   BroadcastResult,
   MessagingMethods,
+  MessagingMetrics,
   NotifyOptions,
   RequestContext,
   RequestHandler,
   RequestOptions,
-} from '@hearsay/messaging/internal'
+} from '@hearsay/messaging'
 import type { DefinedRingOptions, PartitionRing, Ring, RingDefinition } from '@hearsay/ring'
 import type { DelayMetrics, NodeRingOptions as RingOptions } from '@hearsay/ring/internal'
 import type { SerfNode } from '@hearsay/serf/internal'

@@ -68,7 +68,7 @@ it('a node gossips store changes to a member built from Memberlist, KvStore and 
   })
   await memberlist.start()
   await memberlist.join([node.address])
-  await soon(() => expect(messaging.isConnected(node.name)).toBe(true))
+  await soon(() => expect(messaging.metrics().openConnections).toBe(1))
   for (const value of [1, 2, 3]) {
     await node.kv.update('key', register, (state) => state.set(value))
     await soon(() => expect(store.get('key', register)?.value).toBe(value))

@@ -1,7 +1,7 @@
 // Goal: a member composed with `replicate` and `MemberRings` behaves like a node. Method: members on a memory network.
 import { KvStore, register, replicate } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
-import { decodeBody, encodeBody, Messaging } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 import { MemberRings } from '@hearsay/ring'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -68,7 +68,7 @@ describe('replicate', () => {
     await using b = await node(a.seeds)
     const seen: unknown[] = []
     a.memberlist.on('message', ({ data }) => seen.push(data))
-    a.messaging!.handle('note', (body) => encodeBody(seen.push(decodeBody(body))))
+    a.messaging!.handle('note', (body) => seen.push(body))
     await b.notify('a', 'missing', 0)
     await Promise.all([b.send('a', 1), b.notify('a', 'note', 2), b.send('a', 3), b.request('a', 'note', 4)])
     expect([seen, warnings]).toEqual([[1, 2, 3, 4], ['HEARSAY_HANDLER_FAILED']])
@@ -83,7 +83,7 @@ describe('MemberRings', () => {
     await using b = await node(a.seeds)
     await b.ring('jobs').join()
     await b.kv.whenPropagated('jobs')
-    a.messaging!.handle('who', (body) => encodeBody(['a', decodeBody(body)]))
+    a.messaging!.handle('who', (body) => ['a', body])
     b.handle('who', (body) => [b.name, body])
     for (const ring of [a.rings.get('jobs'), b.ring('jobs')])
       for (let token = 2 ** 27; token < 2 ** 32; token += 2 ** 27)

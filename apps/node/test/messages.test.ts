@@ -1,6 +1,6 @@
 // Goal: members exchange bytes, plain data and requests, and every failure is reported with a code.
 import { Memberlist } from '@hearsay/membership'
-import { Messaging } from '@hearsay/messaging'
+import { MessagingCore } from '@hearsay/messaging/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { cluster, soon, start } from './nodes.ts'
@@ -57,7 +57,7 @@ describe('send', () => {
     const heard: unknown[] = []
     a.on('message', (message) => heard.push(message.data))
     const newer = new Memberlist({ name: 'newer', transport: network.transport() })
-    const messaging = new Messaging(newer)
+    const messaging = new MessagingCore(newer)
     await newer.start()
     await newer.join([a.address])
     for (const [format, text] of [

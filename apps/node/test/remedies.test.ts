@@ -2,7 +2,7 @@
 // Method: each mistake is made once with a node and once with the underlying component.
 import { KvStore, register } from '@hearsay/kv'
 import { Memberlist, nodeSystem } from '@hearsay/membership'
-import { encodeBody, Messaging } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 import { Ring } from '@hearsay/ring'
 import { type MemoryNetwork, memoryNetwork } from '@hearsay/transport'
 import { expect, it, onTestFinished } from 'vitest'
@@ -108,7 +108,7 @@ it("the advice for a loopback address suggests the transport's advertiseAddress 
   ])
 })
 
-it('the error for an undeliverable call suggests memberlist methods for Messaging and node methods for a node', async () => {
+it('the error for an undeliverable call has a remedy, on Messaging as on a node', async () => {
   const transport = memoryNetwork()
   const plain = await startMemberlist({ name: 'plain', transport })
   const memberlist = new Memberlist({ name: 'a', transport, logger: false })
@@ -120,8 +120,8 @@ it('the error for an undeliverable call suggests memberlist methods for Messagin
   await memberlist.start()
   await memberlist.join([plain.address])
   const node = await start({ transport, join: [plain.address] })
-  await expect(messaging.send('plain', encodeBody('x'))).rejects.toThrow('Use memberlist.send() with bytes.')
+  await expect(messaging.send('plain', 'x')).rejects.toThrow('Use send() with bytes.')
   await expect(node.request('plain', 'x')).rejects.toThrow('Use send() with bytes.')
-  await expect(messaging.send('nobody', encodeBody('x'))).rejects.toThrow('Use a name from memberlist.members().')
+  await expect(messaging.send('nobody', 'x')).rejects.toThrow('Use a name from members().')
   await expect(node.request('nobody', 'x')).rejects.toThrow('Use a name from members().')
 })

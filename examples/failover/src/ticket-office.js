@@ -3,13 +3,10 @@
  * Every member learns a number before it is issued, so that the next leader continues from there.
  */
 import { Memberlist } from '@hearsay/membership'
-import { Format, Messaging } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 
 /** Delay before a failed request looks up the leader again. */
 const RETRY_MS = 100
-
-const encode = (number) => ({ format: Format.bytes, bytes: new TextEncoder().encode(number) })
-const decode = ({ bytes }) => Number(new TextDecoder().decode(bytes))
 
 export class TicketOffice {
   /** The leaders as this member saw them, with the time of each change. */
@@ -23,11 +20,10 @@ export class TicketOffice {
     this.#clock = system
     this.#list = new Memberlist({ name, transport, system, encryption })
     this.#list.on('member', () => this.#checkLeader())
-    this.#messaging = new Messaging(this.#list, { system })
+    this.#messaging = new Messaging(this.#list)
     this.#messaging.handle('ticket', () => this.#next())
     this.#messaging.handle('last', (number) => {
-      this.#last = Math.max(this.#last, decode(number))
-      return number
+      this.#last = Math.max(this.#last, number)
     })
   }
 
@@ -50,8 +46,7 @@ export class TicketOffice {
   }
 
   async open(seeds = []) {
-    await this.#list.start()
-    if (seeds.length > 0) await this.#list.join(seeds)
+    await this.#list.start({ join: seeds })
     this.#checkLeader()
   }
 
@@ -65,7 +60,7 @@ export class TicketOffice {
   async ticket() {
     while (!this.#messaging.isClosed)
       try {
-        return decode(await this.#messaging.request(this.leader, 'ticket', encode(0)))
+        return await this.#messaging.request(this.leader, 'ticket')
       } catch {
         // The leader has died or is no longer the leader. Retry once membership has determined the next one.
         await new Promise((resolve) => this.#clock.arm(RETRY_MS, resolve))
@@ -74,7 +69,7 @@ export class TicketOffice {
 
   async #next() {
     if (this.leader !== this.name) throw new Error(`${this.name} is not the leader`)
-    const number = encode(++this.#last)
+    const number = ++this.#last
     await Promise.allSettled(this.#living.map((name) => this.#messaging.request(name, 'last', number)))
     return number
   }

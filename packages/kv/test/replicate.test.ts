@@ -1,5 +1,4 @@
 // Tests how `replicate` attaches a store to a real memberlist and messaging.
-import { encodeBody } from '@hearsay/messaging'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { asUnixMs, replicate } from '../src/index.ts'
@@ -69,9 +68,9 @@ describe('replicate', () => {
     b.messaging!.handle('stop', async () => {
       await b.replication.leave()
       hasLeft = true
-      return encodeBody(null)
+      return null
     })
-    await cluster.finish(a.messaging!.notify('b', 'stop', encodeBody(null)))
+    await cluster.finish(a.messaging!.notify('b', 'stop', null))
     await cluster.wait(4000)
     expect(hasLeft).toBe(true)
   })

@@ -1,34 +1,33 @@
-// Calls that would be right on a node are rejected with a remedy, and leave the connection usable.
+// Invalid calls of `Messaging` are rejected with a remedy, and leave it usable.
+import { Memberlist } from '@hearsay/membership'
+import { memoryNetwork } from '@hearsay/transport'
 import { expect, it, onTestFinished } from 'vitest'
-import { decodeBody, Messaging } from '../src/index.ts'
-import { Members, text } from './members.ts'
+import { Messaging } from '../src/index.ts'
 
-const body = text('hello')
 const untyped = (value?: unknown) => value as never
+const { signal } = new AbortController()
+const unstarted = () => new Memberlist({ name: 'a', transport: memoryNetwork(), logger: false })
 
 it.each<[string, (messaging: Messaging) => unknown, string]>([
-  ['send of plain data', (a) => a.send('b', untyped({ x: 1 })), 'encodeBody'],
-  ['send of raw bytes', (a) => a.send('b', untyped(body.bytes)), 'encodeBody'],
-  ['send of data with a bytes field', (a) => a.send('b', untyped({ bytes: body.bytes })), 'encodeBody'],
-  ['send to no member', (a) => a.send(untyped(), body), 'member.name'],
-  ['send with options', (a) => a.send('b', body, untyped({ reliable: true })), 'AbortSignal'],
-  ['notify of a string', (a) => a.notify('b', 'note', untyped('text')), 'encodeBody'],
-  ['request without a body', (a) => a.request('b', 'ask', untyped()), 'encodeBody'],
-  ['request to a member object', (a) => a.request(untyped({ name: 'b' }), 'ask', body), 'member.name'],
-  ['broadcast to all', (a) => a.broadcast(body, untyped({ to: 'all' })), 'send()'],
-  ['idle without a signal', (a) => a.idle(untyped()), 'AbortSignal'],
-  ['decodeBody of decoded data', () => decodeBody(untyped({ x: 1 })), 'already decoded'],
-  ['new Messaging with options', () => new Messaging(untyped({ memberlist: {} })), 'new Messaging(memberlist)'],
+  ['send to no member', (a) => a.send(untyped(), 1), 'member name'],
+  ['send with a signal in place of options', (a) => a.send('a', 1, untyped(signal)), '{ signal }'],
+  ['notify with a signal in place of options', (a) => a.notify('a', 'note', 1, untyped(signal)), '{ signal }'],
+  ['broadcast with a list of members', (a) => a.broadcast(1, untyped({ members: ['a'] })), 'members'],
+  ['a listener of an unknown event', (a) => a.on(untyped('change'), () => {}), 'KvStore'],
+  ['new Messaging without a memberlist', () => new Messaging(untyped({ memberlist: {} })), 'new Messaging(memberlist)'],
+  ['new Messaging with a callback', () => new Messaging(unstarted(), untyped({ onGap() {} })), 'messaging.on()'],
 ])('%s fails with INVALID_ARGUMENT', async (_, call, remedy) => {
-  const members = new Members()
-  onTestFinished(() => members.close())
-  const a = members.add('a')
-  members.add('b')
-  const batched = a.send('b', body)
-  await expect(async () => call(a)).rejects.toMatchObject({
+  const memberlist = unstarted()
+  const messaging = new Messaging(memberlist)
+  onTestFinished(() => {
+    messaging.close()
+    return memberlist.close()
+  })
+  await memberlist.start({ join: [] })
+  await expect(async () => call(messaging)).rejects.toMatchObject({
     code: 'INVALID_ARGUMENT',
     message: expect.stringContaining(remedy),
   })
-  await batched
-  expect(members.received('b')).toEqual([['a', 'hello']])
+  messaging.handle('echo', (body) => body)
+  expect(await messaging.request('a', 'echo', { x: 1 })).toEqual({ x: 1 })
 })

@@ -1,6 +1,6 @@
 // Goal: the gap for a process that never connected reaches that process, and not its successor.
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Messaging, MessagingHost } from '../src/index.ts'
+import type { MessagingCore, MessagingHost } from '../src/internal.ts'
 import { encodeFrame } from '../src/wire/frames.ts'
 import { Members, text } from './members.ts'
 
@@ -9,7 +9,7 @@ const LISTED_INCARNATION = 220_000_005
 let members: Members
 afterEach(() => members.close())
 
-const broadcast = (sender: Messaging, names: string[]) =>
+const broadcast = (sender: MessagingCore, names: string[]) =>
   new Promise<void>((done) => {
     sender.broadcast(text('lost'), {
       members: names,
@@ -20,12 +20,12 @@ const broadcast = (sender: Messaging, names: string[]) =>
 
 /** Makes a broadcast miss the member `b`, and returns a function that lets `b` be reached again. */
 const losses = {
-  async 'was unreachable'(sender: Messaging) {
+  async 'was unreachable'(sender: MessagingCore) {
     members.unreachable.add('b')
     await broadcast(sender, ['b'])
     return () => members.unreachable.delete('b')
   },
-  async 'was declared dead'(sender: Messaging) {
+  async 'was declared dead'(sender: MessagingCore) {
     sender.memberGone('b', { incarnation: LISTED_INCARNATION })
     await broadcast(sender, [])
     return () => sender.memberJoined('b')
@@ -60,7 +60,7 @@ describe.each(Object.entries(losses))('a member that never connected and %s', (_
   })
 })
 
-const publish = (sender: Messaging, [name]: string[]) =>
+const publish = (sender: MessagingCore, [name]: string[]) =>
   new Promise<void>((resolve, reject) => {
     const frame = encodeFrame({ kind: 'topic', body: Uint8Array.of(0) })
     sender.sendTopicFrame(name!, frame, { resolve, reject, retained: resolve })

@@ -2,7 +2,7 @@
 // in-memory members with a fake clock.
 import type { Lane } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { Messaging, MessagingHost, MessagingSystem } from '../src/index.ts'
+import type { MessagingCore, MessagingHost, MessagingSystem } from '../src/internal.ts'
 import { PACKET_ACK_INTERVAL_MS, PACKET_STALL_MS } from '../src/sessions/connection.ts'
 import { Connections, MAX_PACKET_CONNECTIONS } from '../src/sessions/connections.ts'
 import { IDLE_MS, STALL_MS } from '../src/sessions/liveness.ts'
@@ -13,7 +13,7 @@ import { Members, text } from './members.ts'
 const PROBE_TIMEOUT_MS = 500
 
 interface Member {
-  readonly messaging: Messaging
+  readonly messaging: MessagingCore
   readonly received: string[]
   readonly resent: string[]
   /** Returns whether the packet was carried. */

@@ -1,14 +1,15 @@
 // Goal: requests are counted and timed by name on both sides, and no caller can make the number of names grow without
 // bound. Method: members in memory with a clock that only the handlers advance.
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { Messaging, RequestMetrics } from '../src/index.ts'
+import type { RequestMetrics } from '../src/index.ts'
+import type { MessagingCore } from '../src/internal.ts'
 import { nodeSystem } from '../src/system.ts'
 import { MAX_MEASURED_REQUEST_NAMES } from '../src/telemetry/request-metrics.ts'
 import { Members, text } from './members.ts'
 
 let members: Members
-let a: Messaging
-let b: Messaging
+let a: MessagingCore
+let b: MessagingCore
 let nowMs: number
 beforeEach(() => {
   nowMs = 0

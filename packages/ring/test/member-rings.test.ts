@@ -1,6 +1,6 @@
 // Goal: `MemberRings` gives a member's rings their defaults, and routes their requests. Method: real members on virtual
 // time.
-import { decodeBody, defineRequest, encodeBody } from '@hearsay/messaging'
+import { defineRequest } from '@hearsay/messaging'
 import { describe, expect, it, vi } from 'vitest'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { MemberRings } from '../src/node/member-rings.ts'
@@ -173,7 +173,7 @@ describe('MemberRings', () => {
     for (const { rings, messaging, memberlist } of [a, b]) {
       const instanceId = `on-${memberlist.name}`
       await members.finish(rings.get('jobs', { instanceId, address: 'app:80' }).join())
-      messaging.handle('who', (body) => encodeBody([instanceId, decodeBody(body)]))
+      messaging.handle('who', (body) => [instanceId, body])
     }
     const ring = a.rings.get('jobs')
     await members.until(() => [a, b].every(({ rings }) => working(rings.get('jobs')).length === 2), 5000)
@@ -193,7 +193,7 @@ describe('MemberRings', () => {
       members.finish(store.update('jobs', ringDesc, (ring) => ring.with([['worker', entry(state)]])))
     await write(stale, 'ACTIVE')
     await write(b.store, 'JOINING')
-    const handler = vi.fn(() => encodeBody('done'))
+    const handler = vi.fn(() => 'done')
     b.messaging.handle('work', handler)
     const answer = a.rings.get('jobs').request('key', 'work')
     await members.wait(1000)

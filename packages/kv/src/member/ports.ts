@@ -30,6 +30,7 @@ export interface MembershipPort extends HandoverMembers {
     readonly maxStateBytes: number | undefined
   }
   use(delegate: KvDelegate & { ownsMessage(payload: Uint8Array): boolean; onPing?(member: Member): void }): unknown
+  readonly startup: { add(steps: { loadState(signal: AbortSignal | undefined): Promise<void> }): void }
   skipSilentSeeds(): void
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
   members(): readonly Member[]

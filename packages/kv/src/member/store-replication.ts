@@ -41,8 +41,8 @@ export const leaveChecks: Checks<LeaveOptions> = {
 /** The result of `replicate`. It needs no closing: replication ends when the store or the memberlist closes. */
 export interface Replication {
   /**
-   * Resolves when the state of the seeds that have answered is readable. Call it after `memberlist.join()`, or after
-   * `start()` on a member without seeds. Rejects with NO_HOST before the start, and with STOPPED after a close.
+   * Resolves when the state of the seeds that have answered is readable. `memberlist.start({ join })` and
+   * `memberlist.join()` wait for this themselves. Rejects with NO_HOST before the start, and with STOPPED after a close.
    */
   ready(): Promise<void>
   /**
@@ -107,6 +107,7 @@ export class StoreReplication implements Replication {
       store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expectsOthers(isOnlyForHearsay)
     }
     if (!node) memberlist.skipSilentSeeds()
+    memberlist.startup.add({ loadState: (signal) => this.#loadState(signal) })
     store.useLimits(this.#support)
     const writes = messaging && node?.replication !== 'none' ? store.link.orderWrites() : undefined
     this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly, writes)
@@ -118,11 +119,17 @@ export class StoreReplication implements Replication {
   }
 
   async ready(): Promise<void> {
+    this.#assertRunning('ready')
+    await this.#loadState(undefined)
+  }
+
+  async #loadState(signal: AbortSignal | undefined): Promise<void> {
     const store = this.#store
     const { memberlist, node } = this.#settings
-    this.#assertRunning('ready')
     // A node has already waited for as long as its `joinTimeoutMs` allows. A stalled transfer ends with its stream.
-    while (!node && memberlist.isFetchingState && !this.#isClosed) await pause(this.#support.system, POLL_MS)
+    while (!node && memberlist.isFetchingState && !this.#isClosed && !signal?.aborted)
+      await pause(this.#support.system, POLL_MS)
+    if (this.#isClosed || signal?.aborted) return
     // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to
     // older writes.
     if (store.isAttached && memberlist.hasMetFarClock) await this.#connections?.clocks.measured()

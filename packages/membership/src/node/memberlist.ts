@@ -55,6 +55,7 @@ import {
 import { MemberProblems } from './member-problems.ts'
 import { Shutdown } from './shutdown.ts'
 import { warnOfFailedJoin } from './split-diagnostics.ts'
+import { Startup } from './startup.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 
 const DEFAULT_META_TIMEOUT_MS = 10_000
@@ -69,6 +70,15 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined
 }
 export type SignalOption = Pick<WaitOptions, 'signal'>
+
+/** Options of `memberlist.start`. */
+export interface StartOptions {
+  /**
+   * The seeds to join, as for `join`. An empty list starts a new cluster. Default: the member only listens, and you
+   * call `join` yourself.
+   */
+  readonly join?: readonly string[] | undefined
+}
 
 const SIGNAL_OPTION = ['signal']
 const WAIT_OPTIONS = ['timeoutMs', 'signal']
@@ -86,6 +96,8 @@ export class Memberlist {
   hasSeeds = false
   /** @internal Each part that is built on this member registers its steps here. */
   readonly shutdown: Shutdown
+  /** @internal The steps that the parts of this member add to its start. */
+  readonly startup = new Startup()
   #isSeed = false
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
@@ -113,6 +125,7 @@ export class Memberlist {
   #areEnoughSeeds: SilentAddresses['areEnough'] | undefined
   #hasMetNameHolder = false
   #starting: Promise<void> | undefined
+  #startingAndJoining: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
   /** Throws a `MemberlistConfigError` that lists every invalid option. */
@@ -160,9 +173,35 @@ export class Memberlist {
    * Starts listening and runs the protocol. Rejects with the transport's error if listening fails, with
    * `INCARNATION_STORE` if the incarnation store fails, and with `META_TOO_LONG` if a delegate's metadata is too long.
    * Rejects with `CONFIG_INVALID` if the transport has an address beyond loopback and no option says who may join. No
-   * listener is called before the promise resolves.
+   * listener is called before the member listens.
+   *
+   * With `join`, it also joins those seeds, and resolves when the member is ready: its store has the seeds' state, and
+   * every live member knows it. Messages and requests wait until the next event loop turn, so that you can add
+   * handlers first. If the start fails, the member is closed.
    */
-  start(): Promise<void> {
+  start(options?: StartOptions): Promise<void> {
+    // As a callback, this receives the result of an earlier promise.
+    if (Object(options) !== options || this.shutdown.isClosing || this.#starting) return this.#listen()
+    this.#startingAndJoining = this.#startAndJoin(options!)
+    return this.#startingAndJoining
+  }
+
+  async #startAndJoin(options: StartOptions): Promise<void> {
+    const { join } = this.#checked('start()', options, ['join'], 'start({ join: seeds })')
+    if (join === undefined) return this.#listen()
+    const seeds = seedList(join)
+    try {
+      await this.startup.run(() => this.#listen().then(() => this.join(seeds, { isReported: false })))
+      this.#running()
+    } catch (error) {
+      // Otherwise `close()` would mark this failure as handled.
+      this.#startingAndJoining = undefined
+      await this.close()
+      throw error
+    }
+  }
+
+  #listen(): Promise<void> {
     if (this.shutdown.isClosing) return droppable(Promise.reject(closed()))
     if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
     this.#starting = this.#start()
@@ -326,7 +365,7 @@ export class Memberlist {
   /**
    * Performs one push/pull with every address of every seed. Resolves with the result for each seed, even if the signal
    * aborts after a seed was joined. A member that has yet to join a cluster logs `HEARSAY_SEED_UNREACHABLE` if all
-   * seeds fail.
+   * seeds fail. A member that was alone then waits until it is ready, as in {@link start}.
    *
    * Seeds are remembered. While a seed is not among the live members, it is resolved and retried: frequently at first,
    * then every `tuning.rejoin.intervalMs`.
@@ -352,8 +391,9 @@ export class Memberlist {
     } = {},
   ): Promise<JoinResult> {
     return this.#call(async () => {
-      if (!INTERNAL_JOIN_OPTIONS.some((name) => name in Object(options)))
-        this.#checked('join()', options, SIGNAL_OPTION)
+      const isByApplication = !INTERNAL_JOIN_OPTIONS.some((name) => name in Object(options))
+      if (isByApplication) this.#checked('join()', options, SIGNAL_OPTION)
+      const wasAlone = isByApplication && this.#isAlone
       const purpose = options.isRetry ? 'retry' : options.isAutomatic ? 'change' : undefined
       const { signal, areEnough = this.#areEnoughSeeds } = options
       // In the background, one refused seed must not keep the others from being joined.
@@ -365,6 +405,7 @@ export class Memberlist {
       this.#isSeed ||= result.includesSelf === true || result.seeds.some((each) => !each.ok && each.reachedSelf)
       const isReported = options.isReported || this.#settings.isPartOfNode
       if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
+      if (wasAlone) await this.startup.joined(signal)
       return result
     })
   }
@@ -863,6 +904,10 @@ export class Memberlist {
     return droppable((async () => ask(this.#running()))())
   }
 
+  get #isAlone(): boolean {
+    return this.members().every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')
+  }
+
   get #receiver(): Receiver {
     return this.#settings.isPartOfNode ? 'node' : 'memberlist'
   }
@@ -894,7 +939,7 @@ export class Memberlist {
 
   async #close(): Promise<void> {
     // Closing during startup must not turn the failed start into an unhandled rejection.
-    if (this.#starting) droppable(this.#starting)
+    for (const start of [this.#starting, this.#startingAndJoining]) if (start) droppable(start)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()
     this.#network.streams.stop()

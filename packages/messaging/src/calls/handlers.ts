@@ -325,11 +325,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
       return answer
     }
     if (!(answer?.bytes instanceof Uint8Array))
-      return this.#refuse(
-        call,
-        'HANDLER_FAILED',
-        `the handler must return a format and bytes, not ${shown(answer)}. Return encodeBody(answer).`,
-      )
+      return this.#refuse(call, 'HANDLER_FAILED', `the handler must return a format and bytes, not ${shown(answer)}`)
     if (answer.bytes.length > MAX_BODY_BYTES) return this.#refuse(call, 'TOO_LARGE', tooLong(answer.bytes))
     this.#measure(call, false)
     return answer

@@ -18,7 +18,6 @@ import type { RetainedCalls } from './retained-calls.ts'
 
 interface SenderHost {
   readonly local: Pick<MessagingHost, 'name' | 'address' | 'member'>
-  readonly isPartOfNode: boolean
   readonly machine: { isKnown(member: string): boolean; countBroadcast(): void }
   readonly receiver: Pick<Receiver<never>, 'acceptsLocal' | 'receiveLocal'>
   readonly drain: { readonly localError: MessagingError | undefined }
@@ -126,7 +125,7 @@ export class Sender {
   errorFor(member: string, problem: SendProblem, detail: string): MessagingError {
     const status = problem === 'unknown-member' ? this.#host.local.member?.(member)?.status : undefined
     if (status === 'left' || status === 'dead') return this.#driver.closed ?? departedError(member, status)
-    const make = (): MessagingError => sendError(member, problem, detail, this.#host.isPartOfNode)
+    const make = (): MessagingError => sendError(member, problem, detail)
     const isOverload = problem === 'too-slow' || problem === 'stalled'
     return this.#driver.closed ?? (isOverload ? this.#driver.sharedError(`${problem} ${member}`, make) : make())
   }

@@ -6,7 +6,7 @@
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import type { ProblemLogger, System } from '@hearsay/runtime'
 import { MAX_CLOCK_DIFFERENCE_MS, pause, watchClockJumps } from '@hearsay/runtime/internal'
-import type { Messaging } from '../calls/messaging.ts'
+import type { MessagingCore } from '../calls/core.ts'
 import type { ClocksPort } from '../calls/options.ts'
 import { isLiveMember } from '../live-members.ts'
 import type { ClockFrame } from '../wire/frames.ts'
@@ -34,7 +34,7 @@ const POLL_MS = 50
 
 interface ClockMonitorOptions {
   readonly memberlist: Memberlist
-  readonly messaging: Messaging
+  readonly messaging: MessagingCore
   readonly system: Omit<System, 'random'>
   readonly logger: ProblemLogger | undefined
 }

@@ -4,7 +4,7 @@
  */
 import type { Memberlist } from '@hearsay/membership'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
-import type { Messaging } from '../calls/messaging.ts'
+import type { MessagingCore } from '../calls/core.ts'
 import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import { MAX_REMEMBERED_DEPARTURES, type Tell } from './departures.ts'
@@ -24,7 +24,7 @@ const HANDOVER_WITNESSES = 8
 
 export interface GoodbyeHost {
   readonly memberlist: Memberlist
-  readonly messaging: Messaging
+  readonly messaging: MessagingCore
   readonly system: MessagingSystem
   readonly witness: Witness
   readonly tell: Tell

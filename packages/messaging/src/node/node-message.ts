@@ -3,8 +3,8 @@
 import type { Memberlist } from '@hearsay/membership'
 import { detached } from '@hearsay/runtime/internal'
 import type { NodeMessage } from '../calls/call-types.ts'
+import type { MessagingCore } from '../calls/core.ts'
 import type { RequestHandler } from '../calls/handlers.ts'
-import type { Messaging } from '../calls/messaging.ts'
 import { decodeBodyAt } from '../wire/bodies.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 
@@ -55,7 +55,7 @@ export class ReceivedMessage implements NodeMessage {
 const readMessage = (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number): NodeMessage =>
   new ReceivedMessage(messages, bytes, start, end)
 
-export function deliverToListeners(memberlist: Memberlist, messaging: Messaging, messages: ReceivedMessages): void {
+export function deliverToListeners(memberlist: Memberlist, messaging: MessagingCore, messages: ReceivedMessages): void {
   memberlist.deliver(messages.count, messages.sizeBytes, () => {
     try {
       return messages.read(readMessage)

@@ -13,10 +13,10 @@ import {
 import type { NotifyOptions, RequestHandler, RequestOptions } from '../calls/call-types.ts'
 import type { HandlerOf } from '../calls/define-request.ts'
 import { invalidArgument } from '../errors.ts'
-import { type MessagingFacade, nameOf } from './messaging-facade.ts'
+import { type Messaging, nameOf } from './messaging.ts'
 
 /**
- * The methods of a node for one request from `defineRequest`. They behave like the node's methods of the same names.
+ * The methods for one request from `defineRequest`. They behave like the untyped methods of the same names.
  */
 export interface Rpc<Definition extends RequestDefinition> {
   /** Registers the handler, which runs only for bodies that match the schema. Returns a function that removes it. */
@@ -36,15 +36,15 @@ export interface Rpc<Definition extends RequestDefinition> {
 }
 
 export function bindRpc<Definition extends RequestDefinition>(
-  messages: MessagingFacade,
+  messages: Messaging,
   definition: Definition,
 ): Rpc<Definition> {
   if (!isRequestDefinition(definition))
     throw invalidArgument(`rpc() takes the result of defineRequest(), not ${shown(definition)}`)
   const { name } = definition
   return {
-    handle: (handler) => messages.handle(name, handler as RequestHandler, definition.body),
-    request: (to, ...[body, options]) => messages.request(nameOf(to), name, body, options, definition),
-    notify: (to, ...[body, options]) => messages.notify(nameOf(to), name, body, options),
+    handle: (handler) => messages.serve(name, handler as RequestHandler, definition.body),
+    request: (to, ...[body, options]) => messages.call(nameOf(to), name, body, options, definition),
+    notify: (to, ...[body, options]) => messages.notify(to, name, body, options),
   }
 }

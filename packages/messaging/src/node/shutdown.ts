@@ -2,7 +2,7 @@
 import type { Memberlist } from '@hearsay/membership'
 import { whileOthersListen } from '@hearsay/membership/internal'
 import type { Leave, MemberPart, TimeLimit } from '@hearsay/runtime/internal'
-import type { Messaging } from '../calls/messaging.ts'
+import type { MessagingCore } from '../calls/core.ts'
 import type { Presences } from '../presence/presences.ts'
 import type { Topics } from '../topics/topics.ts'
 import { type Goodbye, HANDOVER_TIMEOUT_MS } from './goodbye.ts'
@@ -12,37 +12,35 @@ import type { Witness } from './witness.ts'
 /** Maximum wait for the calls that were made while the leave was being announced. */
 const LAST_CALLS_MS = 1000
 
-/** Only a node has the optional parts. */
 interface ShutdownParts {
   readonly memberlist: Memberlist
-  readonly messaging: Messaging
+  readonly messaging: MessagingCore
   readonly reports: Reports
-  readonly topics?: Topics
-  readonly presences?: Presences
-  readonly witness?: Witness
-  readonly goodbye?: Goodbye
+  readonly topics: Topics
+  readonly presences: Presences
+  readonly witness: Witness
+  readonly goodbye: Goodbye
 }
 
 export function leaveSteps(parts: ShutdownParts): MemberPart {
   const { memberlist, messaging, reports, presences, witness, goodbye } = parts
   const say = (limit: TimeLimit): Promise<void> =>
-    whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, async (signal) => goodbye?.say(signal))
+    whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => goodbye.say(signal))
   return {
     follow: (leaving) => messaging.drain.follow(leaving),
     prepare() {
-      presences?.stop()
-      witness?.stop()
+      presences.stop()
+      witness.stop()
     },
     drain: (leave) => drainWork(parts, leave),
     async sayGoodbye({ limit }) {
-      if (!goodbye) return
       await say(limit)
       await goodbye.sayInHaste()
     },
     async afterAnnouncement({ limit, flushLimit }) {
       // Retry an unacknowledged goodbye: if a partition has just healed, peers would take the leave as proof that no
       // broadcast was lost.
-      if (goodbye?.isUnconfirmed) await say(limit)
+      if (goodbye.isUnconfirmed) await say(limit)
       await flushLimit.run((signal) => messaging.drain.finishLateArrivals(signal))
     },
     // The application may send until `leave()` resolves, so a call can be in flight long after the drain.
@@ -61,7 +59,7 @@ async function drainWork({ memberlist, messaging, topics }: ShutdownParts, leave
   const { drain } = messaging
   const finishStarted = (signal: AbortSignal): Promise<void> => drain.finishStarted(signal)
   const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY)
-  topics?.drain(timeoutMs)
+  topics.drain(timeoutMs)
   // Reserve half of the timeout for the requests that are admitted during this step.
   await limit.part(timeoutMs / 2).run(async (signal) => {
     // Keep admitting requests until the store has been sent, because peers may still see this member in a ring.

@@ -1,7 +1,7 @@
 /** Lets the key-value store replicate over the connections of messaging. */
 import type { Memberlist } from '@hearsay/membership'
 import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
-import type { Messaging } from '../calls/messaging.ts'
+import type { MessagingCore } from '../calls/core.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
@@ -24,7 +24,7 @@ export interface StoreConnections {
 
 interface StoreConnectionParts extends Pick<StoreConnections, 'clocks'> {
   readonly memberlist: Memberlist
-  readonly messaging: Messaging
+  readonly messaging: MessagingCore
   readonly system: MessagingSystem
   readonly logger: ProblemLogger | undefined
   readonly replacements: Replacements

@@ -52,8 +52,8 @@ export interface MessagingHost {
    */
   carryPackets?(carrier: PacketCarrier): PacketEndpoint | undefined
   /**
-   * Subscribes to membership events. Without it, the owner must call {@link Messaging.memberGone} and
-   * {@link Messaging.memberJoined}.
+   * Subscribes to membership events. Without it, the owner must call {@link MessagingCore.memberGone} and
+   * {@link MessagingCore.memberJoined}.
    */
   on?(
     type: 'member',

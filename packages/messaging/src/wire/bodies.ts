@@ -7,7 +7,6 @@ import {
   encodePooledData,
   type InvalidData,
 } from '@hearsay/encoding/plain-data'
-import { shown } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import { Format } from './frames.ts'
 
@@ -49,21 +48,8 @@ export function encodePooledBody(value: unknown, what = 'body'): Body {
   return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
 }
 
-/** Whether a value is an encoded body. */
-export const isBody = (body: unknown): body is Body =>
-  typeof (body as Body | undefined)?.format === 'number' && ArrayBuffer.isView((body as Body).bytes)
-
-/**
- * Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body, and
- * INVALID_ARGUMENT for a value that is not a body.
- */
-export function decodeBody(body: Body): unknown {
-  if (!isBody(body))
-    throw new MessagingError(
-      'INVALID_ARGUMENT',
-      `decodeBody takes the { format, bytes } of a request or an answer, not ${shown(body)}. A message's data is already decoded.`,
-    )
-  const { format, bytes } = body
+/** Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
+export function decodeBody({ format, bytes }: Body): unknown {
   if (format === Format.nothing) return undefined
   if (format === Format.bytes) return bytes
   if (format === Format.data) return decodeData(bytes, unreadable)

@@ -1,6 +1,6 @@
 // Goal: a call that crosses the close of an idle connection is delivered once. Method: a pair on virtual time. One run
 // finds the moment of the close, and its repetitions each add a call near that moment.
-import { Messaging } from '@hearsay/messaging'
+import { MessagingCore } from '@hearsay/messaging/internal'
 import { World } from '@hearsay/simulator'
 import { Keyring } from '@hearsay/wire'
 import { expect, it } from 'vitest'
@@ -17,11 +17,11 @@ async function connectedPair(latencyMs: number) {
   const world = new World({ seed: varied() })
   const network = new Network(world, { latencyMs, pieceBytes: 65_536 })
   const receivers: string[] = []
-  const start = (name: string, peer: string): Messaging => {
+  const start = (name: string, peer: string): MessagingCore => {
     const process = new Process(world, name, 0)
     process.view.add(peer)
     network.processes.set(name, process)
-    const messaging = new Messaging(network.host(process, { keyring: new Keyring([]) }), {
+    const messaging = new MessagingCore(network.host(process, { keyring: new Keyring([]) }), {
       system: process.system,
       onMessages: (messages) => {
         while (messages.next()) receivers.push(name)

@@ -3,7 +3,7 @@
  * break, slow down or drop large packets, and members restart.
  */
 import { register } from '@hearsay/kv'
-import { Messaging, type MessagingOptions } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 import type { HearsayNode } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
 import { upTo } from '../../../../kit/simulation/cluster.ts'
@@ -33,8 +33,8 @@ export async function callsTrial(seed: number): Promise<unknown> {
 class CallsScene extends Scene {
   readonly #isTcp = this.chance(0.3)
   readonly #nodes = new Map<string, Running>()
-  /** Sends from the composed member, which works on encoded bodies. */
-  #sendEncoded: (to: string) => void = () => {}
+  /** Sends from the composed member. */
+  #sendComposed: (to: string) => void = () => {}
 
   async startAll(): Promise<void> {
     for (const name of NODES) await this.#startNode(name)
@@ -63,7 +63,7 @@ class CallsScene extends Scene {
     for (const _ of upTo(4)) {
       for (const [name, running] of this.#nodes)
         running.process.options.system.arm(0, () => this.#burst(running.node, name === from ? to : this.anyOf(NAMES)))
-      this.#sendEncoded(from)
+      this.#sendComposed(from)
       await this.wait(forMs / 4)
       if (fault === 'link' && this.chance(0.3)) this.#resetRelays([from, to])
     }
@@ -113,36 +113,25 @@ class CallsScene extends Scene {
     void node.topic('news').subscribe(received('news'), { onGap: received('gap in news') })
   }
 
-  /** Sets a random few of the callbacks, some of which throw. With a store, the others have defaults. */
+  /** Starts a composed member, with or without a store, whose listeners sometimes throw. */
   async #startComposed(): Promise<void> {
     const process = this.#spawn('composed')
     if (this.#isTcp) Object.assign(process.options.transport, likeTcp)
-    const names = ['onMessages', 'onGap', 'onConnected', 'onReconnected', 'onLinkChange', 'onHandlerFailed'] as const
-    const callbacks: MessagingOptions = {
-      onFault: () => this.note('composed', 'onFault'),
-      ...(this.chance(0.3) && { isBehind: () => this.chance(0.5) }),
-    }
-    for (const name of names.filter(() => this.chance(0.4))) {
-      const callback = (): void => {
-        this.note('composed', name)
-        if (this.chance(0.3)) throw new Error('it fails')
-      }
-      Object.assign(callbacks, { [name]: callback })
-    }
     const memberlist = this.memberlist('composed', process)
     const messaging = this.chance(0.8)
-      ? this.compose(memberlist, process, [register], callbacks).messaging!
-      : new Messaging(memberlist, { system: process.options.system, ...callbacks })
-    memberlist.on('message', () => this.note('composed', 'message'))
+      ? this.compose(memberlist, process, [register], true).messaging!
+      : new Messaging(memberlist)
+    for (const event of ['message', 'gap', 'rejoin'] as const)
+      messaging.on(event, () => {
+        this.note('composed', event)
+        if (this.chance(0.3)) throw new Error('it fails')
+      })
     messaging.handle('echo', (body) => body)
     messaging.handle('fail', () => Promise.reject(new Error('it fails')))
-    const body = { format: 0, bytes: Uint8Array.of(1) }
-    this.#sendEncoded = (to) => {
-      this.note(to, messaging.process(to))
-      void this.track('encoded', messaging.send(to, body))
-      void this.track('encoded', messaging.addToBatch(to, body) ?? messaging.notify(to, 'echo', body))
-      void this.track('encoded', messaging.request(to, 'echo', body).then(Boolean))
-      void this.track('idle', messaging.idle(new AbortController().signal))
+    this.#sendComposed = (to) => {
+      void this.track('composed', messaging.send(to, Uint8Array.of(1)))
+      void this.track('composed', messaging.notify(to, 'echo', 1))
+      void this.track('composed', messaging.request(to, 'echo', 1))
     }
     await this.join(memberlist, [this.#addressOf('a')])
   }

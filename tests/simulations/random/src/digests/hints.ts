@@ -37,7 +37,7 @@ export async function hintsTrial(seed: number): Promise<unknown> {
   async function start(name: string, seeds: readonly string[], snapshot?: Uint8Array) {
     const process = scene.hosts.named(name).spawn()
     const memberlist = scene.memberlist(name, process)
-    const { kv, replication } = scene.compose(memberlist, process, [type], {})
+    const { kv, replication } = scene.compose(memberlist, process, [type], true)
     if (snapshot) kv.restore(snapshot)
     await scene.join(memberlist, seeds)
     await scene.finish(replication.ready())

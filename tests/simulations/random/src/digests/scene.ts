@@ -1,7 +1,7 @@
 /** The base of the scenarios: a cluster, seeded choices, and a log of what applications see, which is their result. */
 import { KvStore, type KvStoreOptions, replicate } from '@hearsay/kv'
 import { faithful, Memberlist, type MemberlistOptions } from '@hearsay/membership'
-import { Messaging, type MessagingOptions } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
 import { Cluster } from '../../../../kit/simulation/cluster.ts'
@@ -52,10 +52,10 @@ export class Scene extends Cluster {
     return new Memberlist({ name, logger: this.#logger(name), ...process.options, ...options })
   }
 
-  /** Adds a replicated store to a memberlist that has not started, and messaging if `callbacks` is given. */
-  compose(memberlist: Memberlist, process: HostProcess, types: KvStoreOptions['types'], callbacks?: MessagingOptions) {
+  /** Adds a replicated store to a memberlist that has not started, and messaging on request. */
+  compose(memberlist: Memberlist, process: HostProcess, types: KvStoreOptions['types'], hasMessaging = false) {
     const { system } = process.options
-    const messaging = callbacks && new Messaging(memberlist, { system, ...callbacks })
+    const messaging = hasMessaging ? new Messaging(memberlist) : undefined
     const kv = new KvStore({ system, types, logger: this.#logger(memberlist.name) })
     return { messaging, kv, replication: replicate(kv, { memberlist, messaging }) }
   }

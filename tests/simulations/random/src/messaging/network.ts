@@ -2,7 +2,7 @@
  * Processes connected by streams on virtual time. As with TCP, written data may still arrive after the connection was
  * abandoned.
  */
-import type { MemberConnection, MessagingHost, MessagingSystem } from '@hearsay/messaging'
+import type { MemberConnection, MessagingHost, MessagingSystem } from '@hearsay/messaging/internal'
 import type { World } from '@hearsay/simulator'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 

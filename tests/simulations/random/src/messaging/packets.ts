@@ -1,5 +1,5 @@
 /** Stands in for membership in one process: sends probes and gossip beside the other traffic, and answers probes. */
-import type { MessagingHost, PacketEndpoint } from '@hearsay/messaging'
+import type { MessagingHost, PacketEndpoint } from '@hearsay/messaging/internal'
 import type { Journal } from './journal.ts'
 import type { Process } from './network.ts'
 

@@ -1,5 +1,5 @@
 /** Runs one messaging case with production code on virtual time, and checks all invariants. */
-import { type Body, Messaging, type MessagingHost, type RetainedCall } from '@hearsay/messaging'
+import { type Body, MessagingCore, type MessagingHost, type RetainedCall } from '@hearsay/messaging/internal'
 import { type Violation, World } from '@hearsay/simulator'
 import { Keyring } from '@hearsay/wire'
 import type { MessagingCase, RequestName, Step } from './case.ts'
@@ -53,7 +53,7 @@ type Way = (typeof ways)[number]
 
 interface Member {
   readonly process: Process
-  readonly messaging: Messaging | undefined
+  readonly messaging: MessagingCore | undefined
   /** Buffer from which every body is sent, and which is then overwritten. */
   readonly scratch: Buffer
   readonly running: Set<number>
@@ -228,7 +228,7 @@ class Members {
       carryPackets: (carrier) => this.#packets?.endpoint(process, carrier),
     }
     const messaging = speaksMore
-      ? new Messaging(host, {
+      ? new MessagingCore(host, {
           system: process.system,
           onMessages: (messages) => {
             const { member } = messages
@@ -255,7 +255,7 @@ class Members {
     if (messaging) this.#handle(messaging, process, running)
   }
 
-  #handle(messaging: Messaging, process: Process, running: Set<number>): void {
+  #handle(messaging: MessagingCore, process: Process, running: Set<number>): void {
     const took = (bytes: Uint8Array, from: string): number => {
       const { number } = headerOf(bytes)
       this.journal.delivered(number, bytes.length, from, process)

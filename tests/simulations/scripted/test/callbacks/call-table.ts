@@ -68,7 +68,6 @@ export async function virtualCalls(stage: Stage, signal: AbortSignal): Promise<C
   peerMessaging!.handle('slow', slowly)
   await Promise.all([list.start(), peer.start()])
   await list.join([peer.address])
-  const encoded = { format: 0, bytes }
   const iterators = {
     'node.events': a.events(options),
     'node.messages': a.messages(options),
@@ -151,10 +150,10 @@ export async function virtualCalls(stage: Stage, signal: AbortSignal): Promise<C
     'memberlist.ping': () => list.ping('peer', options),
     'memberlist.exchangeWith': () => list.exchangeWith('peer', options),
     'memberlist.updateMeta': () => list.updateMeta(bytes, options),
-    'messaging.send': () => messaging!.send('peer', encoded, signal),
-    'messaging.notify': () => messaging!.notify('peer', 'slow', encoded, signal),
-    'messaging.request': () => messaging!.request('peer', 'slow', encoded, options),
-    'messaging.idle': () => messaging!.idle(signal),
+    'messaging.send': () => messaging!.send('peer', bytes, options),
+    'messaging.notify': () => messaging!.notify('peer', 'slow', bytes, options),
+    'messaging.request': () => messaging!.request('peer', 'slow', bytes, options),
+    'messaging.announce': () => messaging!.announce(options),
   }
 }
 

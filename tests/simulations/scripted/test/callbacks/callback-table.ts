@@ -4,7 +4,7 @@ import { SeedJoiner } from '@hearsay/discovery'
 import { KvStore, register } from '@hearsay/kv'
 import { createLeases, memoryLeases } from '@hearsay/lease'
 import { type Delegate, Memberlist } from '@hearsay/membership'
-import { Messaging, type MessagingOptions } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 import { defineKey, defineRequest, defineTopic, type HearsayNode, type StandardSchema } from '@hearsay/node'
 import { ClientPool, doBatch, doForReplicas, doUntilQuorum, type JoinOptions, Ring, ringDesc } from '@hearsay/ring'
 import { multiRingStore } from '@hearsay/ring-stores'
@@ -125,18 +125,15 @@ const hooks: readonly (keyof Delegate)[] = [
   ...(['meta', 'pingPayload', 'onPing'] as const),
 ]
 
-async function messaging(scene: Scene, options: MessagingOptions): Promise<void> {
-  const { stage } = scene
+async function messaging(scene: Scene, listen: (messaging: Messaging) => unknown): Promise<void> {
   const ends: Messaging[] = []
-  await memberlists(scene, (list) => ends.push(stage.own(new Messaging(list, { ...options, system: stage.system }))))
+  await memberlists(scene, (list) => {
+    const messaging = scene.stage.own(new Messaging(list))
+    ends.push(messaging)
+    listen(messaging)
+  })
   const [one] = ends as [Messaging]
-  const sent = { format: 0, bytes }
-  await settled(
-    one.send('one', sent),
-    one.send('two', sent),
-    one.notify('two', 'none', sent),
-    one.sendToStore('two', bytes),
-  )
+  await settled(one.send('one', bytes), one.send('two', bytes), one.notify('two', 'note', bytes))
 }
 
 async function ringHooks({ a, name }: Scene, options: JoinOptions): Promise<void> {
@@ -299,13 +296,8 @@ export const callbackRows: readonly CallbackRow[] = [
           (scene: Scene) => memberlists(scene, (list) => list.use({ localState: () => bytes, [hook]: scene.bad })),
         ]),
       ),
-      ...Object.fromEntries(
-        ['onMessages', 'acceptsMessages', 'isBehind', 'onStore', 'onConnected', 'onHandlerFailed'].map((option) => [
-          `${option} of Messaging`,
-          (scene: Scene) => messaging(scene, { [option]: scene.bad }),
-        ]),
-      ),
-      'onFault of Messaging': (scene) => messaging(scene, { onMessages: fail, onFault: scene.bad }),
+      'a listener of Messaging': (scene) => messaging(scene, (each) => each.on('message', scene.bad)),
+      'a handler of Messaging': (scene) => messaging(scene, (each) => each.handle('note', scene.bad)),
       onDrain: (scene) => ringHooks(scene, { onDrain: scene.bad }),
       onLeaving: (scene) => ringHooks(scene, { onLeaving: scene.bad }),
       onFlush: (scene) => ringHooks(scene, { onFlush: scene.bad }),

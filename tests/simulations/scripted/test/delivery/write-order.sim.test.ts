@@ -2,7 +2,7 @@
 // them. Method: whole nodes on virtual time, whose handlers read the store.
 import { KvStore, replicate } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
-import { decodeBody, encodeBody, Messaging } from '@hearsay/messaging'
+import { Messaging } from '@hearsay/messaging'
 import { defineKey, type NodeOptions, register } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
@@ -173,7 +173,7 @@ it('a request between composed members follows a write', async () => {
     const messaging = new Messaging(memberlist, { system: options.system })
     const store = new KvStore({ system: options.system })
     replicate(store, { memberlist, messaging })
-    messaging.handle('read', () => encodeBody(store.key(key('composed')).get()))
+    messaging.handle('read', () => store.key(key('composed')).get())
     await cluster.finish(memberlist.start())
     if (seeds.length > 0) await cluster.finish(memberlist.join(seeds))
     return { memberlist, messaging, store }
@@ -181,5 +181,5 @@ it('a request between composed members follows a write', async () => {
   const { messaging, store } = await compose('b', [(await compose('a', [])).memberlist.address])
   await cluster.wait(3000)
   await store.key(key('composed')).set('value')
-  expect(decodeBody(await cluster.finish(messaging.request('a', 'read', encodeBody(null))))).toBe('value')
+  expect(await cluster.finish(messaging.request('a', 'read', null))).toBe('value')
 })

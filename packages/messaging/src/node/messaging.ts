@@ -1,5 +1,5 @@
 /**
- * The messages and requests of a node, sent over one persistent connection per member. Members that support only the
+ * The messages and requests of a member, sent over one persistent connection per member. Members that support only the
  * memberlist protocol receive bytes, on a separate stream for each message.
  */
 
@@ -10,7 +10,7 @@ import {
   type MemberlistErrorCode,
   type MemberProblem,
 } from '@hearsay/membership'
-import type { ProblemLogger, System } from '@hearsay/runtime'
+import { assertKnownOptions, assertNoSurplus, invalidCall } from '@hearsay/membership/internal'
 import {
   abortSignal,
   assertOptions,
@@ -28,11 +28,19 @@ import {
   type RequestDefinition,
   type StandardSchema,
   shown,
+  uuid,
 } from '@hearsay/runtime/internal'
 import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
-import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from '../calls/call-types.ts'
+import type {
+  Abortable,
+  BroadcastResult,
+  NodeMessage,
+  NotifyOptions,
+  RequestHandler,
+  RequestOptions,
+} from '../calls/call-types.ts'
+import { MessagingCore } from '../calls/core.ts'
 import type { Answering } from '../calls/handlers.ts'
-import { Messaging } from '../calls/messaging.ts'
 import type { StorePort } from '../calls/options.ts'
 import { OutgoingCall, tracedHandler } from '../calls/request-tracing.ts'
 import type { Caller } from '../calls/requests.ts'
@@ -56,19 +64,22 @@ import { BodyValidation } from './body-validation.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
 import { Continuity } from './continuity.ts'
 import { Goodbye } from './goodbye.ts'
+import { type MessagingEvents, MessagingListeners } from './listeners.ts'
 import { MessageReaders } from './message-readers.ts'
-import type { BroadcastOptions, GossipOptions } from './messaging-methods.ts'
+import type { BroadcastOptions, GossipOptions, MessagingMethods } from './messaging-methods.ts'
+import { assertValidArguments, type MessagingOptions, type NodeRole } from './messaging-options.ts'
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
 import { assertStillOwner, type RequestOwner, unlessSuspect, withRingKey } from './ring-requests.ts'
+import { bindRpc, type Rpc } from './rpc.ts'
 import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
 import { Undelivered } from './undelivered.ts'
 import { Witness } from './witness.ts'
 
 interface SendOptions extends Abortable {
-  readonly reliable?: boolean
+  readonly reliable?: boolean | undefined
 }
 
 const abortChecks: Checks<Abortable> = { signal: abortSignal }
@@ -89,37 +100,31 @@ const requestChecks: Checks<RequestOptions> = {
   headers: checkedLater,
 }
 
-interface FacadeOptions {
-  /**
-   * Returns an error if receivers would misinterpret the payload as another kind of message. On a connection, messages
-   * have their own frame type.
-   */
-  readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
-  /** Called when the cluster time moves backwards. */
-  readonly onClockSetBack: () => void
-  /** Distinguishes the processes that use the same member name. */
-  readonly bootId: string
-  readonly logger: ProblemLogger | undefined
-  readonly system: Omit<System, 'random'> | undefined
-}
-
-export class MessagingFacade {
-  readonly messaging: Messaging
-  readonly reports: Reports
-  readonly readers: MessageReaders
+/**
+ * Messages, requests, topics and presence for one member, over one persistent connection to each other member. Create
+ * it before `memberlist.start()`. Bodies are bytes or plain data, and the methods are those of a node.
+ */
+export class Messaging implements MessagingMethods {
+  readonly #core: MessagingCore
+  readonly #reports: Reports
+  readonly #readers: MessageReaders
   readonly #presences: Presences
   readonly #topics: Topics
+  /** @internal The application's figures for the live page. */
   readonly activity: NodeActivity
   readonly #clocks: ClockMonitor
   readonly #witness: Witness
   readonly #memberlist: Memberlist
-  readonly #system: Omit<System, 'random'>
   readonly #store: StoreConnections
   readonly #announcements: Announcements
   readonly #continuity: Continuity
   readonly #undelivered: Undelivered
   readonly #validation: BodyValidation
-  readonly #payloadError: FacadeOptions['payloadError']
+  readonly #listeners: MessagingListeners
+  readonly #node: NodeRole | undefined
+  /** The name of the object that the application calls, for error messages. */
+  readonly #receiver: 'node' | 'messaging'
+  /** Distinguishes the processes that use the same member name. */
   readonly #bootId: string
   #gossipCount = 0
   /** The last incarnation at which this member is known to have been declared dead. */
@@ -127,8 +132,13 @@ export class MessagingFacade {
   /** Caches wrapped errors, so that calls that fail with the same cause share one error object. */
   readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
-  constructor(memberlist: Memberlist, options: FacadeOptions) {
-    const { payloadError, onClockSetBack, bootId, logger, system = nodeSystem } = options
+  /** Throws a `MessagingError` with INVALID_ARGUMENT for invalid arguments. */
+  constructor(memberlist: Memberlist, options: MessagingOptions = {}) {
+    assertValidArguments(memberlist, options)
+    const support = memberlist.storeSupport()
+    const { logger } = support
+    const { node, system = support.hasInjectedSystem ? support.system : nodeSystem } = options
+    const bootId = node?.bootId ?? uuid(support.system)
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     const gap = (member: string, isCertain: boolean): void => {
@@ -137,28 +147,29 @@ export class MessagingFacade {
       reports.gap(member, isCertain)
     }
     this.#memberlist = memberlist
-    this.#payloadError = payloadError
+    this.#node = node
+    this.#receiver = node ? 'node' : 'messaging'
     this.#bootId = bootId
-    this.reports = reports
+    this.#reports = reports
     this.#validation = new BodyValidation({
       system,
       isClosed: () => messaging.isClosed,
       stalled: (name) => reports.schemaStalled(name),
     })
-    this.readers = new MessageReaders({
+    this.#readers = new MessageReaders({
       resume: () => messaging.resume(),
       dropped: () => {
         messaging.refuse('reader-full')
         reports.readerDropped()
       },
     })
-    const messaging: Messaging = new Messaging(memberlist, {
+    const messaging: MessagingCore = new MessagingCore(memberlist, {
       ...reports.callbacks(),
-      isPartOfNode: true,
+      watchesProcesses: true,
       system,
       onMessages: (messages) => this.#deliver(messages),
       isBehind: () => isBehind(memberlist),
-      acceptsMessages: () => this.readers.accepts(),
+      acceptsMessages: () => this.#readers.accepts(),
       onGap: (member) => gap(member, true),
       onDeclaredDead: declaredDead,
       onConnected: (member, isConnected) => {
@@ -177,7 +188,7 @@ export class MessagingFacade {
       },
       onMaybeReplaced: (member) => this.#announcements.replaced(member, true),
     })
-    this.messaging = messaging
+    this.#core = messaging
     this.#topics = new Topics(memberlist, messaging, system, reports)
     this.#clocks = new ClockMonitor({ memberlist, messaging, system, logger })
     this.#presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
@@ -202,56 +213,123 @@ export class MessagingFacade {
     this.#undelivered = new Undelivered({ ...parts, reports, topics, goodbye, replacements })
     messaging.onReleased = (member) => this.#undelivered.released(member)
     memberlist.onDeclaredDead(declaredDead)
-    this.#clocks.onSetBack = onClockSetBack
+    if (node) this.#clocks.onSetBack = node.onClockSetBack
     const steps = leaveSteps({ ...parts, reports, topics, presences: this.#presences, goodbye })
-    memberlist.shutdown.add({ ...steps, closeMessaging: () => this.close() })
+    memberlist.shutdown.add({ ...steps, closeMessaging: () => this.close(), closed: () => this.#listeners.close() })
     this.#store = storeConnections({ ...parts, logger, clocks: this.#clocks, replacements })
-    this.#system = system
+    this.#listeners = new MessagingListeners(memberlist, reports, this.#readers, node)
+    memberlist.startup.add({
+      hold: () => messaging.hold(),
+      announce: (signal) => this.#announcements.announceStart(signal),
+      // Waits for the next event loop turn, so that the application can add its listeners and handlers first.
+      release: () => system.afterIo(() => messaging.release()),
+    })
   }
 
-  /** Called by `replicate`. */
+  /** Whether this object, or its member, was closed. */
+  get isClosed(): boolean {
+    return this.#core.isClosed
+  }
+
+  /** @internal Returns the reason why `replicate` cannot use this object with a memberlist, if there is one. */
+  storeProblem(memberlist: unknown): string | undefined {
+    if (memberlist !== this.#memberlist)
+      return 'messaging belongs to another memberlist. Pass new Messaging(memberlist).'
+    return this.isClosed ? 'messaging is closed. Close it only after the member has left.' : undefined
+  }
+
+  /** @internal Called by `replicate`. */
   connectStore(receive: StorePort['receive'], isGossipOnly: boolean, writes?: StorePort['writes']): StoreConnections {
-    this.messaging.attachStore({ receive, isGossipOnly, writes })
+    this.#core.attachStore({ receive, isGossipOnly, writes })
     return this.#store
   }
 
-  /** Called by `MemberRings`. */
+  /** @internal Called by `MemberRings`. */
   connectRings(ownsKey: (key: RingKey) => boolean): RequestOwner {
-    this.messaging.ownsKey = ownsKey
+    this.#core.ownsKey = ownsKey
     return unlessSuspect(this.#memberlist, (member, name, body, options, key) =>
-      this.request(member, name, body, options, undefined, key),
+      this.call(member, name, body, options, undefined, key),
     )
   }
 
-  /** Holds incoming messages and requests until {@link release}. */
-  hold(): void {
-    this.messaging.hold()
+  rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
+  rpc<Definition extends RequestDefinition>(definition: Definition, extra?: unknown): Rpc<Definition> {
+    this.#assertOneArgument('rpc', extra, 'call handle() or request() on its result')
+    return bindRpc(this, definition)
   }
 
-  /** See {@link Announcements.announceStart}. */
-  announceStart(signal?: AbortSignal): Promise<void> {
-    return this.#announcements.announceStart(signal)
-  }
-
-  /** Resumes delivery in the next event loop turn, so that the application can add its listeners and handlers first. */
-  release(): void {
-    this.#system.afterIo(() => this.messaging.release())
-  }
-
-  topic<Body, Input>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input> {
+  topic<Body = unknown, Input = Body>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input>
+  topic<Body, Input>(topic: string | TopicDefinition<Body, Input>, extra?: unknown): Topic<Body, Input> {
+    const remedy = 'call subscribe() or publish() on its result, and give schemas to defineTopic()'
+    this.#assertOneArgument('topic', extra, remedy)
     return this.#topics.topic(topic)
   }
 
-  presence<Meta>(name: string): Presence<Meta> {
+  presence<Meta = unknown>(name: string): Presence<Meta>
+  presence<Meta>(name: string, extra?: unknown): Presence<Meta> {
+    this.#assertOneArgument('presence', extra, 'call track() or watch() on its result')
     return this.#presences.get(name)
   }
 
-  problems(): readonly MemberProblem[] {
-    return [...this.reports.problems(this.messaging), ...this.#clocks.problems()]
+  /** Adds a listener for one of the {@link MessagingEvents}. Errors thrown by the listener are logged. */
+  on<Type extends keyof MessagingEvents>(type: Type, listener: (event: MessagingEvents[Type]) => void): this
+  on<Type extends keyof MessagingEvents>(
+    type: Type,
+    listener: (event: MessagingEvents[Type]) => void,
+    extra?: unknown,
+  ): this {
+    assertNoSurplus(`${this.#receiver}.on()`, extra, 'use once() or off() to remove a listener')
+    this.#listeners.add(type, listener)
+    return this
   }
 
+  /** Like `on`, but removes the listener after the first event. */
+  once<Type extends keyof MessagingEvents>(type: Type, listener: (event: MessagingEvents[Type]) => void): this
+  once<Type extends keyof MessagingEvents>(
+    type: Type,
+    listener: (event: MessagingEvents[Type]) => void,
+    extra?: unknown,
+  ): this {
+    assertNoSurplus(`${this.#receiver}.once()`, extra, 'use off() to remove a listener')
+    this.#listeners.add(type, listener, true)
+    return this
+  }
+
+  /** Removes a listener that was added with `on` or `once`. */
+  off<Type extends keyof MessagingEvents>(type: Type, listener: (event: MessagingEvents[Type]) => void): this {
+    if (listener === undefined)
+      throw invalidCall(`${this.#receiver}.off()`, 'needs the listener: pass the function that on() got')
+    this.#listeners.remove(type, listener)
+    return this
+  }
+
+  /** @internal `once` and `on` of `node:events` call this when they are aborted, and end the process if it is missing. */
+  removeListener<Type extends keyof MessagingEvents>(
+    type: Type,
+    listener: (event: MessagingEvents[Type]) => void,
+  ): this {
+    return this.off(type, listener)
+  }
+
+  /**
+   * Yields subsequent messages, like `on('message')`, until the member closes or `signal` aborts. A slow reader applies
+   * backpressure to senders.
+   */
+  messages(options?: Abortable): AsyncIterableIterator<NodeMessage> {
+    const receiver = this.#receiver
+    const usage = `\`for await (const message of ${receiver}.messages())\` or \`${receiver}.on('message', listener)\``
+    assertKnownOptions(`${receiver}.messages()`, options, ['signal'], usage)
+    return this.#listeners.messages(options?.signal)
+  }
+
+  /** Returns the known problems of handlers, links and clocks. Empty if there are none. */
+  problems(): readonly MemberProblem[] {
+    return [...this.#reports.problems(this.#core), ...this.#clocks.problems()]
+  }
+
+  /** Returns cumulative counters and current gauges. */
   metrics(): MessagingMetrics {
-    return this.messaging.metrics()
+    return this.#core.metrics()
   }
 
   /** Reports the messages that can no longer be delivered, and closes all connections. */
@@ -260,26 +338,31 @@ export class MessagingFacade {
     this.#undelivered.close()
     this.#continuity.close()
     this.#witness.stop()
-    this.messaging.close()
+    this.#core.close()
     this.#announcements.close()
+    // The iterators first receive the messages that are queued for them.
+    this.#memberlist.inTurn(() => this.#listeners.close())
   }
 
-  send(to: string, body: unknown, options?: SendOptions): Promise<void> {
+  send(recipient: string | Pick<Member, 'name'>, body: unknown, options?: SendOptions): Promise<void> {
+    const to = nameOf(recipient)
     if (options?.reliable === false) return this.#sendPacket(to, body, options)
     try {
       this.#assertValidCall(to, options, sendChecks)
       const encoded = this.#encodeMessage(body)
       const signal = options?.signal
-      const batched = signal ? undefined : this.messaging.addToBatch(to, encoded)
+      const batched = signal ? undefined : this.#core.addToBatch(to, encoded)
       if (batched) return batched
       const sending = new PendingSend(to, this.#sendFailed, this.#fallbackBytes([to], encoded), signal)
-      this.messaging.post(to, encoded, sending, signal)
+      this.#core.post(to, encoded, sending, signal)
       return sending.promise
     } catch (mistake) {
       return Promise.reject(mistake)
     }
   }
 
+  broadcast(payload: Uint8Array, options: GossipOptions): void
+  broadcast(body: unknown, options?: BroadcastOptions): Promise<BroadcastResult>
   broadcast(body: unknown, options?: BroadcastOptions | GossipOptions): undefined | Promise<BroadcastResult> {
     if (options?.reliable === false) return void this.#gossip(body, options)
     if ((options as Partial<GossipOptions> | undefined)?.key !== undefined)
@@ -295,7 +378,7 @@ export class MessagingFacade {
       throw invalidArgument(
         `a gossip broadcast must be bytes, such as new TextEncoder().encode(text), not ${shown(body)}. Omit \`reliable: false\` to send plain data.`,
       )
-    const problem = this.#payloadError(body, false)
+    const problem = this.#node?.payloadError(body, false)
     if (problem) throw problem
     this.#memberlist.broadcast(options.key ?? `${this.#bootId}/${++this.#gossipCount}`, body)
   }
@@ -304,17 +387,26 @@ export class MessagingFacade {
   #sendToAll(body: unknown, options: BroadcastOptions = {}): Promise<BroadcastResult> {
     try {
       assertOptions(options, broadcastChecks, invalidArgument)
-      if (this.messaging.isClosed)
-        return droppable(Promise.reject(new MessagingError('CLOSED', 'this member was closed')))
+      if (this.#core.isClosed) return droppable(Promise.reject(new MessagingError('CLOSED', 'this member was closed')))
       const encoded = this.#encodeMessage(body)
-      const batched = options.signal ? undefined : this.messaging.addBroadcastToBatch(encoded)
+      const batched = options.signal ? undefined : this.#core.addBroadcastToBatch(encoded)
       return (batched as Promise<BroadcastResult> | undefined) ?? this.#broadcast(encoded, options.signal)
     } catch (mistake) {
       return Promise.reject(mistake)
     }
   }
 
-  request<Answer>(
+  request<Answer = unknown>(
+    to: string | Pick<Member, 'name'>,
+    name: string,
+    body?: unknown,
+    options?: RequestOptions,
+  ): Promise<Answer> {
+    return this.call(nameOf(to), name, body, options)
+  }
+
+  /** @internal {@link request}, with the definition that validates the answer and the key that the receiver checks. */
+  call<Answer>(
     to: string,
     name: string,
     body: unknown,
@@ -327,16 +419,22 @@ export class MessagingFacade {
       assertValidRequestName(name)
       const encoded = encodePooledBody(body)
       const asking = new PendingRequest<Answer>(to, this.#failed, definition)
-      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
+      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.#core)
       asking.span = outgoing?.span
-      this.messaging.ask(to, name, withRingKey(outgoing?.body ?? encoded, ringKey), options, asking)
+      this.#core.ask(to, name, withRingKey(outgoing?.body ?? encoded, ringKey), options, asking)
       return asking.promise
     } catch (mistake) {
       return Promise.reject(mistake)
     }
   }
 
-  notify(to: string, name: string, body: unknown, options?: NotifyOptions): Promise<void> {
+  notify(
+    recipient: string | Pick<Member, 'name'>,
+    name: string,
+    body?: unknown,
+    options?: NotifyOptions,
+  ): Promise<void> {
+    const to = nameOf(recipient)
     try {
       this.#assertValidCall(to, options, notifyChecks)
       assertValidRequestName(name)
@@ -344,20 +442,28 @@ export class MessagingFacade {
       const signal = options?.signal
       const retains = options?.retain === true
       if (retains) this.#announcements.notified(to)
-      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
-      const batched = signal || outgoing ? undefined : this.messaging.addNotificationToBatch(to, name, encoded, retains)
+      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.#core)
+      const batched = signal || outgoing ? undefined : this.#core.addNotificationToBatch(to, name, encoded, retains)
       if (batched) return batched
       const sending = retains ? new PendingRetainedSend(to, this.#failed) : new PendingSend(to, this.#failed)
-      this.messaging.postNotification(to, name, outgoing?.body ?? encoded, outgoing?.call(sending) ?? sending, signal)
+      this.#core.postNotification(to, name, outgoing?.body ?? encoded, outgoing?.call(sending) ?? sending, signal)
       return sending.promise
     } catch (mistake) {
       return Promise.reject(mistake)
     }
   }
 
-  handle<Asked>(name: string, handler: RequestHandler<Asked>, schema?: StandardSchema): () => void {
+  handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
+  handle<Asked>(name: string, handler: RequestHandler<Asked>, extra?: unknown): () => void {
+    const remedy = 'to remove the handler, call the function that handle() returns'
+    assertNoSurplus(`${this.#receiver}.handle()`, extra, remedy)
+    return this.serve(name, handler, undefined)
+  }
+
+  /** @internal {@link handle}, with the schema that validates the body. */
+  serve<Asked>(name: string, handler: RequestHandler<Asked>, schema: StandardSchema | undefined): () => void {
     const runIfOwner: RequestHandler = (body, context) => {
-      assertStillOwner(this.messaging, context as Answering)
+      assertStillOwner(this.#core, context as Answering)
       return handler(body as Asked, context)
     }
     const validated = { name, handler: runIfOwner, schema }
@@ -366,7 +472,7 @@ export class MessagingFacade {
       const encode = (context as Answering).isNotification ? discardAnswer : encodeAnswer
       return isThenable(answer) ? Promise.resolve(answer).then(encode) : encode(answer)
     })
-    return this.messaging.handle(name, typeof handler === 'function' ? afterMessages(this.#memberlist, run) : handler)
+    return this.#core.handle(name, typeof handler === 'function' ? afterMessages(this.#memberlist, run) : handler)
   }
 
   announce(options: Abortable = {}): Promise<BroadcastResult> {
@@ -374,6 +480,10 @@ export class MessagingFacade {
       assertOptions(options, abortChecks, invalidArgument)
       return this.#announcements.announce(options.signal)
     })
+  }
+
+  #assertOneArgument(method: string, extra: unknown, remedy: string): void {
+    if (isExtra(extra)) throw invalidCall(`${this.#receiver}.${method}()`, `takes one argument: ${remedy}`)
   }
 
   #assertValidCall<Options extends object>(to: unknown, options: Options | undefined, checks: Checks<Options>): void {
@@ -386,15 +496,15 @@ export class MessagingFacade {
     const { self } = this.#memberlist
     if (incarnation <= this.#deadIncarnation || incarnation > self.incarnation || self.status === 'left') return
     this.#deadIncarnation = incarnation
-    this.reports.rejoin(by)
+    this.#reports.rejoin(by)
     void this.#announcements.returned()
     this.#continuity.returned()
   }
 
   #deliver(messages: ReceivedMessages): void {
     const { count, sizeBytes } = messages
-    const delivered = this.readers.isEmpty ? undefined : this.readers.expect(count, sizeBytes)
-    deliverToListeners(this.#memberlist, this.messaging, messages)
+    const delivered = this.#readers.isEmpty ? undefined : this.#readers.expect(count, sizeBytes)
+    deliverToListeners(this.#memberlist, this.#core, messages)
     if (delivered) this.#memberlist.inTurn(delivered)
   }
 
@@ -403,16 +513,16 @@ export class MessagingFacade {
     if (problem) throw problem
     const live = this.#announcements.recipients()
     if (signal?.aborted) return Promise.resolve({ reached: [], missed: live })
-    const absent = this.messaging.absent().filter((name) => !live.includes(name))
+    const absent = this.#core.absent().filter((name) => !live.includes(name))
     const bytes = this.#fallbackBytes(live, encoded)
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
-    const discarded = this.messaging.onReleased
+    const discarded = this.#core.onReleased
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack, discarded })
     // The broadcast is counted even without recipients, so that members whose retention period has expired receive a
     // gap on rejoining.
-    this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
-    return isAlone ? this.messaging.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
+    this.#core.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
+    return isAlone ? this.#core.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
   }
 
   /**
@@ -420,16 +530,14 @@ export class MessagingFacade {
    * original.
    */
   #fallbackBytes(members: readonly string[], { format, bytes }: Body): Uint8Array | undefined {
-    const isNeeded = format === Format.bytes && !members.every((member) => this.messaging.isHearsay(member))
+    const isNeeded = format === Format.bytes && !members.every((member) => this.#core.isHearsay(member))
     return isNeeded ? new Uint8Array(bytes) : undefined
   }
 
   /** Rejects a call. A remote failure never causes an unhandled rejection, but a caller's mistake does. */
   readonly #failed = <T>({ to, promise, settle }: Pending<T>, error: Error): void =>
     // Many failures need no I/O, and a loop that retries them must not block the event loop.
-    void this.messaging
-      .yieldIfBusy()
-      .then(() => settle(droppableFailure(error, this.#isRemoteFailure(error, to), promise)))
+    void this.#core.yieldIfBusy().then(() => settle(droppableFailure(error, this.#isRemoteFailure(error, to), promise)))
 
   readonly #sendFailed = (sending: PendingSend, error: MessagingError): void => {
     const { to, bytes, signal } = sending
@@ -476,7 +584,7 @@ export class MessagingFacade {
         'NOT_SUPPORTED',
         `only bytes can be sent to ${to}, because it is a Go program, or because \`reliable\` is false`,
       )
-    const problem = this.#payloadError(bytes, false)
+    const problem = this.#node?.payloadError(bytes, false)
     if (problem) throw problem
     return bytes
   }
@@ -488,7 +596,7 @@ export class MessagingFacade {
     const problem =
       bytes.length === 0
         ? new MemberlistError('EMPTY', 'cannot send an empty message')
-        : this.#payloadError(bytes, true)
+        : this.#node?.payloadError(bytes, true)
     if (problem) throw problem
     return encoded
   }
@@ -588,6 +696,9 @@ class PendingRequest<Answer> extends Pending<Answer> implements Caller {
     }
   }
 }
+
+/** Whether a second argument is a mistake. `names.map(messaging.topic, messaging)` passes an index. */
+const isExtra = (value: unknown): boolean => value !== undefined && typeof value !== 'number'
 
 function invalidRecipient(to: unknown): MessagingError {
   let remedy = ''

@@ -1,4 +1,4 @@
-/** `Messaging` composes the parts of this folder, and routes calls, effects and received frames between them. */
+/** `MessagingCore` composes the parts of this folder, and routes calls, effects and received frames between them. */
 
 import { cancellable, whenAborted } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
@@ -25,7 +25,7 @@ import { Drain } from './drain.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
 import { MessageCall } from './message-call.ts'
-import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
+import type { Broadcast, ClocksPort, CoreOptions, StalledConsumer, StorePort, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
 import { isReleased, RetainedCalls } from './retained-calls.ts'
@@ -47,8 +47,8 @@ type FramesEffect = Extract<ConnectionsEffect<Call>, { readonly kind: 'frames' }
 /** The reserved name of system requests, which members exchange internally. Applications cannot use it. */
 const SYSTEM_REQUEST = ''
 
-/** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
-export class Messaging {
+/** The layer below `Messaging`: ordered, acknowledged calls with encoded bodies, over one connection per pair. */
+export class MessagingCore {
   /** The drain stages that a node's `leave()` runs to finish pending work. */
   readonly drain: Drain
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
@@ -56,7 +56,7 @@ export class Messaging {
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
   onReleased: (member: string) => void = () => {}
   readonly #host: MessagingHost
-  readonly #options: MessagingOptions
+  readonly #options: CoreOptions
   readonly #callbacks: Callbacks
   readonly #system: MessagingSystem
   readonly #counters = new Counters()
@@ -86,7 +86,7 @@ export class Messaging {
   #firstIncarnation: number | undefined
   readonly #ackWaiters = new Set<() => void>()
 
-  constructor(host: MessagingHost, options: MessagingOptions = {}) {
+  constructor(host: MessagingHost, options: CoreOptions = {}) {
     const system = options.system ?? nodeSystem
     const counters = this.#counters
     const callbacks = new Callbacks(options, counters)
@@ -94,7 +94,7 @@ export class Messaging {
     this.#host = host
     this.#options = options
     this.#callbacks = callbacks
-    this.#machine.watchesProcesses = options.isPartOfNode === true
+    this.#machine.watchesProcesses = options.watchesProcesses === true
     this.#system = system
     this.#localTurns = new LocalTurns(system)
     this.#retained = new RetainedCalls({
@@ -154,7 +154,6 @@ export class Messaging {
       receiver: this.#receiver,
       drain: this.drain,
       retained: this.#retained,
-      isPartOfNode: options.isPartOfNode ?? false,
     })
     const endpoint = host.carryPackets?.({
       send: (member, to, packet, lane) => this.#packets?.send(member, to, packet, lane) ?? false,
@@ -267,11 +266,9 @@ export class Messaging {
     return this.#counters
   }
 
-  /** @internal Routes store frames to `store`. Idle connections then stay open, which shows when a process ends. */
+  /** @internal Routes store frames to `store`. */
   attachStore(store: StorePort): void {
     this.#store = store
-    this.#callbacks.defaults = store.defaults
-    this.#machine.watchesProcesses = true
     if (!store.isGossipOnly) this.#streams.handshake.offerStore()
     const { writes } = store
     if (!writes) return
@@ -618,7 +615,6 @@ export class Messaging {
       }
       case 'connected':
         if (effect.isConnected) this.#retained.reset(effect.member)
-        if (effect.isConnected) this.#store?.connected?.(effect.member)
         else this.#host.disconnected?.(effect.member)
         return this.#callbacks.call('onConnected', effect.member, effect.isConnected)
       case 'flow-changed':
@@ -683,5 +679,5 @@ export class Messaging {
   }
 }
 
-/** Polling interval of {@link Messaging.idle}. */
+/** Polling interval of {@link MessagingCore.idle}. */
 const IDLE_CHECK_MS = 50

@@ -1,28 +1,33 @@
-/** The listeners and message iterators of a node. */
+/** The listeners and message iterators of a member. */
 import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
 import { demandListener, type TaggedMemberEvent } from '@hearsay/membership/internal'
-import type { NodeMessage } from '../calls/call-types.ts'
-import type { MessagingFacade } from './messaging-facade.ts'
-import type { DeliveryEvents } from './reports.ts'
+import type { GapEvent, NodeMessage, RejoinEvent } from '../calls/call-types.ts'
+import { invalidArgument } from '../errors.ts'
+import type { MessageReaders } from './message-readers.ts'
+import type { NodeRole } from './messaging-options.ts'
+import type { Reports } from './reports.ts'
 
-interface NodeEvents extends DeliveryEvents {
+/** The events of a node and of `Messaging`, by name. */
+export interface MessagingEvents {
+  /** A message that another member sent or broadcast. */
   message: NodeMessage
+  /** A membership change, with the reason why the member's status changed. */
   member: TaggedMemberEvent
+  /** Broadcasts from a member may have been lost. Reload any state that depends on them. */
+  gap: GapEvent
+  /** This member was declared dead and has rejoined the cluster. */
+  rejoin: RejoinEvent
 }
 
-export interface ListenersOptions {
-  withTags(event: MemberEvent): TaggedMemberEvent
-  unknownEvent(message: string): Error
-}
+type Type = keyof MessagingEvents
+type Listener<T extends Type> = (event: MessagingEvents[T]) => void
 
-type Type = keyof NodeEvents
-type Listener<T extends Type> = (event: NodeEvents[T]) => void
-
-/** The listeners of a node. Their exceptions are logged. */
-export class NodeListeners {
+/** The listeners of a member. Their exceptions are logged. */
+export class MessagingListeners {
   readonly #memberlist: Memberlist
-  readonly #messages: MessagingFacade
-  readonly #options: ListenersOptions
+  readonly #reports: Reports
+  readonly #readers: MessageReaders
+  readonly #node: NodeRole | undefined
   /** Maps each application listener to the wrapper that is registered with the event source. */
   readonly #added: { readonly [T in Type]: Map<Listener<T>, Listener<T>> } = {
     message: new Map(),
@@ -32,10 +37,11 @@ export class NodeListeners {
   }
   readonly #closing = new AbortController()
 
-  constructor(memberlist: Memberlist, messages: MessagingFacade, options: ListenersOptions) {
-    this.#messages = messages
+  constructor(memberlist: Memberlist, reports: Reports, readers: MessageReaders, node: NodeRole | undefined) {
     this.#memberlist = memberlist
-    this.#options = options
+    this.#reports = reports
+    this.#readers = readers
+    this.#node = node
   }
 
   /**
@@ -45,15 +51,15 @@ export class NodeListeners {
     const added = this.#of(type)
     if (!added || added.has(listener)) return
     demandListener(listener, type, Object.keys(this.#added))
-    const inner = (event: NodeEvents[T]): unknown => {
+    const inner = (event: MessagingEvents[T]): unknown => {
       const given =
         type === 'message'
           ? this.#message(event as Message)
           : type === 'member'
-            ? this.#options.withTags(event as MemberEvent)
+            ? (this.#node?.withTags(event as MemberEvent) ?? event)
             : event
       if (once) this.remove(type, listener)
-      return listener(given as NodeEvents[T])
+      return listener(given as MessagingEvents[T])
     }
     added.set(listener, inner)
     this.#sourceOf(type).on(type, inner)
@@ -68,7 +74,7 @@ export class NodeListeners {
   }
 
   #sourceOf<T extends Type>(type: T): Record<'on' | 'off', (type: T, listener: Listener<T>) => unknown> {
-    return (type === 'gap' || type === 'rejoin' ? this.#messages.reports : this.#memberlist) as never
+    return (type === 'gap' || type === 'rejoin' ? this.#reports : this.#memberlist) as never
   }
 
   #message(message: Message | NodeMessage): NodeMessage {
@@ -76,13 +82,13 @@ export class NodeListeners {
     return 'data' in message ? (message as NodeMessage) : { ...message, data: message.payload }
   }
 
-  /** Returns an iterator over future messages, which ends when the signal aborts or the node closes. */
+  /** Returns an iterator over future messages, which ends when the signal aborts or the member closes. */
   messages(signal: AbortSignal | undefined): AsyncIterableIterator<NodeMessage> {
     const subscribe = (push: Listener<'message'>): (() => void) => {
       this.add('message', push)
       return () => this.remove('message', push)
     }
-    return this.#messages.readers.open({ subscribe }, [signal, this.#closing.signal])
+    return this.#readers.open({ subscribe }, [signal, this.#closing.signal])
   }
 
   /** Ends all streams. */
@@ -91,14 +97,16 @@ export class NodeListeners {
   }
 
   /**
-   * Returns the listeners of an event, or `undefined` for `error`: a node has no such event, but `once` from
+   * Returns the listeners of an event, or `undefined` for `error`: there is no such event, but `once` from
    * `node:events` subscribes to it.
    */
   #of<T extends Type>(type: T): Map<Listener<T>, Listener<T>> | undefined {
     if ((type as string) === 'error') return undefined
     if (Object.hasOwn(this.#added, type)) return this.#added[type] as Map<Listener<T>, Listener<T>>
     const known = 'message, member, gap and rejoin'
-    const hint = "For joins and departures, use on('member') and check event.type. The store's events are on node.kv."
-    throw this.#options.unknownEvent(`unknown event ${JSON.stringify(type)}. The events are ${known}. ${hint}`)
+    const hint = `For joins and departures, use on('member') and check event.type. The store's events are on ${this.#node ? 'node.kv' : 'the KvStore'}.`
+    throw (this.#node?.unknownEvent ?? invalidArgument)(
+      `unknown event ${JSON.stringify(type)}. The events are ${known}. ${hint}`,
+    )
   }
 }
