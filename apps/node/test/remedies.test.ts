@@ -120,7 +120,7 @@ it('the error for an undeliverable call has a remedy, on Messaging as on a node'
   await memberlist.start()
   await memberlist.join([plain.address])
   const node = await start({ transport, join: [plain.address] })
-  await expect(messaging.send('plain', 'x')).rejects.toThrow('Use send() with bytes.')
+  await expect(messaging.request('plain', 'x')).rejects.toThrow('Use send() with bytes.')
   await expect(node.request('plain', 'x')).rejects.toThrow('Use send() with bytes.')
   await expect(messaging.send('nobody', 'x')).rejects.toThrow('Use a name from members().')
   await expect(node.request('nobody', 'x')).rejects.toThrow('Use a name from members().')

@@ -42,7 +42,7 @@ export async function takeoversTrial(seed: number): Promise<unknown> {
     if (name.startsWith('x') && scene.chance(0.1))
       system.arm(scene.random() * 1000, () => scene.track('early leave', memberlist.leave()))
     await scene.join(memberlist, seeds)
-    for (const peer of peers) messaging?.open(peer.name)
+    for (const peer of peers) void messaging?.send(peer.name, 0)
     return { name, host, process, memberlist }
   }
 
