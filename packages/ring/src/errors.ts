@@ -7,6 +7,16 @@ export type RingErrorCode =
   /** Too few replicas are healthy to form a quorum. Fix: start more instances, or find out why some are unhealthy. */
   | 'NOT_ENOUGH_REPLICAS'
   /**
+   * Too many replicas failed to answer a request. The others may have handled it. Fix: see `failures`, which has the
+   * error of each instance, and retry if the request is idempotent.
+   */
+  | 'NO_QUORUM'
+  /**
+   * No live hearsay member runs the instance, so it counts as a failed replica. Its process has ended, or is a Go
+   * program. Fix: restart the instance, or call a Go program through its own protocol, with `doBatch`.
+   */
+  | 'INSTANCE_UNREACHABLE'
+  /**
    * The requested replication factor exceeds the ring's, and the replication strategy does not support that. Fix: use
    * the ring's replication factor.
    */
@@ -83,6 +93,13 @@ export type RingErrorCode =
   /** The partition's state is locked. Fix: unlock it first. */
   | 'PARTITION_LOCKED'
 
+/** The failure of one replica's request. */
+export interface ReplicaFailure {
+  /** The instance's id. */
+  readonly instance: string
+  readonly error: unknown
+}
+
 /** An invalid call or a failed ring operation. Data received from the network never causes this error. */
 export class RingError extends Error {
   static {
@@ -91,6 +108,8 @@ export class RingError extends Error {
 
   /** A stable code that identifies the error. */
   readonly code: RingErrorCode
+  /** With NO_QUORUM, the replicas that had failed when the quorum became impossible. */
+  declare readonly failures?: readonly ReplicaFailure[]
 
   constructor(code: RingErrorCode, message: string, options?: ErrorOptions) {
     super(message, options)

@@ -41,7 +41,10 @@ describe('auto-forget', () => {
   it.each<[string, Story]>([
     ['without a mark', {}],
     ['whose member is not alive', { versions: withMark(undefined, DEAD), autoForgetOnlyHearsay: true }],
-    ['of hearsay in a shared ring', { versions: withOrigin(undefined), autoForgetOnlyHearsay: true }],
+    [
+      'of hearsay in a shared ring',
+      { versions: withOrigin(undefined, { name: 'a', address: '10.0.0.1:7946' }), autoForgetOnlyHearsay: true },
+    ],
   ])('removes a silent instance %s, and warns once', async (_, story) => {
     expect(await outcome(story)).toEqual({ isRemoved: true, warnings: ['HEARSAY_RING_INSTANCE_FORGOTTEN'] })
   })

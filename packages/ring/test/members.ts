@@ -11,6 +11,8 @@ import type { Ring } from '../src/node/ring.ts'
 export interface MemberSettings extends Pick<MemberRingsOptions, 'tokenStore'> {
   /** The name of the member's host. Default: a host of its own. */
   readonly host?: string
+  /** Whether the member starts without joining the others. */
+  readonly isAlone?: boolean
   readonly node?: Partial<NonNullable<MemberRingsOptions['node']>>
 }
 
@@ -39,7 +41,7 @@ export class Members extends Simulation {
     this.#seed ??= memberlist.address
   }
 
-  async start(name: string, { host, node, tokenStore }: MemberSettings = {}) {
+  async start(name: string, { host, isAlone, node, tokenStore }: MemberSettings = {}) {
     const { process, ...parts } = this.parts(name, host)
     const { memberlist, store, system } = parts
     const messaging = new Messaging(memberlist, { system })
@@ -48,7 +50,7 @@ export class Members extends Simulation {
     const usual = { followsMimir: false, allowForeignCodecs: true, hasRandomName: false, tokensFile: () => undefined }
     const settings = { tokenStore, node: node && { ...usual, ringStore: store, ...node } }
     const rings = new MemberRings({ ...parts, ...settings, messaging, logger: this.logger })
-    await this.join(memberlist)
+    await (isAlone ? this.finish(memberlist.start()) : this.join(memberlist))
     await this.finish(replication.ready())
     return { ...parts, process, messaging, replication, rings }
   }

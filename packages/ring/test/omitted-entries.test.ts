@@ -60,7 +60,11 @@ it.each([
 it('a ring reports the origin of its entries, and the last write of those that are not deleted', () => {
   const facts = <State>(type: ValueType<State>, state: State, names: string[]) =>
     names.map((name) => ({ origin: type.originOf!(state, name), at: type.writtenAtOf!(state, name) }))
-  const instances = ring({ a: I(1, 'ACTIVE', [], { versions: withOrigin(undefined) }), b: I(2), c: I(3, 'LEFT') })
+  const instances = ring({
+    a: I(1, 'ACTIVE', [], { versions: withOrigin(undefined, { name: 'a', address: '10.0.0.1:7946' }) }),
+    b: I(2),
+    c: I(3, 'LEFT'),
+  })
   expect(facts(ringDesc, instances, ['a', 'b', 'c'])).toEqual([{ origin: 'hearsay', at: 1000 }, { at: 2000 }, {}])
   const locked = partitions({ stateChangeLockedTimestamp: FAR }, { state: OwnerState.Deleted })
   expect(facts(partitionRingDesc, locked, ['1', 'a', 'b'])).toEqual([

@@ -86,7 +86,11 @@ describe('an instance with a random id', () => {
     ['without marks or a random suffix', { isPlain: true, id: 'web', member: dead }],
     [
       'that hearsay has not flagged as random',
-      { isPlain: true, member: dead, entry: { versions: withOrigin(undefined) } },
+      {
+        isPlain: true,
+        member: dead,
+        entry: { versions: withOrigin(undefined, { name: 'a', address: '10.0.0.1:7946' }) },
+      },
     ],
     ['without marks, of a Go member', { isPlain: true, member: { ...dead, isOurs: false } }],
     ['without marks, of a member elsewhere', { isPlain: true, member: { ...dead, address: THERE } }],

@@ -112,7 +112,7 @@ it.each<[string, string, (world: World) => unknown]>([
     'the ring typo has',
     ({ rings }) => api.doBatch({ ring: rings.get('typo').view(), keys: [], send() {} }),
   ],
-  ['EMPTY_RING', 'pass ring.view()', ({ ring }) => api.doBatch({ ring: untyped(ring), keys: jobs, send() {} })],
+  ['OPTION_INVALID', 'a ring, a shard or a view', () => api.doBatch({ ring: untyped('jobs'), keys: jobs, send() {} })],
   [
     'OPTION_INVALID',
     'keys: must be a list',

@@ -14,8 +14,9 @@ import { Streams } from '../sessions/streams.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
 import { type BrokenLink, Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
 import type { Body } from '../wire/bodies.ts'
-import type { ClockFrame, RingKey } from '../wire/frames.ts'
+import type { ClockFrame } from '../wire/frames.ts'
 import type { NoticeKind } from '../wire/handshake.ts'
+import type { RingTarget } from '../wire/ring-target.ts'
 import { BatchClock } from './batch-clock.ts'
 import { assertValidRequestName, tooLarge } from './call-errors.ts'
 import { Callbacks } from './callbacks.ts'
@@ -52,7 +53,7 @@ export class MessagingCore {
   /** The drain stages that a node's `leave()` runs to finish pending work. */
   readonly drain: Drain
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
-  ownsKey: (key: RingKey) => boolean = () => true
+  ownsKey: (key: RingTarget) => boolean = () => true
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
   onReleased: (member: string) => void = () => {}
   readonly #host: MessagingHost

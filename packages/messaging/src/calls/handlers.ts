@@ -9,8 +9,17 @@ import type { Body } from '../wire/bodies.ts'
 import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame, type RingKey } from '../wire/frames.ts'
 import { type MessageHeaders, noHeaders } from '../wire/headers.ts'
 import type { RequestHeaders } from '../wire/request-headers.ts'
+import { type RingTarget, splitInstance } from '../wire/ring-target.ts'
 import type { BatchClock } from './batch-clock.ts'
-import { InvalidBody, KeyMoved, leavingRefusal, notOwnerRefusal, Refusal, tooLong } from './call-errors.ts'
+import {
+  InvalidBody,
+  KeyMoved,
+  leavingRefusal,
+  notOwnerRefusal,
+  notRunningRefusal,
+  Refusal,
+  tooLong,
+} from './call-errors.ts'
 import type { RequestContext } from './call-types.ts'
 
 /** The body of a request or notification, with its headers. */
@@ -51,20 +60,23 @@ const CALL_BYTES = 1024
 export class Answering implements RequestContext {
   readonly from: string
   readonly headers: MessageHeaders
+  declare readonly instance?: string
   /** The encoded size of the headers. */
   readonly #headersBytes: number
   readonly #sender: object | undefined
   readonly #isNotification: boolean
-  readonly #ringKey: RingKey | undefined
+  readonly #ringTarget: RingTarget | undefined
   #abort: AbortController | undefined
   #isAborted = false
 
   constructor(from: string, headers?: RequestHeaders, sender?: object, isNotification = false, ringKey?: RingKey) {
-    this.#ringKey = ringKey
+    const addressed = headers && splitInstance(headers.values, from)
+    this.#ringTarget = addressed?.target ?? ringKey
+    if (addressed) this.instance = addressed.target.instance
     this.from = from
     this.#sender = sender
     this.#isNotification = isNotification
-    this.headers = headers?.values ?? noHeaders
+    this.headers = addressed?.headers ?? headers?.values ?? noHeaders
     this.#headersBytes = headers?.bytes.length ?? 0
   }
 
@@ -81,9 +93,9 @@ export class Answering implements RequestContext {
     return this.#isNotification
   }
 
-  /** The key that this member must own when the handler starts. */
-  get ringKey(): RingKey | undefined {
-    return this.#ringKey
+  /** The key that this member must own, or the instance that it must run, when the handler starts. */
+  get ringTarget(): RingTarget | undefined {
+    return this.#ringTarget
   }
 
   /** The signal is created lazily, because most handlers never read it. */
@@ -128,7 +140,7 @@ export interface HandlersHost<Source> {
   finished(): void
   /** Whether the member is leaving and rejects further requests from other members. */
   refusesRequests(): boolean
-  ownsKey(key: RingKey): boolean
+  ownsKey(key: RingTarget): boolean
   readonly counters: Pick<Counters, 'drop' | 'handled'>
   readonly clock: BatchClock
 }
@@ -261,7 +273,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
    * Invokes a handler, and never throws or rejects. `name` must be normalized as if it had been decoded from the wire.
    */
   call(name: string, body: Body, context: Answering): Outcome | Promise<Outcome> {
-    if (context.ringKey && !this.#host.ownsKey(context.ringKey)) return this.#notOwner()
+    if (context.ringTarget && !this.#host.ownsKey(context.ringTarget)) return this.#notOwner(context)
     const registered = this.#registered.get(name)
     const { counters, clock } = this.#host
     if (registered) registered.histogram ??= counters.handled.of(name)
@@ -336,7 +348,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   }
 
   #threw(call: Call, error: unknown): Refusal {
-    if (isInstance(error, KeyMoved)) return this.#notOwner()
+    if (isInstance(error, KeyMoved)) return this.#notOwner(call.context)
     if (isInstance(error, InvalidBody)) return this.#refuse(call, 'BODY_INVALID', error.message)
     const [code, name, message] = (['code', 'name', 'message'] as const).map((key) => textProperty(error, key))
     // The handler stopped in response to its abort signal.
@@ -356,9 +368,9 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
    * Returns the NOT_OWNER failure. It is excluded from the handler's metrics, because the caller retries the request on
    * the owner.
    */
-  #notOwner(): Refusal {
+  #notOwner({ instance }: Answering): Refusal {
     this.#host.counters.drop('not-owner')
-    return notOwnerRefusal
+    return instance === undefined ? notOwnerRefusal : notRunningRefusal
   }
 
   #refuse(call: Call, code: MessagingErrorCode, message: string, cause = '', fault?: unknown): Refusal {

@@ -71,7 +71,7 @@ import { assertValidArguments, type MessagingOptions, type NodeRole } from './me
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
-import { assertStillOwner, type RequestOwner, unlessSuspect, withRingKey } from './ring-requests.ts'
+import { assertStillOwner, type OwnsTarget, type RequestOwner, ringRequests, withRingKey } from './ring-requests.ts'
 import { bindRpc, type Rpc } from './rpc.ts'
 import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
@@ -245,9 +245,9 @@ export class Messaging implements MessagingMethods {
   }
 
   /** @internal Called by `MemberRings`. */
-  connectRings(ownsKey: (key: RingKey) => boolean): RequestOwner {
+  connectRings(ownsKey: OwnsTarget): RequestOwner {
     this.#core.ownsKey = ownsKey
-    return unlessSuspect(this.#memberlist, (member, name, body, options, key) =>
+    return ringRequests(this.#memberlist, (member, name, body, options, key) =>
       this.call(member, name, body, options, undefined, key),
     )
   }

@@ -41,7 +41,15 @@ export function makeOperation(
 }
 
 /** The names of the predefined operations, for messages. */
-export const OPERATION_NAMES: string = Object.keys(operations).join(', ')
+const OPERATION_NAMES: string = Object.keys(operations).join(', ')
+
+/** Resolves the `op` option of a call. Throws OPTION_INVALID. */
+export function operationOf(call: string, op: OperationName | Operation): Operation {
+  const operation = typeof op === 'string' ? operations[op] : op
+  if (typeof operation !== 'number')
+    throw invalidCall(call, `does not know the op ${shown(op)}: use one of ${OPERATION_NAMES}`)
+  return operation
+}
 
 /** Resolves the names that `Ring.replicas` takes. As a mask, a name would select no instance. */
 function maskOf(operation: Operation): Operation {

@@ -77,6 +77,8 @@ export interface WatchDeathsOptions {
 export interface MemberDeathWatch extends DeathWatch {
   /** Returns the name of the member that runs an instance, or the instance's id if that member is unknown. */
   memberOf(instance: InstanceView): string
+  /** @internal Returns the name of the hearsay member that is known to run an instance. */
+  hearsayMemberOf(instance: InstanceView): string | undefined
   /** Stops watching. Call it after closing the rings. */
   close(): void
 }
@@ -190,6 +192,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
         )
     },
     memberOf: (instance) => dead.memberOf(instance),
+    hearsayMemberOf: (instance) => dead.hearsayMemberOf(instance),
     close() {
       if (isClosed) return
       isClosed = true

@@ -16,6 +16,10 @@ export class InstanceSlots {
   /** The slot of the latest join. */
   latest: InstanceSlot | undefined
 
+  find(id: string): InstanceSlot | undefined {
+    return this.#byId.get(id)
+  }
+
   of(id: string): InstanceSlot {
     const slot = this.#byId.get(id) ?? { leaves: 0 }
     this.#byId.set(id, slot)

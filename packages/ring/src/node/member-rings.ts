@@ -16,10 +16,11 @@ import {
 } from '@hearsay/runtime/internal'
 import { assertOptionsObject } from '../arguments.ts'
 import { invalidOptions, RingError } from '../errors.ts'
-import { withOrigin, withRandomId } from '../instances/marks.ts'
+import { routingMarkOf, withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { replicaDesc } from '../instances/other-dskit-values.ts'
 import { withoutWildcard } from '../instances/wildcard.ts'
+import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
 import { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from '../members/watch-deaths.ts'
 import type { AskInstance } from '../options/ask-instance.ts'
@@ -46,6 +47,15 @@ const RANDOM_ID_IN_FILES = '(default)'
 type RingInit = ConstructorParameters<typeof Ring>[0]
 
 const omitsId = ({ instanceId, instance }: NodeRingOptions): boolean => (instanceId ?? instance?.id) === undefined
+
+function unreachable(instance: InstanceView): RingError {
+  const reason =
+    routingMarkOf(instance) === undefined
+      ? 'no hearsay member has its name or address. If it is a Go program, it cannot answer requests'
+      : 'its member is not in the cluster'
+  return new RingError('INSTANCE_UNREACHABLE', `${instance.id} was not called: ${reason}`)
+}
+
 type RequestOwner = (
   member: string,
   name: string,
@@ -66,7 +76,7 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     storeSupport(): { readonly isDskitTransport: boolean }
   }
-  /** That memberlist's `Messaging` from `@hearsay/messaging`, which `ring.request` needs. Default: none. */
+  /** That memberlist's `Messaging` from `@hearsay/messaging`, which requests need. Default: none. */
   readonly messaging?:
     | {
         send(member: string, body: never): Promise<void>
@@ -166,11 +176,16 @@ export class MemberRings {
 
   #open(key: string, options: NodeRingOptions): Ring {
     return this.#rings.get(key, options, () => {
-      const requestOwner = this.#requestOwner
+      const request = this.#requestOwner
       const ask: AskInstance | undefined =
-        requestOwner &&
-        ((instance, name, body, time, token) =>
-          requestOwner(this.#deaths.memberOf(instance), name, body, time, this.#ownedKeys.requestKey(ring, token!)))
+        request &&
+        ((instance, name, body, time, token) => {
+          if (token !== undefined)
+            return request(this.#deaths.memberOf(instance), name, body, time, this.#ownedKeys.requestKey(ring, token))
+          const member = this.#deaths.hearsayMemberOf(instance)
+          if (member === undefined) return Promise.reject(unreachable(instance))
+          return request(member, name, body, time, this.#ownedKeys.instanceKey(ring, instance))
+        })
       const full = { ...this.#withDefaults(key, options), ask }
       const ring: Ring = new Ring(full, { hasDefaultId: omitsId(options), slots: this.#rings.slotsOf(key) })
       return this.#ownedKeys.add(ring, full)
@@ -222,7 +237,7 @@ export class MemberRings {
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
     const forgetAfterMs = node?.followsMimir ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     let versions = options.instance?.versions
-    if (isShared && !node?.followsMimir) versions = withOrigin(versions)
+    if (isShared && !node?.followsMimir) versions = withOrigin(versions, memberlist)
     if (hasRandomId && (!node.followsMimir || this.#writesMarks)) versions = withRandomId(versions, memberlist)
     return {
       ...rest,

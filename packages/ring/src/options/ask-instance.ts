@@ -1,5 +1,9 @@
 /** The transport through which a ring sends requests to its instances. */
+import { codeOf } from '@hearsay/runtime/internal'
+import { RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
+
+export const DEFAULT_TIMEOUT_MS = 30_000
 
 /** The timeout, abort signal and headers of a request. */
 export interface RequestTime {
@@ -12,9 +16,11 @@ export interface RequestTime {
 }
 
 /**
- * Sends a request to an instance's process. Rejects with an error whose `code` gives the reason. `token` is the key's
- * position in the ring, and is always passed. A receiver for which `ring.owns(token)` is false, with the caller's ring
- * options, should not handle the request: reject with the code NOT_OWNER, and it is retried.
+ * Sends a request to an instance's process. Rejects with an error whose `code` gives the reason.
+ *
+ * A request to a key's owner has `token`, the key's position in the ring. A receiver for which `ring.owns({ token })` is
+ * false, with the caller's ring options, should not handle it: reject with the code NOT_OWNER, and it is retried. A
+ * request to a replica has no token.
  */
 export type AskInstance = (
   instance: InstanceView,
@@ -23,3 +29,17 @@ export type AskInstance = (
   time: RequestTime,
   token?: number,
 ) => Promise<unknown>
+
+/** The transport of a ring without the `ask` option. */
+export const missingAsk = (): Promise<never> =>
+  Promise.reject(
+    new RingError(
+      'OPTION_INVALID',
+      'ask: this option is required for requests. Rings created by a node have it, as do those of MemberRings with messaging.',
+    ),
+  )
+
+const MISTAKES: readonly unknown[] = ['OPTION_INVALID', 'INVALID_ARGUMENT', 'TOO_LARGE']
+
+/** Whether a request failed because of a mistake that only the caller can fix. */
+export const isMistake = (error: unknown): boolean => MISTAKES.includes(codeOf(error))

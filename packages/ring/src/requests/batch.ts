@@ -1,5 +1,5 @@
 /** Sends each key of a batch to its replicas, with one call per instance. */
-import { cancellable, guarded, warnOfCallback, whenAborted } from '@hearsay/runtime/internal'
+import { cancellable, guarded, hasMethods, warnOfCallback, whenAborted } from '@hearsay/runtime/internal'
 import { assertKnownOptions } from '../arguments.ts'
 import { emptyRing, RingError } from '../errors.ts'
 import { type Operation, operations } from '../lookup/operations.ts'
@@ -15,8 +15,8 @@ export interface BatchRing<Instance> {
 
 /** Options of {@link doBatch}. */
 export interface BatchOptions<Instance> {
-  /** Finds the replicas of the keys. */
-  readonly ring: BatchRing<Instance>
+  /** Finds the replicas of the keys: a ring, a shard, or a view of one. */
+  readonly ring: BatchRing<Instance> | { readonly view: BatchRing<Instance> | (() => BatchRing<Instance>) }
   /** The keys, or a `Uint32Array` of their hashes. */
   readonly keys: Uint32Array | readonly RingKey[]
   /**
@@ -48,6 +48,14 @@ const BATCH_OPTIONS = ['ring', 'keys', 'send', 'operation', 'signal', 'isClientE
  * {@link RingError} EMPTY_RING if the ring has no instances.
  */
 export function doBatch<Instance extends { readonly address: string }>(options: BatchOptions<Instance>): Promise<void> {
+  return sendBatch(options, ({ address }) => address)
+}
+
+/** Implements {@link doBatch}. Instances for which `serverOf` returns the same value share one call. */
+export function sendBatch<Instance>(
+  options: BatchOptions<Instance>,
+  serverOf: (instance: Instance) => string,
+): Promise<void> {
   return cancellable(options?.signal, async () => {
     assertKnownOptions('doBatch()', options, BATCH_OPTIONS)
     const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
@@ -59,14 +67,12 @@ export function doBatch<Instance extends { readonly address: string }>(options: 
     const tracker = new BatchTracker(keys.length)
     let calls: readonly Call<Instance>[]
     try {
-      const { instances, key } = options.ring as BatchRing<Instance> & { readonly key?: string }
-      if (typeof instances === 'function')
-        throw new RingError('EMPTY_RING', 'ring: must be a view, so pass ring.view()')
-      if (instances.length === 0) throw emptyRing(key, 'no instances')
+      const view: BatchRing<Instance> & { readonly key?: string } = viewOf(options.ring)
+      if (view.instances.length === 0) throw emptyRing(view.key, 'no instances')
       // Otherwise the batch would succeed without sending anything.
       if (keys.length === undefined) throw new RingError('OPTION_INVALID', 'keys: must be a list, such as [...keys]')
       signal?.throwIfAborted()
-      calls = callsOf(options, tracker)
+      calls = callsOf(view, options, serverOf, tracker)
     } catch (error) {
       cleanUp()
       throw error
@@ -103,14 +109,27 @@ export function isClientError(error: unknown): boolean {
 }
 
 interface Call<Instance> {
-  /** The last instance found with this call's address. */
+  /** The last instance found for this call's server. */
   instance: Instance
   readonly indexes: number[]
 }
 
-/** Groups the keys into one call per address. Two entries with the same address are the same server. */
-function callsOf<Instance extends { readonly address: string }>(
-  { ring, keys, operation = operations.write }: BatchOptions<Instance>,
+function viewOf<Instance>(ring: BatchOptions<Instance>['ring']): BatchRing<Instance> {
+  if (hasMethods(ring, 'get')) return ring as BatchRing<Instance>
+  const { view } = Object(ring)
+  const current: unknown = typeof view === 'function' ? view.call(ring) : view
+  if (hasMethods(current, 'get')) return current as BatchRing<Instance>
+  throw new RingError(
+    'OPTION_INVALID',
+    'ring: must be a ring, a shard or a view. For a partition ring, pass activePartitionBatchRing(ring.view()).',
+  )
+}
+
+/** Groups the keys into one call per server. */
+function callsOf<Instance>(
+  ring: BatchRing<Instance>,
+  { keys, operation = operations.write }: BatchOptions<Instance>,
+  serverOf: (instance: Instance) => string,
   tracker: BatchTracker,
 ): Call<Instance>[] {
   const calls = new Map<string, Call<Instance>>()
@@ -120,8 +139,8 @@ function callsOf<Instance extends { readonly address: string }>(
     if (instances.length === 0) throw new RingError('NOT_ENOUGH_REPLICAS', `key ${keys[index]} has no replica`)
     tracker.expect(index, instances.length, maxErrors)
     for (const instance of instances) {
-      const call = calls.get(instance.address)
-      if (call === undefined) calls.set(instance.address, { instance, indexes: [index] })
+      const call = calls.get(serverOf(instance))
+      if (call === undefined) calls.set(serverOf(instance), { instance, indexes: [index] })
       else {
         call.instance = instance
         call.indexes.push(index)

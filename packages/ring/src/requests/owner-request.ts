@@ -4,7 +4,7 @@ import type { Timers } from '@hearsay/runtime/internal'
 import { assertOptions, type Checks, checkedLater, codeOf, droppableIf, must, pause } from '@hearsay/runtime/internal'
 import { emptyRing, invalidOptions } from '../errors.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
-import type { RequestTime } from '../options/ask-instance.ts'
+import { DEFAULT_TIMEOUT_MS, isMistake, type RequestTime } from '../options/ask-instance.ts'
 
 export interface OwnerRequestOptions extends RequestTime {
   /**
@@ -14,7 +14,6 @@ export interface OwnerRequestOptions extends RequestTime {
   readonly repeatable?: boolean | undefined
 }
 
-const DEFAULT_TIMEOUT_MS = 30_000
 /** Delay after a failed attempt before the owner is looked up again. */
 const RETRY_MS = 50
 
@@ -28,8 +27,6 @@ const HANDLER_WAIT_MS = 1000
 const notHandled = ['UNKNOWN_MEMBER', 'UNREACHABLE', 'NOT_OWNER']
 /** Error codes which mean that the request may have reached the handler. */
 const uncertain = ['MEMBER_GONE', 'CONNECTION_LOST']
-/** Error codes for mistakes that only the caller can fix. */
-const mistakes = ['OPTION_INVALID', 'INVALID_ARGUMENT', 'TOO_LARGE']
 
 const checks: Checks<OwnerRequestOptions> = {
   signal: checkedLater,
@@ -51,7 +48,7 @@ export function requestFromOwner(
   ringKey?: string,
 ): Promise<unknown> {
   return droppableIf(
-    (error) => !mistakes.includes(codeOf(error)!),
+    (error) => !isMistake(error),
     () => requestWithRetries(owner, ask, options, system, ringKey),
   )
 }

@@ -1,0 +1,46 @@
+/**
+ * The ring instance that a request is meant for. It travels as a header, which a member that does not know it passes to
+ * its handler like any other.
+ */
+import type { RingKey } from './frames.ts'
+import type { MessageHeaders } from './headers.ts'
+
+/** An instance of a hash ring. A request that names one is handled only by the member that runs it. */
+export interface RingInstance {
+  /** The 32-bit hash of the ring's name. */
+  readonly ring: number
+  readonly instance: string
+}
+
+/** The key or the instance to which a ring has addressed a request. */
+export type RingTarget = RingKey | RingInstance
+
+const HEADER = 'hearsay-instance'
+
+/**
+ * Adds the header `RING/CALLER/INSTANCE`. The caller's name keeps it from applying to a further request, if a handler
+ * forwards the headers that it received.
+ */
+export const withInstance = (
+  headers: MessageHeaders,
+  from: string,
+  { ring, instance }: RingInstance,
+): MessageHeaders =>
+  // Other values are left for the request to reject.
+  Object.prototype.toString.call(headers) === '[object Object]'
+    ? { ...headers, [HEADER]: `${ring}/${from}/${instance}` }
+    : headers
+
+/** Separates the instance from the application's headers. Returns `undefined` if the caller has named none. */
+export function splitInstance(
+  received: MessageHeaders,
+  from: string,
+): { readonly target: RingInstance; readonly headers: MessageHeaders } | undefined {
+  const value = received[HEADER]
+  if (value === undefined) return undefined
+  const ring = Number.parseInt(value, 10)
+  const prefix = `${ring}/${from}/`
+  if (!value.startsWith(prefix)) return undefined
+  const { [HEADER]: _, ...others } = received
+  return { target: { ring, instance: value.slice(prefix.length) }, headers: Object.setPrototypeOf(others, null) }
+}
