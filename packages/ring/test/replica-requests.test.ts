@@ -32,7 +32,7 @@ async function start(layout = [['a1'], ['b1'], ['c1']], settings?: (members: Mem
     for (const instanceId of own) {
       const ring = member.rings.get('ingesters', { ...zoned, instanceId, address, zone: instanceId[0]! })
       joined.set(instanceId, ring)
-      await members.finish(ring.join())
+      await members.finish(ring.join({ tokens: 16 }))
     }
   }
   const caller = await members.start('caller', shared)
@@ -92,6 +92,14 @@ describe('quorum', () => {
     controller.abort()
     await members.wait(1000)
     expect(calls.find(({ instance }) => instance === 'b1')?.signal.aborted).toBe(is)
+  })
+
+  it('succeeds while a whole zone is LEAVING', async () => {
+    const { members, rpc, joined } = await start(twoPerMember)
+    for (const id of ['a1', 'a2']) await members.finish(joined.get(id)!.leave({ keepEntry: true }))
+    await members.wait(2000)
+    expect((await members.finish(rpc.quorum('key', []))).map(([zone]) => zone).sort()).toEqual(['b', 'c'])
+    await members.finish(rpc.batch(keys, { key: String }))
   })
 
   it('reaches an instance whose entry arrives before its member is known', async () => {

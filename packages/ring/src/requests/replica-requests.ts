@@ -29,8 +29,8 @@ import { doUntilQuorum } from './quorum.ts'
 export interface ReplicaRequestOptions {
   /**
    * Selects the replicas, as in `ring.replicas`. With `read`, requests that are no longer needed are cancelled.
-   * Otherwise they continue after the call has settled, so that every replica receives a write. Default `write`, and
-   * `read` for `all`.
+   * Otherwise they continue after the call has settled, so that every replica receives a write. Default `read` for
+   * `all`, and otherwise `write-no-extend`, with which a whole zone can restart.
    */
   readonly op?: OperationName | Operation | undefined
   /** Cancels the requests, and rejects the call with its reason. It has no effect once the call has settled. */
@@ -120,7 +120,7 @@ export function replicaRpc<Definition extends RequestDefinition>(
     )
   return {
     quorum: (key, ...[body, options = NO_OPTIONS]) =>
-      run('quorum()', options, OPTIONS, 'write', (fanOut) =>
+      run('quorum()', options, OPTIONS, 'write-no-extend', (fanOut) =>
         fanOut.untilQuorum(fanOut.view.get(key, fanOut.operation), body),
       ),
     all: (...[body, options = NO_OPTIONS]) =>
@@ -128,7 +128,7 @@ export function replicaRpc<Definition extends RequestDefinition>(
         fanOut.untilQuorum(fanOut.view.replicationSet(fanOut.operation), body),
       ),
     batch: (items, options = NO_OPTIONS as never) =>
-      run('batch()', options, BATCH_OPTIONS, 'write', (fanOut) => {
+      run('batch()', options, BATCH_OPTIONS, 'write-no-extend', (fanOut) => {
         if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
         assertValues('batch()', options, { key: required(callable) })
         return fanOut.batch(
