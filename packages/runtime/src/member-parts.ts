@@ -71,8 +71,8 @@ export interface MemberShutdown {
   /** Whether a leave has begun. It does not run the hooks of a ring that is joined afterwards. */
   readonly isLeaving: boolean
   readonly isClosing: boolean
-  /** Registers the steps of a part. */
-  add(part: MemberPart): void
+  /** Registers the steps of a part. Returns a function that removes them, for a part that is closed earlier. */
+  add(part: MemberPart): () => void
   /** Runs all steps, once. The caller has validated the options. */
   leave(options: { readonly timeoutMs?: number | undefined; readonly signal?: AbortSignal | undefined }): Promise<void>
   /** Leaves with a short timeout, and closes. */

@@ -115,7 +115,7 @@ export class StoreReplication implements Replication {
     const { shutdown } = memberlist
     shutdown.flushTimeoutMs = settings.flushTimeoutMs ?? shutdown.flushTimeoutMs
     shutdown.add(this.#steps())
-    store.disposeMember = () => shutdown.dispose()
+    store.shutdown = shutdown
   }
 
   async ready(): Promise<void> {

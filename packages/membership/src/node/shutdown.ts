@@ -45,7 +45,7 @@ export class Shutdown implements MemberShutdown {
   readonly #memberlist: Member
   readonly #settings: MemberlistSettings
   readonly #own: OwnSteps
-  readonly #parts: MemberPart[] = []
+  #parts: readonly MemberPart[] = []
   /** The errors of the leave's steps, in order. */
   readonly #failures: unknown[] = []
   readonly #disposeTimeout = new AbortController()
@@ -71,8 +71,11 @@ export class Shutdown implements MemberShutdown {
     return this.#closing !== undefined
   }
 
-  add(part: MemberPart): void {
-    this.#parts.push(part)
+  add(part: MemberPart): () => void {
+    this.#parts = [...this.#parts, part]
+    return () => {
+      this.#parts = this.#parts.filter((other) => other !== part)
+    }
   }
 
   leave(options: WaitOptions): Promise<void> {

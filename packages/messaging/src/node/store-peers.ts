@@ -3,6 +3,7 @@ import type { Memberlist } from '@hearsay/membership'
 import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { MessagingCore } from '../calls/core.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
+import { MessagingError } from '../errors.ts'
 import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Replacements } from './replacements.ts'
@@ -36,7 +37,11 @@ export function storeConnections(parts: StoreConnectionParts): StoreConnections 
   const log = new ThrottledLogger(system, logger)
   const peers: StorePeers = {
     names: () => otherLiveMembers(memberlist),
-    send: (member, payload) => messaging.sendToStore(member, payload),
+    // With NOT_SUPPORTED, a store that outlives its messaging falls back to gossip and push/pull.
+    send: (member, payload) =>
+      messaging.isClosed
+        ? Promise.reject(new MessagingError('NOT_SUPPORTED', 'messaging is closed'))
+        : messaging.sendToStore(member, payload),
     connectionId: (member) => messaging.connectionId(member),
     onUnreachable: (member, reason) =>
       log.warn(member, 'cannot connect to a live member, so store changes will reach it late', {

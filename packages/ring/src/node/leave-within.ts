@@ -1,7 +1,6 @@
 /** Leaving a ring as one step of a shutdown that has a time limit. */
 import { type TimeLimit, withTimeout } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import type { Ring } from './ring.ts'
 
 /**
  * Fraction of the time limit given to the application's shutdown hooks. The rest is reserved for announcing the
@@ -9,14 +8,16 @@ import type { Ring } from './ring.ts'
  */
 const SHARE_FOR_HOOKS = 0.75
 
-/** Leaves the ring within the limit. Returns the error instead of throwing it, so that the shutdown continues. */
-export async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | undefined> {
-  try {
-    const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
-    if (await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
-      return undefined
-    return new RingError('LEAVE_FAILED', `timed out removing ${ring.instance.id} from ${ring.key}`)
-  } catch (error) {
-    return error as RingError
-  }
+/** What a shutdown uses of a `Ring`. */
+interface LeavingRing {
+  readonly key: string
+  readonly instance: { readonly id: string }
+  leave(options: { readonly signal: AbortSignal }): Promise<void>
+}
+
+/** Leaves the ring within the limit. Rejects like `ring.leave`, and with LEAVE_FAILED if the limit expires. */
+export async function leaveRing(ring: LeavingRing, limit: TimeLimit): Promise<void> {
+  const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
+  if (await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leave({ signal })))) return
+  throw new RingError('LEAVE_FAILED', `timed out removing ${ring.instance.id} from ${ring.key}`)
 }

@@ -199,17 +199,18 @@ export class MemberRings {
 
   /** @internal */
   partitionRing(key: string): PartitionRing {
-    const { logger, system } = this.#options
-    const known = this.#partitionRings.get(key) ?? new PartitionRing({ key, store: this.#store, logger, system })
+    const { memberlist, logger, system } = this.#options
+    const known =
+      this.#partitionRings.get(key) ??
+      new PartitionRing({ key, store: this.#store, logger, system, shutdown: memberlist.shutdown })
     this.#partitionRings.set(key, known)
     return known
   }
 
   /** Leaves every ring, and then throws the first error. */
   async #leave(limit: TimeLimit): Promise<void> {
-    const failures = await Promise.all(this.#rings.all().map((ring) => leaveRing(ring, limit)))
-    const failure = failures.find((each) => each !== undefined)
-    if (failure) throw failure
+    const results = await Promise.allSettled(this.#rings.all().map((ring) => leaveRing(ring, limit)))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
   /** Closes every ring without leaving it, and stops following the memberlist. */

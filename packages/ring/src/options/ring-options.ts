@@ -14,6 +14,7 @@ import {
   internal,
   loggerOf,
   loggerWith,
+  type MemberShutdown,
   must,
   mustWithoutValue,
   nonEmptyString,
@@ -58,6 +59,8 @@ export interface RingStore {
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
   ringKeys?(): readonly string[]
+  /** @internal The shutdown of the member that replicates this store. */
+  readonly shutdown?: MemberShutdown | undefined
   /** @internal The entries of other programs that may be outdated, and so justify no automatic edit. */
   remembered?(key: string): readonly string[]
   /** @internal The value in the member's snapshot, if some of its entries were not restored. */

@@ -33,7 +33,7 @@ provides<MessagingHost, Memberlist>()
 provides<MemberRingsOptions['memberlist'], Memberlist>()
 provides<NonNullable<MemberRingsOptions['messaging']>, Messaging>()
 provides<Omit<MemberRingsOptions['store'], 'ringKeys'>, KvStore>()
-provides<RingStore, MultiRingStore>()
+provides<Omit<RingStore, 'shutdown'>, MultiRingStore>()
 
 type NodeMetrics = ReturnType<HearsayNode['metrics']>
 provides<AdminNode, HearsayNode>()
