@@ -92,6 +92,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'failed-sharded-methods-change-nothing' },
   { changeset: 'storage-refuses-unsafe-tables' },
   { changeset: 'sorted-keys-without-tombstones' },
+  { changeset: 'the-memberlist-stops-its-parts' },
   { changeset: 'unconfirmed-writes' },
   { changeset: 'updates-transform-once' },
   { changeset: 'utf-16-needs-a-byte-order-mark' },

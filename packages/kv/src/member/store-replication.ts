@@ -42,7 +42,8 @@ export const leaveChecks: Checks<LeaveOptions> = {
 export interface Replication {
   /**
    * Resolves when the state of the seeds that have answered is readable. `memberlist.start({ join })` and
-   * `memberlist.join()` wait for this themselves. Rejects with NO_HOST before the start, and with STOPPED after a close.
+   * `memberlist.join()` wait for this themselves. Rejects with NO_HOST before the start, and with STOPPED after a
+   * close.
    */
   ready(): Promise<void>
   /**

@@ -303,7 +303,9 @@ export class Messaging implements MessagingMethods {
     return this
   }
 
-  /** @internal `once` and `on` of `node:events` call this when they are aborted, and end the process if it is missing. */
+  /**
+   * @internal `once` and `on` of `node:events` call this when they are aborted, and end the process if it is missing.
+   */
   removeListener<Type extends keyof MessagingEvents>(
     type: Type,
     listener: (event: MessagingEvents[Type]) => void,

@@ -465,4 +465,4 @@ export function handledDeferred(): Deferred {
 }
 
 const leaveAdvice = (cause: unknown): string =>
-  codeOf(cause) === 'CLOSED' ? '. Leave the ring before its member leaves the cluster or closes the store.' : ''
+  codeOf(cause) === 'CLOSED' ? '. Leave the ring before closing its store.' : ''

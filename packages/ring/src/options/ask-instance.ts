@@ -18,8 +18,8 @@ export interface RequestTime {
 /**
  * Sends a request to an instance's process. Rejects with an error whose `code` gives the reason.
  *
- * A request to a key's owner has `token`, the key's position in the ring. A receiver for which `ring.owns({ token })` is
- * false, with the caller's ring options, should not handle it: reject with the code NOT_OWNER, and it is retried. A
+ * A request to a key's owner has `token`, the key's position in the ring. A receiver for which `ring.owns({ token })`
+ * is false, with the caller's ring options, should not handle it: reject with the code NOT_OWNER, and it is retried. A
  * request to a replica has no token.
  */
 export type AskInstance = (

@@ -45,9 +45,7 @@ export async function composeMember(
     on: (type, listener) => memberlist.on(type, listener),
     off: (type, listener) => memberlist.off(type, listener),
     async leave() {
-      await rings.get('workers').leave()
-      await replication.leave()
-      for (const part of [rings, store, messaging, memberlist]) await part?.close()
+      await memberlist.leave()
     },
   }
 }
