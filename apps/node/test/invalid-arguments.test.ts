@@ -52,7 +52,7 @@ describe('a node', () => {
     [(node) => node.ring('ring').owns('key', 'other'), 'owner(key)?.instance.id'],
     [(node) => node.members({ status: 'alive' }), 'use members().filter'],
     [(node) => node.member(node.members()[0]), 'pass member.name'],
-    [(node) => node.broadcast(bytes, 'all'), 'must be an object of options'],
+    [(node) => node.broadcast(bytes, 'all'), 'options: must be an object'],
     [(node) => node.broadcast(bytes, { too: 'all' }), 'too'],
     [(node) => node.broadcast(bytes, { key: 'key' }), 'broadcast(bytes, { reliable: false, key })'],
     [(node) => node.handle('job', callback, { signal })(), 'node.handle() got an argument'],
@@ -123,6 +123,8 @@ describe('a node', () => {
     const [a, b] = (await cluster('a', 'b')) as [HearsayNode, HearsayNode]
     await b[method]()
     await soon(() => expect(statuses(a).b).toBe(status))
+    // A leaving member can connect again, and a call that crosses the end of that connection gets CONNECTION_LOST.
+    await soon(() => expect(a.metrics().messaging.openConnections).toBe(0))
     const message = `no live member is named b: ${reason}. Choose a member whose status is 'alive'.`
     for (const call of [() => a.request('b', 'job'), () => a.notify('b', 'job'), () => a.send('b', 1)])
       await expect(call()).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER', message })
