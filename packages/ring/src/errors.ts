@@ -88,6 +88,11 @@ export type RingErrorCode =
   | 'NO_ACTIVE_PARTITION'
   /** The partition does not exist. Fix: use the id of a partition in the ring. */
   | 'PARTITION_UNKNOWN'
+  /**
+   * A partition has a token scheme that this version does not know, or derived tokens and an id above the limit. Fix:
+   * upgrade hearsay, or have the servers store the tokens in the ring.
+   */
+  | 'PARTITION_TOKENS_UNKNOWN'
   /** The partition state transition is not allowed. Fix: go through the intermediate states. */
   | 'PARTITION_STATE_REFUSED'
   /** The partition's state is locked. Fix: unlock it first. */

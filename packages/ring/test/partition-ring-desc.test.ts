@@ -40,7 +40,8 @@ checkLaws(partitionRingDesc, {
         stateTimestamp: time(),
         stateChangeLocked: pick([false, true]),
         stateChangeLockedTimestamp: time(),
-        unknown: pick([new Uint8Array(0), Uint8Array.of(0x38, 1), Uint8Array.of(0x38, 2)]),
+        tokenScheme: pick([0, 1]),
+        unknown: pick([new Uint8Array(0), Uint8Array.of(0x40, 1), Uint8Array.of(0x40, 2)]),
       })
     return PartitionRingDesc.empty.with(
       Array.from({ length: pick([0, 1, 3]) }, () => any(pick([-1, 0, 1, 2]))),
@@ -107,13 +108,13 @@ describe('merging partitions', () => {
   })
 
   it('unknown fields are preserved when an older member drops them', () => {
-    const scheme = at(1, Active, 10, { unknown: Uint8Array.of(0x38, 1) })
+    const scheme = at(1, Active, 10, { unknown: Uint8Array.of(0x40, 1) })
     const stripped = at(1, Inactive, 20)
     for (const [a, b] of [
       [scheme, stripped],
       [stripped, scheme],
     ] as const)
-      expect(only(merged(ring(a), ring(b)).state)).toMatchObject({ state: Inactive, unknown: Uint8Array.of(0x38, 1) })
+      expect(only(merged(ring(a), ring(b)).state)).toMatchObject({ state: Inactive, unknown: Uint8Array.of(0x40, 1) })
   })
 
   it('partitions and owners omitted by an edit become tombstones dated now', () => {

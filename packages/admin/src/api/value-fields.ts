@@ -26,7 +26,10 @@ const shapes = new Map<string, Shape>([
   [
     'partitionRingDesc',
     {
-      partitions: fields('tokens', 'state', 'stateTimestamp', 'id', 'stateChangeLocked', 'stateChangeLockedTimestamp'),
+      partitions: {
+        ...fields('tokens', 'tokenScheme', 'state', 'stateTimestamp', 'id'),
+        ...fields('stateChangeLocked', 'stateChangeLockedTimestamp'),
+      },
       owners: fields('ownedPartition', 'state', 'updatedTimestamp'),
     },
   ],

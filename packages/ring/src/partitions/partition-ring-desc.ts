@@ -60,8 +60,10 @@ function numberOf(prefix: string, states: States, name: string): number | undefi
 /** One partition. Immutable. Timestamps are Unix seconds. State and lock are merged independently of each other. */
 export interface PartitionDesc {
   readonly id: number
-  /** Sorted ascending, and derived from the id as in dskit. Do not modify the array. */
+  /** The stored tokens, sorted ascending. Empty if `tokenScheme` is 1. Do not modify the array. */
   readonly tokens: Uint32Array
+  /** Where readers get the tokens: from `tokens` (0), or by deriving them from the id (1). Others are preserved. */
+  readonly tokenScheme: number
   /** A `PartitionState` value. Unknown values are preserved. */
   readonly state: number
   /** When the state last changed. */
@@ -268,6 +270,7 @@ const partitionRecord = recordCodec({
   id: [4, 'int32'],
   stateChangeLocked: [5, 'bool'],
   stateChangeLockedTimestamp: [6, 'int64'],
+  tokenScheme: [7, 'int32'],
 })
 
 /** The protobuf codec of an owner. */
@@ -325,6 +328,7 @@ export interface PartitionJson {
   readonly id?: number
   readonly stateChangeLocked?: boolean
   readonly stateChangeLockedTimestamp?: number | string
+  readonly tokenScheme?: number
 }
 
 /** An owner as dskit writes it in JSON. */
@@ -367,7 +371,7 @@ export function partitionRingFromJson(json: unknown): PartitionRingDesc {
 }
 
 function partitionToJson(each: PartitionDesc): PartitionJson {
-  const { id, stateChangeLocked, stateChangeLockedTimestamp } = each
+  const { id, stateChangeLocked, stateChangeLockedTimestamp, tokenScheme } = each
   return {
     tokens: Array.from(each.tokens),
     state: partitionStateName(each.state),
@@ -377,6 +381,7 @@ function partitionToJson(each: PartitionDesc): PartitionJson {
     ...(stateChangeLockedTimestamp === 0
       ? {}
       : { stateChangeLockedTimestamp: int64ToJson(stateChangeLockedTimestamp) }),
+    ...(tokenScheme === 0 ? {} : { tokenScheme }),
   }
 }
 
@@ -391,6 +396,7 @@ function partitionFromJson(json: unknown, id: number, path: string): PartitionDe
     stateTimestamp: timestamp(fields.stateTimestamp, `${path}.stateTimestamp`),
     stateChangeLocked: boolean(fields.stateChangeLocked, `${path}.stateChangeLocked`),
     stateChangeLockedTimestamp: timestamp(fields.stateChangeLockedTimestamp, `${path}.stateChangeLockedTimestamp`),
+    tokenScheme: int32(fields.tokenScheme, `${path}.tokenScheme`),
   })
 }
 

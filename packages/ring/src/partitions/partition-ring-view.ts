@@ -23,6 +23,7 @@ import {
   PartitionState,
   partitionStateName,
 } from './partition-ring-desc.ts'
+import { tokensOfPartition, whyTokensUnknown } from './token-schemes.ts'
 
 /** Maximum number of shards cached by one view of a partition ring. */
 export const MAX_PARTITION_SHARDS = 16_384
@@ -44,8 +45,8 @@ export interface PartitionShardOptions<UnixMilliseconds extends number = UnixMs>
 }
 
 /**
- * An immutable snapshot of a partition ring for lookups, without tombstones. String keys are hashed with 32-bit FNV-1a
- * over UTF-8. A number is not hashed: it is a position in the ring, so pass ids as strings. Indexes are built lazily.
+ * An immutable snapshot of a partition ring for lookups, without tombstones. Indexes are built lazily. Lookups throw
+ * {@link RingError} PARTITION_TOKENS_UNKNOWN if the tokens of any partition cannot be determined.
  */
 export class PartitionRingView {
   /** The partitions, sorted by id. */
@@ -57,6 +58,8 @@ export class PartitionRingView {
    * owners.
    */
   readonly #owners: ReadonlyMap<number, readonly string[]> | undefined
+  /** Why lookups are refused, if they are. */
+  readonly #tokenProblem: string | undefined
   #tokens: PartitionTokens | undefined
   #activeTokens: PartitionTokens | undefined
   /** The partitions' state change times, sorted. */
@@ -71,6 +74,7 @@ export class PartitionRingView {
     if (!isDesc) assertCompatible(ring, PartitionRingDesc.empty)
     this.#owners = isDesc ? ownersByPartition(ring) : undefined
     this.partitions = isDesc ? livePartitions(ring, this.#owners!) : ring
+    this.#tokenProblem = isDesc ? tokenProblemOf(ring) : undefined
     this.activeCount = this.partitions.reduce((count, { isActive }) => count + Number(isActive), 0)
     // A view from another copy of this package has inaccessible private fields, so it cannot be reused.
     if (previous !== undefined && #tokens in previous && haveSameTokens(this.partitions, previous.partitions))
@@ -159,6 +163,7 @@ export class PartitionRingView {
   }
 
   get #allTokens(): PartitionTokens {
+    if (this.#tokenProblem !== undefined) throw new RingError('PARTITION_TOKENS_UNKNOWN', this.#tokenProblem)
     if (this.#tokens === undefined) {
       const all = ownedTokens(this.partitions.map(({ tokens }) => tokens))
       // Tokens are derived from ids, so duplicates are not expected. A duplicate goes to the first partition; dskit
@@ -195,6 +200,9 @@ const livePartitions = (ring: PartitionRingDesc, owners: ReadonlyMap<number, rea
     .sort((a, b) => a.id - b.id)
     .map((each) => new PartitionView(each, owners.get(each.id) ?? []))
 
+const tokenProblemOf = (ring: PartitionRingDesc): string | undefined =>
+  [...ring.partitions.values()].flatMap((each) => (isDeletedPartition(each) ? [] : (whyTokensUnknown(each) ?? [])))[0]
+
 function ownersByPartition(ring: PartitionRingDesc): Map<number, string[]> {
   const owners = new Map<number, string[]>()
   for (const [name, each] of ring.owners) {
@@ -229,7 +237,7 @@ export class PartitionView {
   /** When the state last changed in Unix milliseconds, with one-second resolution. */
   readonly stateChangedAtMs: number
   readonly isStateLocked: boolean
-  /** Sorted ascending. Shared: do not modify it. */
+  /** The stored or derived tokens, sorted ascending. Shared: do not modify it. */
   readonly tokens: Uint32Array
   /**
    * Owner names in byte order: instance ids, or `<instance id>/<partition>` for instances that own several partitions
@@ -243,7 +251,7 @@ export class PartitionView {
     this.stateNumber = entry.state
     this.stateChangedAtMs = Number(entry.stateTimestamp) * 1000
     this.isStateLocked = entry.stateChangeLocked
-    this.tokens = entry.tokens
+    this.tokens = tokensOfPartition(entry)
     this.owners = owners
   }
 
