@@ -72,6 +72,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'unread-iterators-drop-nothing' },
   { changeset: 'put-stores-all-or-nothing' },
   { changeset: 'invalid-arguments-throw' },
+  { changeset: 'ring-changes-begin-with-the-present' },
   { changeset: 'ring-keys' },
   { changeset: 'ring-objects-share-the-registration' },
   { changeset: 'ring-settings-that-cannot-work' },

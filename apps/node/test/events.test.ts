@@ -119,8 +119,8 @@ it('every event stream ends immediately on return(), even with a read pending', 
     a!.messages(),
     a!.kv.watch('x'),
     published,
-    a!.ring('x').changes(),
-    a!.partitionRing('x').changes(),
+    a!.ring('x').changes({ initial: false }),
+    a!.partitionRing('x').changes({ initial: false }),
   ]
   for (const stream of streams) {
     const next = stream.next()

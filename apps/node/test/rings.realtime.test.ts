@@ -84,7 +84,7 @@ describe('in a ring with other members', () => {
     const a = await createNode({ name: 'a', transport: network })
     const b = await createNode({ name: 'b', transport: network, join: [a.address] })
     const [ofA, ofB] = [a.ring('workers'), b.ring('workers')]
-    const changes = ofB.changes()
+    const changes = ofB.changes({ initial: false })
     let finish = () => {}
     const finished = new Promise<void>((resolve) => {
       finish = resolve
@@ -167,7 +167,7 @@ describe('in a ring with other members', () => {
     const rings = [a, b, c].map((node) => node.ring('workers', quick))
     for (const ring of rings) await ring.join({ tokens: 8 })
     await soon(() => rings[0]!.instances().length).toBe(3)
-    const changes = rings[0]!.changes()
+    const changes = rings[0]!.changes({ initial: false })
     await c.close()
     // On a busy machine, other instances may briefly miss their heartbeats too.
     const seen: RingChange[] = []

@@ -195,7 +195,7 @@ it('after a heartbeat, owner(), changes() and instances() examine only the insta
   const deaths = { version: 1, isDead, watch: () => () => {} }
   const ring = new Ring({ key: 'ring', store, system, deaths, instance: { id: 'reader', address: 'reader:1' } })
   const onChange = vi.fn()
-  void ring.changes().next().then(onChange)
+  void ring.changes({ initial: false }).next().then(onChange)
   expect(ring.owner({ token: 5 })?.instance.id).toBe(nameOf(2))
   const before = ring.instances()
   isDead.mockClear()

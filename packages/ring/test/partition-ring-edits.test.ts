@@ -110,7 +110,7 @@ describe('PartitionRingEditor', () => {
     )
     const ring = (): PartitionRingDesc => store.get('partitions', partitionRingDesc)!
     const reader = new PartitionRing({ key: 'partitions', store })
-    const changes = reader.changes()
+    const changes = reader.changes({ initial: false })
     await editor.changeState(7, 'Active')
     await editor.setStateChangeLock(7, true)
     const { before, view } = (await changes.next()).value!

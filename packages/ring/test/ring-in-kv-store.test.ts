@@ -23,7 +23,7 @@ describe('a ring in a KvStore', () => {
     expect(a.ring.owner('job')!.instance.id).toBe(b.ring.owner('job')!.instance.id)
     expect(a.ring.owner('job')!.isLocal).not.toBe(b.ring.owner('job')!.isLocal)
 
-    const changes = a.ring.changes()
+    const changes = a.ring.changes({ initial: false })
     await b.ring.leave()
     await a.hear(b.store.entry('workers')!.state as RingDesc)
     expect((await changes.next()).value).toMatchObject({ left: ['b'], joined: [], changed: [] })
@@ -46,14 +46,14 @@ describe('a ring in a KvStore', () => {
   it('ends a change stream before the first read, during a read, and when the loop exits', async () => {
     const { ring, store } = node('a')
     const partitions = new PartitionRing({ key: 'partitions', store })
-    for (const changes of [ring.changes(), partitions.changes()]) await changes.return!()
+    for (const changes of [ring.changes({ initial: false }), partitions.changes()]) await changes.return!()
     expect(store.metrics().watchers).toBe(0)
-    for (const changes of [ring.changes(), partitions.changes()]) {
+    for (const changes of [ring.changes({ initial: false }), partitions.changes()]) {
       const next = changes.next()
       expect(await changes.return!()).toMatchObject({ done: true })
       expect(await next).toMatchObject({ done: true })
     }
-    const changes = ring.changes()
+    const changes = ring.changes({ initial: false })
     await ring.join()
     for await (const { joined } of changes) if (joined.length > 0) break
     expect(store.metrics().watchers).toBe(0)

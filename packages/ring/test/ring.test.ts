@@ -481,7 +481,7 @@ describe('Ring.changes', () => {
     const stop = new AbortController()
     const seen: unknown[] = []
     const watching = (async () => {
-      for await (const { joined, left, changed, view } of a.changes({ signal: stop.signal })) {
+      for await (const { joined, left, changed, view } of a.changes({ signal: stop.signal, initial: false })) {
         expect(view).toBeInstanceOf(RingView)
         seen.push({ joined, left, changed })
       }
@@ -508,7 +508,7 @@ describe('Ring.changes', () => {
     await a.close()
     const seen: RingChange[] = []
     void (async () => {
-      for await (const change of c.changes()) seen.push(change)
+      for await (const change of c.changes({ initial: false })) seen.push(change)
     })()
     await system.advance(60_000)
     expect(seen).toEqual([])
@@ -541,7 +541,7 @@ describe('Ring.changes', () => {
     // A hash belongs to the next token. A list of keys can miss all of four random ranges.
     const theirs = a.instances().find(({ id }) => id === 'b')!.tokens[0]! - 1
     expect(a.owns({ token: theirs })).toBe(false)
-    const changes = a.changes()
+    const changes = a.changes({ initial: false })
     const next = changes.next()
     told(() => dead.add('b'))
     await settle()
@@ -571,7 +571,7 @@ describe('Ring.changes', () => {
   it('includes changes between the call and the first read', async () => {
     const { member } = world()
     const a = member('a')
-    const changes = a.changes()
+    const changes = a.changes({ initial: false })
     await a.join()
     expect((await changes.next()).value).toMatchObject({ joined: ['a'] })
   })
@@ -579,7 +579,7 @@ describe('Ring.changes', () => {
   it('ends when the ring is closed', async () => {
     const { member } = world()
     const a = member('a')
-    const next = a.changes().next()
+    const next = a.changes({ initial: false }).next()
     await a.close()
     expect(await next).toMatchObject({ done: true })
   })
@@ -597,7 +597,7 @@ describe('Ring.close', () => {
     expect(store.ring.get('a')).toBe(entry)
     expect(system.armed).toBe(0)
     await expect(a.join()).rejects.toEqual(code('CLOSED'))
-    expect(() => a.changes()).toThrow(code('CLOSED'))
+    expect(() => a.changes({ initial: false })).toThrow(code('CLOSED'))
     expect(a.instances()).toHaveLength(1)
   })
 

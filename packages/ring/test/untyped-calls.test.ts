@@ -25,10 +25,10 @@ type World = Awaited<ReturnType<typeof joined>>
 
 afterEach(() => void vi.restoreAllMocks())
 
-describe('changes({ initial: true })', () => {
+describe('changes()', () => {
   it('first yields the present ranges as gained, and then what changes', async () => {
     const { members, ring, warnings } = await joined()
-    const changes = ring.changes({ initial: true })
+    const changes = ring.changes()
     const first: api.RingChange = (await members.finish(changes.next())).value
     expect(first).toMatchObject({ joined: ['a'], left: [], lost: [] })
     expect(jobs.filter((job) => first.hasGained(job))).toEqual(jobs)
@@ -37,16 +37,36 @@ describe('changes({ initial: true })', () => {
     await members.finish(other.join())
     const second: api.RingChange = (await members.finish(changes.next())).value
     expect(second).toMatchObject({ joined: ['b'], gained: [] })
-    const theirs: api.RingChange = (await members.finish(other.changes({ initial: true }).next())).value
+    const theirs: api.RingChange = (await members.finish(other.changes().next())).value
     expect(jobs.filter((job) => theirs.hasGained(job))).toEqual(jobs.filter((job) => second.hasLost(job)))
     expect(jobs.filter((job) => theirs.hasGained(job))).toEqual(jobs.filter((job) => other.owns(job)))
     expect(warnings).toEqual([])
   })
 
+  it('begins with the ring at the time of the call, so that a late reader misses no loss', async () => {
+    const { members, ring } = await joined()
+    const [changes, later] = [ring.changes(), ring.changes({ initial: false })]
+    await members.finish((await members.start('b')).rings.get('jobs').join())
+    await members.finish(api.whenInState(ring, 'b', 'ACTIVE', { system: members.parts('clock').system }))
+    expect((await members.finish(changes.next())).value).toMatchObject({ joined: ['a'], lost: [] })
+    for (const each of [changes, later]) {
+      const change: api.RingChange = (await members.finish(each.next())).value
+      expect(jobs.filter((job) => change.hasLost(job))).toEqual(jobs.filter((job) => !ring.owns(job)))
+    }
+  })
+
+  it('of a partition ring begins with the present partitions', async () => {
+    const { members, store, partitions } = await joined()
+    const present = api.partitionRingDesc.fromJson({ partitions: { 7: { state: 'Active', stateTimestamp: 1 } } })
+    await members.finish(store.mergeIn('p', api.partitionRingDesc, present))
+    const { value } = await members.finish(partitions.changes().next())
+    expect(value).toMatchObject({ before: { partitions: [] }, view: { partitions: [{ id: 7 }] } })
+  })
+
   it('has a first value in an empty ring, and reports a later join', async () => {
     const { members, rings } = await joined()
     const ring = rings.get('empty')
-    const changes = ring.changes({ initial: true })
+    const changes = ring.changes()
     expect((await members.finish(changes.next())).value).toMatchObject({ joined: [], gained: [] })
     await members.finish(ring.join())
     expect((await members.finish(changes.next())).value.hasGained('job')).toBe(true)
@@ -147,7 +167,7 @@ it('prints and serializes the contents of snapshots', async () => {
   const ring = rings.get('small', { instance: { id: 'one', address: 'host:1', versions } })
   await members.finish(ring.join({ tokens: 1 }))
   await members.finish(partitions.own({ partition: 7, instanceId: 'one' }).joined)
-  const change = (await members.finish(ring.changes({ initial: true }).next())).value
+  const change = (await members.finish(ring.changes().next())).value
   const tokens = [...ring.instances()[0]!.tokens]
   const instance = { id: 'one', tokens, versions: { 1: '9223372036854775808' } }
   const cases: [unknown, object, string][] = [

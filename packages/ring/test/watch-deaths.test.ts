@@ -32,7 +32,7 @@ describe('watchDeaths', () => {
     const { ring, memberlist } = await startInstance(members, 'survivor', 'one')
     const victim = await startInstance(members, 'victim', 'two')
     await members.until(() => working(ring).length === 2, 5000)
-    const changed = ring.changes().next()
+    const changed = ring.changes({ initial: false }).next()
     let atDeath: string[] | undefined
     memberlist.on('member', ({ type }) => {
       if (type === event) atDeath = working(ring)

@@ -28,7 +28,7 @@ describe.each(['etcd', 'consul'] as const)('rings in %s', (name) => {
     const alone = ringOn(closedAfterTest(server.open()), 'alone')
     await using node = await ourNode('with-node', { ringStore: closedAfterTest(server.open()) })
     const withNode = node.ring(KEY, { heartbeatPeriodMs: 1000 })
-    const changes = alone.changes()
+    const changes = alone.changes({ initial: false })
     await Promise.all([go.join('ring', 'go'), alone.join({ tokens: 16 }), withNode.join({ lifecycler: 'classic' })])
     await waitFor('three working instances', () => alone.working().length === 3 && withNode.working().length === 3)
     expect((await changes.next()).done).toBe(false)
