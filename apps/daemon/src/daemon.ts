@@ -235,6 +235,15 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config, hasH
   const host = values['ring.instance-addr'] || node.address.slice(0, cut).replace(/^\[|\]$/g, '')
   const port = values['ring.instance-port'] || node.address.slice(cut + 1)
   const forgetAfter = values['ring.auto-forget-unhealthy-periods'] * values['ring.heartbeat-timeout']
+  // Leave the factor unset by default, so that the live page infers it as `doctor` does. The ring's own default equals
+  // the flag's.
+  const replicationFactor = given.has('ring.replication-factor') ? values['ring.replication-factor'] : undefined
+  const zone = values['ring.instance-availability-zone']
+  if (zone !== '' && (replicationFactor ?? 1) > 1 && !given.has('ring.zone-awareness-enabled'))
+    throw new StartError(
+      'CONFIG_INVALID',
+      "-ring.zone-awareness-enabled: is required with a zone and a replication factor above 1. Set it to true to place a key's replicas in different zones, or to false to ignore the zones",
+    )
   return node.ring(key, {
     // Avoid `node.name` as the default: with a random suffix, a restarted daemon would not find its previous ring
     // entry.
@@ -242,10 +251,8 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config, hasH
     hasDefaultId: values['ring.instance-id'] === '',
     hasHostId,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
-    zone: values['ring.instance-availability-zone'],
-    // Leave the factor unset by default, so that the live page infers it as `doctor` does. The ring's own default
-    // equals the flag's.
-    replicationFactor: given.has('ring.replication-factor') ? values['ring.replication-factor'] : undefined,
+    zone,
+    replicationFactor,
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],
     heartbeatPeriodMs: values['ring.heartbeat-period'],

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { parseConfig } from '@hearsay/config'
 import { afterEach, describe, expect, it } from 'vitest'
 import { fetchApi } from '../../../tests/kit/processes/http-api.ts'
+import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
 import { FakeIo } from './fake-io.ts'
@@ -37,6 +38,66 @@ const problems = (...flags: string[]) => {
   const request = parseConfig(flags)
   return request.kind === 'invalid' ? request.problems.map(({ flag }) => flag) : []
 }
+
+async function run(...argv: string[]) {
+  const io = new FakeIo()
+  return { status: await command(argv, io), out: io.out, err: io.err }
+}
+
+describe("the settings of a ring's instances", () => {
+  const instance = (name: string, zone: string, ...flags: string[]) =>
+    start(`-memberlist.nodename=${name}`, '-ring.key=app', `-ring.instance-availability-zone=${zone}`, ...flags)
+  const replicated = ['-ring.replication-factor=2', '-ring.zone-awareness-enabled=false', '-ring.heartbeat-timeout=2m']
+
+  it('are used by lookup and doctor, which reports those that differ', async () => {
+    const a = await instance('a', 'east', ...replicated)
+    const join = `-memberlist.join=${a.memberlist}`
+    await instance('b', 'east', join, ...replicated)
+    await instance('c', 'west', join, ...replicated)
+    const reader = await start('-memberlist.nodename=reader', join)
+    const active = async () =>
+      (await reader.get('/api/v1/rings/app')).instances?.filter(({ state }: { state: string }) => state === 'ACTIVE')
+    await soon(active).toHaveLength(3)
+    const pairs = new Set<string>()
+    for (let key = 0; key < 64; key++) {
+      const { replicas, assumed } = await reader.get(`/api/v1/rings/app/lookup?token=${key * 2 ** 26}`)
+      expect([replicas.length, assumed]).toEqual([2, undefined])
+      pairs.add(replicas.map(({ zone }: { zone: string }) => zone).join())
+    }
+    // Several zones would otherwise suggest zone awareness.
+    expect(pairs).toContain('east,east')
+    const doctor = async () => JSON.parse((await run('doctor', a.memberlist, '--json')).out)
+    const differs = expect.objectContaining({ code: 'SETTINGS_DIFFER' })
+    const report = await doctor()
+    expect(report.rings).toMatchObject([{ key: 'app', assumed: [] }])
+    expect(report.findings).not.toContainEqual(differs)
+    await instance('d', 'west', join)
+    await soon(active).toHaveLength(4)
+    expect((await doctor()).findings).toContainEqual(differs)
+    expect(reader.io.err).not.toContain('HEARSAY_RING_SETTINGS_DIFFER')
+  })
+
+  it('must state zone awareness if they have a zone and replicas', async () => {
+    const { done, io } = await instance('a', 'east', '-ring.replication-factor=3')
+    expect(await done).not.toBe(0)
+    expect(io.err).toContain('-ring.zone-awareness-enabled: is required')
+  })
+})
+
+it('a ring in use cannot be deleted over HTTP or with hearsay kv delete', async () => {
+  const { get, http } = await start('-memberlist.nodename=a', '-ring.key=app')
+  await soon(async () => (await get('/api/v1/rings/app')).instances).toHaveLength(1)
+  const response = await fetchApi(`${http}/api/v1/kv/app`, { method: 'DELETE' })
+  expect([response.status, await response.json()]).toMatchObject([
+    409,
+    { type: expect.stringContaining('ring-in-use') },
+  ])
+  expect(await run('kv', 'delete', 'app', '--http', http)).toMatchObject({
+    status: 4,
+    err: expect.stringContaining('hearsay forget'),
+  })
+  expect((await get('/api/v1/kv')).keys).toContainEqual(expect.objectContaining({ key: 'app', deleted: false }))
+})
 
 describe('-ring.key', () => {
   it('lets the daemon join a ring with the tokens of its last run, and /ready waits for it', async () => {

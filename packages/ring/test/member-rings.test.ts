@@ -42,7 +42,7 @@ describe('MemberRings', () => {
     const members = new Members()
     const { rings } = await members.start('a')
     const other = rings.get('jobs', { replicationFactor: 1 })
-    const joiner = rings.get('jobs', { ...options, zone: 'east' })
+    const joiner = rings.get('jobs', { ...options, zone: 'east', replicationFactor: 1 })
     await members.finish(joiner.join())
     expect([other.isJoined, other.owns('job'), other.owner('job')?.isLocal]).toEqual([true, true, true])
     expect(other.instance).toEqual(joiner.instance)

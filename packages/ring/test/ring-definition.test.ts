@@ -1,6 +1,10 @@
 // Goal: a ring is defined once, and members notice settings that differ. Method: real members on virtual time.
 import { describe, expect, it } from 'vitest'
+import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
+import { packSettings, type RingSettings, unpackSettings } from '../src/instances/stated-settings.ts'
+import { operations } from '../src/lookup/operations.ts'
 import { defineRing } from '../src/options/ring-definition.ts'
+import { doBatch } from '../src/requests/batch.ts'
 import { Members } from './members.ts'
 
 const ingesters = defineRing('ingesters', { replicationFactor: 2, zoneAwareness: true })
@@ -39,5 +43,89 @@ describe('defineRing', () => {
   it('cannot be overridden by the options of one member', async () => {
     const { rings } = await new Members().start('a')
     expect(() => rings.get(ingesters, { replicationFactor: 1 })).toThrow(/set it in defineRing\('ingesters'/)
+  })
+})
+
+describe('settings that differ', () => {
+  const DIFFER = 'HEARSAY_RING_SETTINGS_DIFFER'
+
+  async function warningsOf(...settings: RingSettings[]): Promise<string[]> {
+    const members = new Members()
+    for (const [index, each] of settings.entries())
+      await members.finish((await members.start(`m${index}`)).rings.get(defineRing('r', each)).join())
+    await members.wait(120_000)
+    return members.warnings
+  }
+
+  it.each<RingSettings>([{ replicationFactor: 2 }, { zoneAwareness: true }, { heartbeatTimeoutMs: 30_000 }])(
+    'are reported once by both instances if only one has %j',
+    async (settings) => expect(await warningsOf({}, settings)).toEqual([DIFFER, DIFFER]),
+  )
+
+  it('are not reported if one instance states the defaults', async () => {
+    expect(await warningsOf({}, { replicationFactor: 3, zoneAwareness: false, heartbeatTimeoutMs: 60_000 })).toEqual([])
+  })
+
+  it('are reported by a reader at its lookup, unless the instance has stopped', async () => {
+    const members = new Members()
+    const a = await members.start('a')
+    const ring = a.rings.get(ingesters)
+    await members.finish(ring.join({ keepOnLeave: true }))
+    const { rings } = await members.start('reader')
+    rings.get(ingesters).owner('key')
+    expect(members.warnings).toEqual([])
+    rings.get('ingesters', { replicationFactor: 1 }).owner('key')
+    expect(members.warnings.splice(0)).toEqual([DIFFER])
+    await members.finish(ring.leave())
+    await members.wait(70_000)
+    expect(rings.get('ingesters', { replicationFactor: 5 }).instances()).toHaveLength(1)
+    expect(members.warnings).toEqual([])
+  })
+
+  it("are not published in an entry that may have only dskit's fields", async () => {
+    const members = new Members()
+    const { rings, store } = await members.start('a', { node: { followsMimir: true, allowForeignCodecs: false } })
+    await members.finish(rings.get(ingesters).join())
+    expect(store.get('ingesters', ringDesc)!.get('a')!.versions.size).toBe(0)
+  })
+
+  it('are packed as the protocol page specifies', () => {
+    const settings = { zoneAwareness: true, replicationFactor: 3, heartbeatTimeoutMs: 60_000 }
+    const item = 2n | (3n << 2n) | (60_000n << 19n)
+    expect(packSettings(settings)).toBe(item)
+    expect(unpackSettings(item | (1n << 63n))).toEqual(settings)
+    expect(unpackSettings(packSettings({ heartbeatTimeoutMs: Infinity }))).toEqual({ heartbeatTimeoutMs: Infinity })
+  })
+})
+
+describe('a ring with zones', () => {
+  const required = expect.objectContaining({ code: 'OPTION_INVALID', message: expect.stringMatching(/zoneAwareness/) })
+
+  it('cannot be opened with a zone and replicas until zoneAwareness is stated', async () => {
+    const { rings } = await new Members().start('a')
+    expect(() => rings.get(defineRing('r', { replicationFactor: 3 }), { zone: 'east' })).toThrow(required)
+    for (const settings of [{ replicationFactor: 3, zoneAwareness: false }, { replicationFactor: 1 }, {}])
+      expect(rings.get(defineRing('r', settings), { zone: 'east' }).instance.zone).toBe('east')
+  })
+
+  it('has owners, but no replicas until zoneAwareness is stated', async () => {
+    const members = new Members()
+    for (const zone of ['east', 'north', 'west'])
+      await members.finish((await members.start(zone)).rings.get('r', { zone }).join())
+    const { rings } = await members.start('reader')
+    const ring = rings.get('r')
+    expect(ring.owner('key')).toBeDefined()
+    const lookups = [
+      () => ring.replicas('key'),
+      () => ring.shard('tenant', 2).view.get('key'),
+      () => ring.view().replicationSet(operations.read),
+      () => ring.view().tokenRanges('east'),
+      () => rings.get('r', { replicationFactor: 3 }).owner('key'),
+    ]
+    for (const lookUp of lookups) expect(lookUp).toThrow(required)
+    await expect(async () => doBatch({ ring: ring.view(), keys: ['key'], send() {} })).rejects.toEqual(required)
+    expect(ring.replicas('key', { reading: { zoneAwareness: false } }).instances).toHaveLength(3)
+    expect(rings.get('r', { zoneAwareness: false }).replicas('key').instances).toHaveLength(3)
+    expect(rings.get('r', { replicationFactor: 1 }).replicas('key').instances).toHaveLength(1)
   })
 })

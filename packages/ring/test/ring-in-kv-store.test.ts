@@ -46,9 +46,10 @@ describe('a ring in a KvStore', () => {
   it('ends a change stream before the first read, during a read, and when the loop exits', async () => {
     const { ring, store } = node('a')
     const partitions = new PartitionRing({ key: 'partitions', store })
-    for (const changes of [ring.changes({ initial: false }), partitions.changes()]) await changes.return!()
+    for (const changes of [ring.changes({ initial: false }), partitions.changes({ initial: false })])
+      await changes.return!()
     expect(store.metrics().watchers).toBe(0)
-    for (const changes of [ring.changes({ initial: false }), partitions.changes()]) {
+    for (const changes of [ring.changes({ initial: false }), partitions.changes({ initial: false })]) {
       const next = changes.next()
       expect(await changes.return!()).toMatchObject({ done: true })
       expect(await next).toMatchObject({ done: true })

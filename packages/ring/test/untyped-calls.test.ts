@@ -33,7 +33,7 @@ describe('changes()', () => {
     expect(first).toMatchObject({ joined: ['a'], left: [], lost: [] })
     expect(jobs.filter((job) => first.hasGained(job))).toEqual(jobs)
 
-    const other = (await members.start('b')).rings.get('jobs')
+    const other = (await members.start('b')).rings.get('jobs', { replicationFactor: 1 })
     await members.finish(other.join())
     const second: api.RingChange = (await members.finish(changes.next())).value
     expect(second).toMatchObject({ joined: ['b'], gained: [] })
@@ -46,7 +46,7 @@ describe('changes()', () => {
   it('begins with the ring at the time of the call, so that a late reader misses no loss', async () => {
     const { members, ring } = await joined()
     const [changes, later] = [ring.changes(), ring.changes({ initial: false })]
-    await members.finish((await members.start('b')).rings.get('jobs').join())
+    await members.finish((await members.start('b')).rings.get('jobs', { replicationFactor: 1 }).join())
     await members.finish(api.whenInState(ring, 'b', 'ACTIVE', { system: members.parts('clock').system }))
     expect((await members.finish(changes.next())).value).toMatchObject({ joined: ['a'], lost: [] })
     for (const each of [changes, later]) {

@@ -30,7 +30,7 @@ export interface RingFacts {
   readonly key: string
   readonly view: AdminRingView
   readonly role: RingRole
-  /** The settings that an option or the configuration provides. */
+  /** The settings that an option, the configuration or hearsay's instances provide. */
   readonly configured: Pick<Reading, keyof RingSettings>
   /** The settings and the time of `view`, whether configured or assumed. */
   readonly reading: Reading & RingSettings

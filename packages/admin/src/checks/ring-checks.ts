@@ -7,8 +7,9 @@ import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum, type UnhealthyInstance } from './findings.ts'
 import { memberFinder, possiblyRunning } from './member-finder.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
+import { settingsGroups } from './published-settings.ts'
 import { describeQuorum, quorumOf, servesAllKeys } from './quorum.ts'
-import { RESTART_GRACE_MS } from './ring-health.ts'
+import { isKept, RESTART_GRACE_MS } from './ring-health.ts'
 
 /** Maximum ratio between the instance counts of the largest and the smallest zone. */
 const ZONE_RATIO_TOLERANCE = 1.25
@@ -28,6 +29,7 @@ export function checkRings(rings: readonly RingFacts[], liveMembers: readonly Me
         ...checkPartitions(ring),
         ...checkEmpty(ring),
         ...checkAddresses(ring),
+        ...checkSettings(ring),
         ...checkZones(ring),
       ].map((finding) => ({ ring: ring.key, ...finding })),
     ),
@@ -115,8 +117,10 @@ const willBeForgotten = (ring: RingFacts, stopped: readonly UnhealthyInstance[])
   ring.role === 'owner' &&
   ring.view.instances.some(({ isHeartbeatHealthy }) => isHeartbeatHealthy) &&
   stopped.every(
-    ({ liveMember, heartbeatAgeMs }) =>
-      liveMember === null && heartbeatAgeMs < FORGOTTEN_AFTER_TIMEOUTS * ring.baseTimeoutMs,
+    ({ id, liveMember, heartbeatAgeMs }) =>
+      liveMember === null &&
+      !ring.view.instances.some((each) => each.id === id && isKept(each)) &&
+      heartbeatAgeMs < FORGOTTEN_AFTER_TIMEOUTS * ring.baseTimeoutMs,
   )
 
 const assumptions = ({ assumed }: RingFacts): readonly string[] => assumed.map((setting) => `assumed: ${setting}`)
@@ -281,6 +285,26 @@ function checkAddresses(ring: RingFacts): Finding[] {
       ),
       remedy:
         'One process receives the replicas of all of them. Give each instance its own instance_addr, or forget the entry left over from an earlier name.',
+    },
+  ]
+}
+
+function checkSettings({ key, view }: RingFacts): Finding[] {
+  const groups = settingsGroups(view)
+  if (groups.length < 2) return []
+  return [
+    {
+      code: 'SETTINGS_DIFFER',
+      severity: 'warning',
+      summary: `The instances of ${key} use different settings`,
+      details: limited(
+        groups.map(
+          ({ options, instances }) =>
+            `${options}: ${counted(instances.length, 'instance')}, such as ${instances[0]!.id}`,
+        ),
+      ),
+      remedy:
+        "They may disagree on a key's owner or replicas. Share one defineRing() between all programs, or finish the deploy that changes the settings.",
     },
   ]
 }

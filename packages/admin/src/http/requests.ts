@@ -118,6 +118,7 @@ const kinds = {
   'key-deleted': { status: 404, title: 'The key was deleted' },
   'key-buried': { status: 409, title: 'The key is still being deleted' },
   'ring-unknown': { status: 404, title: 'Ring not found' },
+  'ring-in-use': { status: 409, title: 'A ring that is in use cannot be deleted' },
   'instance-unknown': { status: 404, title: 'Instance not found in the ring' },
   'instance-healthy': { status: 409, title: 'The instance is healthy and would register again' },
   'partition-refused': { status: 400, title: 'The partition change is not allowed' },

@@ -221,6 +221,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
     problems: [
       'key-unknown',
       'key-deleted',
+      'ring-in-use',
       'value-undeclared',
       'precondition-failed',
       'codec-unknown',
@@ -259,6 +260,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
       'codec-mismatch',
       'value-invalid',
       'key-buried',
+      'ring-in-use',
       'value-superseded',
       'value-undeclared',
       'precondition-failed',

@@ -18,6 +18,11 @@ export type KvErrorCode =
    * from before a deletion. Fix: retry after the purge, use another key, or write the entries anew.
    */
   | 'KEY_DELETED'
+  /**
+   * The key holds a ring that is in use, and deleting it would empty the ring on every member. Fix: skip the keys in
+   * `kv.ringKeys()`, or first let the instances leave and forget those that have stopped.
+   */
+  | 'RING_IN_USE'
   /** The value type was not declared. Fix: add it to `types` of a `KvStore`, or to `values` of `createNode`. */
   | 'CODEC_UNKNOWN'
   /** The stored value has a different type than the one given. Fix: use the stored value's type, or another key. */

@@ -7,6 +7,7 @@ import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { isOfHearsay } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
+import { holdsData } from '../instances/stated-settings.ts'
 import { type RingOptions, ringLoggerOf } from '../options/ring-options.ts'
 import { nodeSystem } from '../system.ts'
 import { autoForget, type LifecyclerDelegate } from './own-entry.ts'
@@ -30,6 +31,7 @@ export class Forgetter {
       system = nodeSystem,
       autoForgetAfterMs,
       autoForgetOnlyHearsay,
+      autoForgetSparesData,
       deaths,
     } = this.#options
     if (autoForgetAfterMs === undefined) return next
@@ -38,6 +40,7 @@ export class Forgetter {
       const silent = new Set(watch.silentFor(durationMs, ring, wallNow))
       // Spare other programs' instances while no dskit member is reachable, because their heartbeats cannot arrive.
       if (silent.size > 0) for (const id of store.remembered?.(key) ?? []) silent.delete(id)
+      if (autoForgetSparesData) for (const id of silent) if (holdsData(ring.get(id)!)) silent.delete(id)
       return autoForgetOnlyHearsay
         ? new Set([...silent].filter((id) => isOfHearsay(id, ring.get(id)!, deaths?.marks)))
         : silent

@@ -19,6 +19,7 @@ import { type InstanceDesc, InstanceState, stateNumber } from '../instances/inst
 import { type MemberMarks, withMark } from '../instances/marks.ts'
 import { isPlausible, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
+import { withSettings } from '../instances/stated-settings.ts'
 import {
   DEFAULT_TOKENS,
   heartbeatPeriodOf,
@@ -73,6 +74,7 @@ export class Registration {
   readonly shutdown: ShutdownStep[] = []
   readonly #options: RingOptions
   readonly #join: JoinOptions
+  readonly #onWritten: () => void
   readonly #joining = handledDeferred()
   readonly #leaving = handledDeferred()
   readonly #requests = new PendingRequests()
@@ -100,7 +102,9 @@ export class Registration {
   #heartbeats = 0
   #heartbeatFailures = 0
 
-  constructor(options: RingOptions, join: JoinOptions) {
+  /** `onWritten` is called after each write of the entry. */
+  constructor(options: RingOptions, join: JoinOptions, onWritten: () => void) {
+    this.#onWritten = onWritten
     this.#options = options
     this.#join = join
     this.#logger = ringLoggerOf(options)
@@ -301,6 +305,7 @@ export class Registration {
         if (!this.#predecessors?.mayInheritSavedTokens) this.#tokenSaver?.save(effect.entry.tokens)
         this.#requests.entryWritten(effect.entry)
         this.#forgetter.heartbeatWritten()
+        this.#onWritten()
         break
       case 'claimed':
         this.#requests.claimed(effect.from, effect.isGranted ? undefined : notLeaving(effect.from, key))
@@ -398,9 +403,10 @@ function lifecyclerOf(
 ): Lifecycler {
   const { instance, system = nodeSystem } = options
   const { tokens: tokenCount = DEFAULT_TOKENS, state = 'ACTIVE' } = join
+  const versions = withSettings(mark === undefined ? instance.versions : withMark(instance.versions, mark), options)
   const common = {
     ...join,
-    instance: mark === undefined ? instance : { ...instance, versions: withMark(instance.versions, mark) },
+    instance: { ...instance, versions },
     tokenCount,
     heartbeatPeriodMs: heartbeatPeriodOf(options),
     generator: join.generator ?? randomTokens(() => system.random()),

@@ -1,5 +1,6 @@
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
-import { markIn, withMark } from '../instances/marks.ts'
+import { markIn, withoutMarkAndSettings } from '../instances/marks.ts'
+import { type RingSettings, settingsIn } from '../instances/stated-settings.ts'
 import { serializeAs } from '../printing.ts'
 import { type Operation, servesIn } from './operations.ts'
 
@@ -44,6 +45,8 @@ export class InstanceView {
   readonly versions: ReadonlyMap<bigint, bigint>
   /** An opaque identifier of the hearsay member that runs the instance, if the entry has one. Not enumerable. */
   declare readonly memberMark?: number | undefined
+  /** @internal The ring settings that the instance's program has stated, if the entry has them. Not enumerable. */
+  declare readonly settings?: RingSettings | undefined
 
   constructor(id: string, entry: InstanceDesc, tokens: Uint32Array, isHeartbeatHealthy: boolean, isDead = false) {
     this.id = id
@@ -59,9 +62,11 @@ export class InstanceView {
     this.isReadOnly = entry.readOnly
     this.readOnlyUpdatedAtMs = Number(entry.readOnlyUpdatedTimestamp) * 1000
     const mark = markIn(entry.versions)
-    this.versions = mark === undefined ? entry.versions : withMark(entry.versions, undefined)
+    this.versions = withoutMarkAndSettings(entry.versions)
     // Not a private field, which would make a copy such as `{ ...instance, serves }` unassignable to this class.
     if (mark !== undefined) Object.defineProperty(this, 'memberMark', { value: mark })
+    const settings = settingsIn(entry.versions)
+    if (settings !== undefined) Object.defineProperty(this, 'settings', { value: settings })
   }
 
   /** Whether the instance's state and heartbeat allow it to serve an operation. */

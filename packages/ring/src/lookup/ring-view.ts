@@ -14,7 +14,7 @@ import { ReplicaLookup, type ReplicationSet, rolesFor, servingInstances, wholeRi
 import { Roster } from './roster.ts'
 import { drawShard, ShardCache } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
-import { type ViewOptions, type ViewRules, viewRules } from './view-options.ts'
+import { type ViewOptions, type ViewRules, viewRules, ZONE_AWARENESS_REQUIRED } from './view-options.ts'
 
 /**
  * The key of a lookup: a string, which is hashed with 32-bit FNV-1a over UTF-8, or a hash that the caller has computed,
@@ -125,6 +125,7 @@ export class RingView {
    */
   get(key: RingKey, operation: Operation = operations.write, options?: GetOptions): ReplicationSet {
     const token = tokenOf(key)
+    this.assertZoneAwarenessStated()
     return this.#lookup.replicas(token, operation, options?.replicationFactor ?? 0)
   }
 
@@ -153,6 +154,7 @@ export class RingView {
    * zone-aware) may fail. Throws {@link RingError} EMPTY_RING, or NOT_ENOUGH_REPLICAS if some key might lack a quorum.
    */
   replicationSet(operation: Operation): ReplicationSet {
+    this.assertZoneAwarenessStated()
     return wholeRingSet(this.#roster, rolesFor(this.#roster, operation), this.#rules)
   }
 
@@ -198,6 +200,7 @@ export class RingView {
   tokenRanges(id: string): TokenRanges {
     const position = this.#topology.positionOf(id)
     if (position < 0) throw new RingError('INSTANCE_UNKNOWN', `${id} is not in the ring`)
+    this.assertZoneAwarenessStated()
     return replicaRanges(this.#topology, position, this.#rules)
   }
 
@@ -210,6 +213,15 @@ export class RingView {
   hash(): string {
     this.#hash ??= ringHash(this.#roster.all())
     return this.#hash
+  }
+
+  /** @internal Throws OPTION_INVALID if the replicas depend on a `zoneAwareness` that the program has not stated. */
+  assertZoneAwarenessStated(): void {
+    const { isZoneAwarenessMissing, replicationFactor, key } = this.#rules
+    if (!isZoneAwarenessMissing || replicationFactor === 1) return
+    const { zones } = this.#topology.whole ?? this.#topology
+    if (zones.length - Number(zones[0] === '') > 1)
+      throw new RingError('OPTION_INVALID', `zoneAwareness: ${ZONE_AWARENESS_REQUIRED} (ring ${key})`)
   }
 
   /** @internal The ring's key in the store, if it is known. */

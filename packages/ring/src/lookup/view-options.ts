@@ -3,6 +3,11 @@ import type { Given } from '@hearsay/runtime'
 import { assertOptions, count, must } from '@hearsay/runtime/internal'
 import { invalidOptions } from '../errors.ts'
 import type { MemberMarks } from '../instances/marks.ts'
+import {
+  DEFAULT_HEARTBEAT_TIMEOUT_MS,
+  DEFAULT_REPLICATION_FACTOR,
+  type RingSettings,
+} from '../instances/stated-settings.ts'
 import type { InstanceView } from './instance-view.ts'
 
 /** Determines how many of a key's replicas must be healthy. */
@@ -34,20 +39,14 @@ export const ignoreUnhealthyReplication: ReplicationStrategy = {
  * Options for reading a ring. All readers must use the same `replicationFactor` and `zoneAwareness`, or they will place
  * keys differently.
  */
-export interface RingViewOptions {
-  /** Number of replicas per key, at least 1. Default 3. */
-  readonly replicationFactor?: number | undefined
-  /** Place a key's replicas in different zones. Default false. */
-  readonly zoneAwareness?: boolean | undefined
-  /** An instance whose last heartbeat is older than this is unhealthy. Default 60,000 milliseconds. */
-  readonly heartbeatTimeoutMs?: number | undefined
+export interface RingViewOptions extends RingSettings {
   /** Zones whose instances are ignored. Default none. */
   readonly excludedZones?: readonly string[] | undefined
   /** Determines how many replicas must be healthy. Default {@link quorumReplication}. */
   readonly strategy?: ReplicationStrategy | undefined
 }
 
-export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000
+export { DEFAULT_HEARTBEAT_TIMEOUT_MS }
 
 /** Options for creating a {@link RingView}. */
 export interface ViewOptions extends RingViewOptions {
@@ -62,17 +61,19 @@ export interface ViewOptions extends RingViewOptions {
    * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
    */
   readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
+  /** @internal Set if the program has not stated `zoneAwareness`. Replicas are then refused in a ring with zones. */
+  readonly isZoneAwarenessMissing?: boolean | undefined
 }
 
 /** The view options with defaults applied. */
-export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'key' | 'deaths' | 'marks'>
+export type ViewRules = Required<Given<RingViewOptions>> & Omit<ViewOptions, keyof RingViewOptions>
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function viewRules(options: ViewOptions): ViewRules {
   const { replicationFactor, heartbeatTimeoutMs } = options
   assertOptions({ replicationFactor, heartbeatTimeoutMs }, viewChecks, invalidOptions())
   return {
-    replicationFactor: options.replicationFactor ?? 3,
+    replicationFactor: options.replicationFactor ?? DEFAULT_REPLICATION_FACTOR,
     zoneAwareness: options.zoneAwareness ?? false,
     heartbeatTimeoutMs: options.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS,
     excludedZones: options.excludedZones ?? [],
@@ -80,8 +81,12 @@ export function viewRules(options: ViewOptions): ViewRules {
     key: options.key,
     deaths: options.deaths,
     marks: options.marks,
+    isZoneAwarenessMissing: options.isZoneAwarenessMissing,
   }
 }
+
+export const ZONE_AWARENESS_REQUIRED =
+  "is required in a ring with zones and replicas. Set it to true to place a key's replicas in different zones, or to false to ignore the zones"
 
 export const aboveZero = must('above 0', (value) => (value as number) > 0)
 export const viewChecks = { replicationFactor: count(1), heartbeatTimeoutMs: aboveZero }

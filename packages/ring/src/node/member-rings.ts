@@ -19,6 +19,7 @@ import { invalidOptions, RingError } from '../errors.ts'
 import { routingMarkOf, withOrigin, withRandomId } from '../instances/marks.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { replicaDesc } from '../instances/other-dskit-values.ts'
+import { asksForReplicas, FORGET_AFTER_TIMEOUTS } from '../instances/stated-settings.ts'
 import { withoutWildcard } from '../instances/wildcard.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import { DEFAULT_HEARTBEAT_TIMEOUT_MS } from '../lookup/view-options.ts'
@@ -39,8 +40,6 @@ import { OwnedKeys, type RequestKey } from './owned-keys.ts'
 import { Ring } from './ring.ts'
 import { RingCache } from './ring-cache.ts'
 
-/** Number of heartbeat timeouts after which an unresponsive instance is removed, as in most of Mimir's rings. */
-const FORGET_AFTER_TIMEOUTS = 10
 /** Stands for a random instance id in tokens files, so that the next process finds and accepts them. */
 const RANDOM_ID_IN_FILES = '(default)'
 
@@ -114,8 +113,9 @@ const checks: Checks<MemberRingsOptions> = {
 
 /**
  * Creates a member's rings with the defaults of `node.ring`. An instance has the member's name and address, is skipped
- * as soon as its member is declared dead, and is forgotten after ten heartbeat timeouts. Create one for each
- * memberlist, in place of `watchDeaths`, and before `memberlist.start()`, so that the store keeps the seeds' rings.
+ * as soon as its member is declared dead, and is forgotten after ten heartbeat timeouts unless it is kept or the ring
+ * asks for replicas. Create one for each memberlist, in place of `watchDeaths`, and before `memberlist.start()`, so
+ * that the store keeps the seeds' rings.
  */
 export class MemberRings {
   readonly #options: MemberRingsOptions
@@ -148,7 +148,7 @@ export class MemberRings {
     this.#writesMarks = writesMarks
     this.#deaths = deaths
     if (!node) for (const type of [ringDesc, partitionRingDesc, replicaDesc]) store.declare?.(type)
-    const reading = { store: this.#store, deaths, system }
+    const reading = { store: this.#store, deaths, system, logger: false as const }
     this.#ownedKeys = new OwnedKeys({
       deaths,
       system,
@@ -236,7 +236,8 @@ export class MemberRings {
     const hasRandomId = isNamedAfterMember && node?.hasRandomName === true
     const tokenStore = this.#tokenStore(key, hasRandomId ? RANDOM_ID_IN_FILES : instanceId, tokensFile)
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
-    const forgetAfterMs = node?.followsMimir ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
+    const neverForgets = node?.followsMimir || asksForReplicas(options)
+    const forgetAfterMs = neverForgets ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     let versions = options.instance?.versions
     if (isShared && !node?.followsMimir) versions = withOrigin(versions, memberlist)
     if (hasRandomId && (!node.followsMimir || this.#writesMarks)) versions = withRandomId(versions, memberlist)
@@ -248,6 +249,7 @@ export class MemberRings {
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       autoForgetOnlyHearsay: isShared && options.autoForgetAfterMs === undefined,
+      autoForgetSparesData: options.autoForgetAfterMs === undefined,
       key,
       store: this.#store,
       deaths: this.#deaths,

@@ -2,12 +2,9 @@
 import { assertOptions, type Checks, flag, must, shown } from '@hearsay/runtime/internal'
 import { invalidCall } from '../arguments.ts'
 import { invalidOptions } from '../errors.ts'
-import { type RingViewOptions, viewChecks } from '../lookup/view-options.ts'
+import type { RingSettings } from '../instances/stated-settings.ts'
+import { viewChecks } from '../lookup/view-options.ts'
 import { MIN_HEARTBEAT_TIMEOUT_MS, type NodeRingOptions } from './ring-options.ts'
-
-/** The settings on which all programs that use a ring must agree, or they place keys differently. */
-export interface RingSettings
-  extends Pick<RingViewOptions, 'replicationFactor' | 'zoneAwareness' | 'heartbeatTimeoutMs'> {}
 
 /** The result of {@link defineRing}. */
 export interface RingDefinition {

@@ -25,8 +25,15 @@ import {
 } from '@hearsay/runtime/internal'
 import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { invalidOptions } from '../errors.ts'
+import { asksForReplicas } from '../instances/stated-settings.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
-import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from '../lookup/view-options.ts'
+import {
+  aboveZero,
+  DEFAULT_HEARTBEAT_TIMEOUT_MS,
+  type RingViewOptions,
+  viewChecks,
+  ZONE_AWARENESS_REQUIRED,
+} from '../lookup/view-options.ts'
 import type { RingSystem } from '../system.ts'
 import type { TokenGenerator, TokenStore } from '../tokens/tokens.ts'
 import type { AskInstance } from './ask-instance.ts'
@@ -133,6 +140,8 @@ export interface RingOptions extends RingViewOptions {
   readonly system?: RingSystem | undefined
   /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
   readonly isPartOfNode?: boolean | undefined
+  /** @internal Limits `autoForgetAfterMs` to entries that are not kept and whose program has not asked for replicas. */
+  readonly autoForgetSparesData?: boolean | undefined
   /** @internal Set if the instance has a default id. Returns whether other programs may have entries in the ring. */
   readonly sharesRing?: (() => boolean) | undefined
   /** @internal Whether the id is the member's random name. The instance then replaces its predecessors' entries. */
@@ -155,6 +164,7 @@ const ringChecks: Checks<RingOptions> = {
   logger: loggerWith('warn'),
   deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
   autoForgetOnlyHearsay: flag,
+  autoForgetSparesData: internal(flag),
   isPartOfNode: internal(flag),
   hasRandomId: internal(flag),
   isNamedAfterHost: internal(flag),
@@ -183,8 +193,8 @@ export interface NodeRingOptions
   readonly zone?: string | undefined
   /**
    * While this node is in the ring, remove instances whose last heartbeat is older than this; `Infinity` disables
-   * removal. If set, it also applies to the instances of other programs. Default ten times the heartbeat timeout, for
-   * hearsay's instances only; never with the `mimir` profile.
+   * removal. If set, it applies to every instance. Default ten times the heartbeat timeout, for hearsay's instances
+   * that are not kept with `keepOnLeave`; never in a ring that asks for replicas, or with the `mimir` profile.
    */
   readonly autoForgetAfterMs?: number | undefined
   /**
@@ -268,6 +278,11 @@ export function checkRingOptions(options: RingOptions): void {
     `must be at least ${MIN_HEARTBEAT_TIMEOUT_MS} milliseconds (one minute is 60000), not ${heartbeatTimeoutMs}`,
   )
   aboveZero(problems, autoForgetAfterMs, 'autoForgetAfterMs')
+  problems.require(
+    options.zoneAwareness !== undefined || !instance?.zone || !asksForReplicas(options),
+    'zoneAwareness',
+    ZONE_AWARENESS_REQUIRED,
+  )
   throwIfAny(
     problems,
     invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
@@ -312,7 +327,10 @@ export interface JoinOptions {
   readonly onFlush?: ((signal: AbortSignal) => Promise<void> | void) | undefined
   /** How long the entry remains LEAVING after the hooks have run. Default 0. */
   readonly finalSleepMs?: number | undefined
-  /** Keep the entry in the ring as LEAVING, for the next start to take over. Default false. */
+  /**
+   * Keep the entry in the ring as LEAVING, for the next start to take over. It is then forgotten only on request.
+   * Default false.
+   */
   readonly keepOnLeave?: boolean | undefined
   /**
    * `basic` registers the tokens and state in one step. `classic` follows dskit's ingesters: PENDING without tokens,
