@@ -1,7 +1,7 @@
 // Tests the initial state, updates and limits of event streams by reading their raw bytes.
 import { describe, expect, it } from 'vitest'
 import { HEARTBEAT_MS, MAX_KEPT_EVENTS, MAX_MISSED_HEARTBEATS, MAX_STREAMS } from '../src/http/event-stream.ts'
-import { halves, member, problemType, setUp } from './fake-node.ts'
+import { abandoned, halves, member, problemType, setUp } from './fake-node.ts'
 import { ManualSystem } from './manual-system.ts'
 import { data, reader } from './stream-reader.ts'
 
@@ -127,7 +127,7 @@ describe('a reconnecting event stream client', () => {
 
   it('gets the value of a key again only if it has changed', async () => {
     const { call } = setUp()
-    const put = () => call('/api/v1/kv/ring?codec=ringDesc', { method: 'PUT', body: halves() })
+    const put = () => call('/api/v1/kv/ring?codec=ringDesc', { method: 'PUT', body: abandoned() })
     await put()
     const known = reader(await call('/api/v1/kv/ring/watch', { headers: { 'last-event-id': 'boot-a-1' } }))
     const stale = reader(await call('/api/v1/kv/ring/watch', { headers: { 'last-event-id': 'boot-a-0' } }))

@@ -3,7 +3,7 @@ import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { authorized, halves, problemType, setUp } from './fake-node.ts'
+import { abandoned, authorized, halves, problemType, setUp } from './fake-node.ts'
 
 const ring = '/api/v1/kv/collectors%2Fring'
 const put = (body: unknown, headers: Record<string, string> = {}) => ({ method: 'PUT', body, headers })
@@ -224,7 +224,7 @@ describe('GET /api/v1/kv', () => {
 
   it('lists every key with codec, version, size and whether it was deleted', async () => {
     const { call, node } = setUp()
-    await call('/api/v1/kv/b?codec=ringDesc', put(halves()))
+    await call('/api/v1/kv/b?codec=ringDesc', put(abandoned()))
     await call('/api/v1/kv/a?codec=ringDesc', put(halves()))
     await call('/api/v1/kv/b', { method: 'DELETE' })
     const { keys } = (await (await call('/api/v1/kv')).json()) as { keys: object[] }
@@ -294,7 +294,7 @@ describe('GET /api/v1/kv', () => {
 describe('DELETE /api/v1/kv/{key}', () => {
   it('marks a key as deleted: it is listed, but not found', async () => {
     const { call, node } = setUp()
-    await call(`${ring}?codec=ringDesc`, put(halves()))
+    await call(`${ring}?codec=ringDesc`, put(abandoned()))
     const response = await call(ring, { method: 'DELETE' })
     expect(await response.json()).toMatchObject({ key: 'collectors/ring', changed: true })
     expect(node.kv.entry('collectors/ring')?.deleted).toBe(true)
@@ -322,7 +322,7 @@ describe('DELETE /api/v1/kv/{key}', () => {
 
   it('is rejected if If-Match names an older version', async () => {
     const { call } = setUp()
-    await call(`${ring}?codec=ringDesc`, put(halves()))
+    await call(`${ring}?codec=ringDesc`, put(abandoned()))
     expect((await call(ring, { method: 'DELETE', headers: { 'if-match': '"boot-a-9"' } })).status).toBe(412)
     expect((await call(ring, { method: 'DELETE', headers: { 'if-match': '"boot-a-1"' } })).status).toBe(200)
   })

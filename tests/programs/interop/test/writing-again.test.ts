@@ -56,12 +56,16 @@ it('a deleted key can be written again at once by our members; dskit shows the o
 it('a deleted ring stays deleted on both sides until the deletion is purged, even if it is written to', async () => {
   await using go = await DskitPeer.start('go-1', { 'obsolete-entries-timeout': '60s' })
   await using node = await ourNode('ts-1', { profile: 'mimir', join: [go.address], obsoleteEntriesTimeoutMs: 60_000 })
-  await go.register('ring', 'go-ingester', [1])
-  await waitFor('we have the ring', () => node.kv.get('ring', ringDesc)?.get('go-ingester'))
+  // Only a ring that is not in use can be deleted, so its instance stopped long ago.
+  const stopped = { addr: '127.0.0.1:1', timestamp: 1_700_000_000, state: 'ACTIVE', tokens: [1] }
+  await node.kv.mergeIn('ring', ringDesc, ringDesc.fromJson({ ingesters: { stopped } }))
+  await waitFor('dskit has the ring', async () => (await go.ring('ring'))?.stopped)
   await node.kv.delete('ring')
   const theirs = async () => (await go.pairs()).find(({ key }) => key === 'ring')
   await waitFor('dskit has it as deleted', async () => (await theirs())?.deleted)
-  await node.kv.update('ring', ringDesc, (ring) => ring.with([['ours', ring.get('go-ingester')!]]))
+  await node.kv.update('ring', ringDesc, (ring) =>
+    ring.with([['ours', ring.get('stopped')!.with({ tokens: Uint32Array.of(2) })]]),
+  )
   await waitFor('dskit has what we wrote', async () => Object.keys((await go.ring('ring')) ?? {}).length === 2)
   expect([(await theirs())?.deleted, node.kv.entry('ring')?.deleted]).toEqual([true, true])
   expect(go.complaints()).toEqual([])

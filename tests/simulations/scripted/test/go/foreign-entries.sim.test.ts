@@ -218,7 +218,8 @@ describe('the entries of a replaced cluster', () => {
   it("can be deleted with their key without deleting a successor's namesakes", async () => {
     const { scene, a, b, crash } = await setUp()
     crash()
-    await scene.wait(VERDICTS_MS)
+    // Until ten heartbeat timeouts have passed, the ring counts as in use.
+    await scene.wait(610_000)
     await scene.finish(a.kv.delete(KEY))
     const next = await scene.servers('old')
     await scene.finish(a.node.join(seeds))
