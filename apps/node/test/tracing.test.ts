@@ -43,6 +43,27 @@ const active = () => ({
   user: propagation.getActiveBaggage()?.getEntry('user')?.value,
 })
 
+it.each(['quorum', 'batch', 'all'] as const)('continues a trace from %s() into every replica', async (call) => {
+  const spans = registerSdk()
+  const { a, b } = await pair()
+  const push = defineRequest<string[]>('push')
+  const seen: unknown[] = []
+  for (const node of [a, b]) {
+    node.rpc(push).handle((_, { instance }) => void seen.push([instance, active().traceId, active().user]))
+    await node.ring('ingesters', { instanceId: `on-${node.name}` }).join({ tokens: 1 })
+  }
+  await soon(() => expect(a.ring('ingesters').working()).toHaveLength(2))
+  const rpc = a.ring('ingesters').rpc(push)
+  const calls = {
+    quorum: () => rpc.quorum('k', []),
+    batch: () => rpc.batch(['k'], { key: String }),
+    all: () => rpc.all([]),
+  }
+  const { traceId, spanId } = await inTrace<unknown>('ada', calls[call])
+  expect(seen.sort()).toEqual(['on-a', 'on-b'].map((instance) => [instance, traceId, 'ada']))
+  expect(spans(SpanKind.CLIENT).map((span) => span.parentSpanContext?.spanId)).toEqual([spanId, spanId])
+})
+
 describe.each(['before', 'after'])('an SDK that is registered %s createNode', (when) => {
   it.each([
     ['request', 'b'],

@@ -2,7 +2,9 @@
 // and Go programs register them.
 import { expect, it } from 'vitest'
 import { ENDED_MARK, markOfMember } from '../src/instances/marks.ts'
+import { InstanceView } from '../src/lookup/instance-view.ts'
 import { DeadMembers } from '../src/members/dead-members.ts'
+import { I } from './rings.ts'
 import { VirtualSystem } from './virtual-store.ts'
 
 const OURS = 220_000_000
@@ -143,6 +145,19 @@ it('requests for an unmarked instance go to the live member with its name, its a
   expect([memberOf('a', 'host:2'), memberOf('x', 'host:2'), memberOf('x', 'host:80')]).toEqual(['a', 'b', 'x'])
   tell('fail', 'a', 'host:1')
   expect(memberOf('a', 'host:1')).toBe('b')
+})
+
+it('requests to an unmarked replica go only to a hearsay member with its name or address', () => {
+  const { tell, members } = membership()
+  const memberOf = (id: string, addr: string) =>
+    members.hearsayMemberOf(new InstanceView(id, I(0, 'ACTIVE', [], { addr }), new Uint32Array(), true))
+  tell('join', 'web-0a1b2c3d', 'host:1')
+  tell('join', 'mimir', 'other:1', 1)
+  expect([memberOf('web', 'host:80'), memberOf('x', 'host:1')]).toEqual(['web-0a1b2c3d', 'web-0a1b2c3d'])
+  expect([memberOf('x', 'host:80'), memberOf('mimir', 'other:1')]).toEqual([undefined, undefined])
+  tell('fail', 'web-0a1b2c3d', 'host:1')
+  tell('join', 'web-ffffffff', 'host:1')
+  expect(memberOf('web', 'host:80')).toBe('web-ffffffff')
 })
 
 it('the last 10 000 dead members are remembered, not counting those that returned', () => {

@@ -234,6 +234,8 @@ describe('requests to replicas', () => {
       [/headers/, () => rpc.all([], { headers: new Map() as never })],
       [/function/, () => rpc.quorum('k', [(() => {}) as never])],
       [/key/, () => rpc.batch(['k'], undefined as never)],
+      // @ts-expect-error The items must be those of the request's body.
+      [/String\(id\)/, () => rpc.batch([7], { key: (item) => item as never })],
       [/array/, () => rpc.batch(new Set() as never, { key: String })],
       [/key/, () => rpc.batch(['k', ''], { key: (item) => item || (undefined as never) })],
     ]

@@ -22,6 +22,7 @@ const objects = {
   SerfNode: 'node.serf',
   Rpc: 'node.rpc(definition)',
   RingRpc: 'ring.rpc(definition)',
+  ReplicaRpc: 'shard.rpc(definition)',
 }
 
 const { profiles } = await importSource('apps/node/src', 'options.ts')

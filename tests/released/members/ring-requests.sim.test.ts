@@ -1,8 +1,8 @@
-// Goal: `ring.request` works in both directions between today's members and released ones. Method: their real code, on
-// a network in memory.
+// Goal: a ring's requests work in both directions between today's members and released ones. Method: their real code,
+// on a network in memory.
 
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork, type RingOptions } from '../../../apps/node/src/index.ts'
+import { createNode, defineRequest, memoryNetwork, type RingOptions } from '../../../apps/node/src/index.ts'
 import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
@@ -66,6 +66,30 @@ it.each([
     expect(await cluster.finish(Promise.all(answers))).toEqual(KEYS.map(() => 'b'))
   }
   expect(workers.flatMap((node) => [...node.metrics().messaging.drops])).toEqual([])
+})
+
+it('members of the release answer as replicas, and can forward the headers that they receive', async () => {
+  const cluster = new MixedCluster()
+  const push = defineRequest<string[], string>('push')
+  const gateway = await cluster.start('gateway', 'today')
+  gateway.handle('audit', (_, { instance }) => instance ?? 'none')
+  const pushed: string[] = []
+  for (const [name, version] of Object.entries({ a: RELEASE, b: RELEASE, c: 'today' } as const)) {
+    const node = await cluster.start(name, version)
+    node.handle<string[]>('push', async (items, { headers }) => {
+      pushed.push(...items.map((item) => `${item} on ${name}`))
+      return node.request('gateway', 'audit', undefined, { headers })
+    })
+    await cluster.finish(node.ring('ingesters', { instanceId: `ingester-${name}`, address: 'ingester:9095' }).join())
+  }
+  await cluster.wait(1000)
+  const rpc = gateway.ring('ingesters').rpc(push)
+  expect(await cluster.finish(rpc.quorum('key', ['one']))).toEqual(['none', 'none'])
+  await cluster.finish(rpc.batch(['two'], { key: String }))
+  expect(await cluster.finish(rpc.all([]))).toEqual(['none', 'none'])
+  await cluster.wait(1000)
+  expect(pushed.sort()).toEqual(['one on a', 'one on b', 'one on c', 'two on a', 'two on b', 'two on c'])
+  expect(['gateway', 'a', 'b', 'c'].flatMap((name) => cluster.warningsOf(name))).toEqual([])
 })
 
 describe.each([

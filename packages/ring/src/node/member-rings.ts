@@ -50,7 +50,7 @@ const omitsId = ({ instanceId, instance }: NodeRingOptions): boolean => (instanc
 function unreachable(instance: InstanceView): RingError {
   const reason =
     routingMarkOf(instance) === undefined
-      ? 'no hearsay member has its name or address. If it is a Go program, it cannot answer requests'
+      ? 'no hearsay member runs it. Its process has ended, or is a Go program, which cannot answer requests'
       : 'its member is not in the cluster'
   return new RingError('INSTANCE_UNREACHABLE', `${instance.id} was not called: ${reason}`)
 }

@@ -291,7 +291,7 @@ class Quorum {
   constructor(zones: readonly (readonly number[])[], maxUnavailable: number, holdsBack: boolean) {
     const all = zones.map((positions): Zone => ({ positions, waiting: positions.length, hasFailed: false }))
     for (const zone of all) for (const position of zone.positions) this.#zones.set(position, zone)
-    this.#needed = Math.max(0, zones.length - maxUnavailable)
+    this.#needed = Math.max(0, zones.length - maxUnavailable) // mutant: quorum-size
     this.#maxUnavailable = maxUnavailable
     this.#first = holdsBack ? all.slice(0, this.#needed) : all
     this.#held = all.slice(this.#first.length)

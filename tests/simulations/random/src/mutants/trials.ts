@@ -15,6 +15,7 @@ import { drawNodesCase } from '../nodes/case.ts'
 import { nodesTrial } from '../nodes/trial.ts'
 import { drawOutageCase, scenarioNames } from '../outages/scenarios.ts'
 import { outageTrial } from '../outages/trial.ts'
+import { quorumTrial } from '../routine/quorum.ts'
 import { writeOrderTrial } from '../routine/write-order.ts'
 import { shardingTrial } from '../sharding/trial.ts'
 import { drawCase } from '../swarm/case.ts'
@@ -38,5 +39,6 @@ serveTrials({
   durability: (seed, level = '') => durabilityTrial(oneOf('level', level, LEVELS), seed),
   clocks: (seed, name) =>
     clocksTrial(name ? { ...clockScenarios[oneOf('scenario', name, clockNames)], seed } : drawClocksCase(seed)),
-  routine: (seed) => writeOrderTrial(seed, 5),
+  routine: (seed, name) =>
+    name === 'quorum' ? quorumTrial(seed, seed % 2 === 0 ? 'composed' : 'node') : writeOrderTrial(seed, 5),
 } satisfies Record<keyof typeof mutantsBySimulation, Trial>)

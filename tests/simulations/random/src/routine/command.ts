@@ -5,6 +5,7 @@ import { lineText } from '../harness/trace.ts'
 import { drawRoutineCase } from './case.ts'
 import { drawComposedCase } from './composed-case.ts'
 import { withInitialValues } from './initial-values.ts'
+import { withQuorumCalls } from './quorum.ts'
 import { withJobBesideRelease } from './stranded-job.ts'
 import { routineTrial } from './trial.ts'
 import { withWriteOrder } from './write-order.ts'
@@ -26,7 +27,8 @@ export async function run(args: readonly string[]): Promise<number> {
       async trial(seed) {
         const result = await withInitialValues(await routineTrial(draw(seed)), seed, values.released)
         if (values.released) return withJobBesideRelease(result, seed)
-        return values.composed ? result : withWriteOrder(result, seed)
+        if (values.composed) return withQuorumCalls(result, seed, 'composed')
+        return withQuorumCalls(await withWriteOrder(result, seed), seed, 'node')
       },
       details: ({ lines }, seed) => [JSON.stringify(draw(seed)), ...lines.map(lineText)],
     },

@@ -7,7 +7,7 @@ import { MemberRings } from '@hearsay/ring'
 import type { HostProcess } from '@hearsay/simulator'
 
 /** The features that a node and a composed member have in common. */
-export interface ClusterMember extends Pick<HearsayNode, 'name' | 'kv' | 'joined' | 'ring'> {
+export interface ClusterMember extends Pick<HearsayNode, 'name' | 'kv' | 'joined' | 'ring' | 'rpc'> {
   members(): readonly Member[]
   member(name: string): Member | undefined
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
@@ -40,6 +40,7 @@ export async function composeMember(
     kv: store,
     joined: true,
     ring: (key, options) => rings.get(key, options),
+    rpc: (definition) => messaging!.rpc(definition),
     members: () => memberlist.members(),
     member: (other) => memberlist.member(other),
     on: (type, listener) => memberlist.on(type, listener),

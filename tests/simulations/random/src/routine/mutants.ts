@@ -1,5 +1,5 @@
-/** Mutants that break the order of writes and calls. */
-import { drop, type Mutant } from '../mutants/mutant.ts'
+/** Mutants that break the order of writes and calls, and quorums. */
+import { drop, type Mutant, value } from '../mutants/mutant.ts'
 
 export const routineMutants: readonly Mutant[] = [
   {
@@ -8,6 +8,15 @@ export const routineMutants: readonly Mutant[] = [
     at: 'write-logged',
     change: drop,
     invariants: ['write-order'],
+    seed: 1,
+  },
+  {
+    name: 'minority is a quorum',
+    wrong: 'a call to replicas resolves with one response too few',
+    at: 'quorum-size',
+    change: value((needed: number) => Math.max(1, needed - 1)),
+    invariants: ['quorum-read'],
+    scenario: 'quorum',
     seed: 1,
   },
 ]
