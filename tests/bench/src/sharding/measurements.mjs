@@ -188,9 +188,9 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
         if (size) await caller.ask('transactions', system, system, size)
         made[system] = 0
       }
-      // The pools share their code, so hearsay needs as many calls as all of them to be equally optimized.
+      // The pools share one process, so each host needs as many calls as all of them to be equally optimized.
       for (let pass = 0; pass < 2 * warmUpRounds; pass++)
-        for (const system of Object.keys(pools).flatMap((pool) => [pool, 'sharding'])) {
+        for (const system of Object.keys(pools).flatMap((pool) => [pool, ...Array(HOSTS).fill('sharding')])) {
           await caller.ask('fill', system, 0, durableKeys)
           made[system] += durableKeys
         }
