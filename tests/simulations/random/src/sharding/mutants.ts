@@ -16,7 +16,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'await-method',
     change: code('this.#awaitedCopies === 0 && this.waitingCount === 0 && this.#shard.isServing'),
     invariants: ['one-at-a-time'],
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'unsent call not resent',
@@ -40,7 +40,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'require-quorum',
     change: code('true'),
     invariants: ['minority-stops'],
-    seed: 53,
+    seed: 71,
   },
   {
     name: 'unknown outcome not repeated',
@@ -48,7 +48,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'repeat-unknown',
     change: condition(true),
     invariants: ['one-copy'],
-    seed: 1,
+    seed: 3,
   },
   {
     name: 'leave without a handover',
@@ -56,7 +56,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'hand-over-on-leave',
     change: code('undefined'),
     invariants: ['nothing-lost', 'no-warning'],
-    seed: 1,
+    seed: 3,
   },
   {
     name: 'dead sender awaited',
