@@ -235,7 +235,8 @@ class PacketDecoder implements DecodedPacket {
       this.#dispatch(bytes, partStart, partEnd, base, depth + 1)
       return true
     })
-    if (missing) this.#drop('compound-truncated', base + missing.offset, missing.detail)
+    if (missing && !this.#isFull(base + missing.offset))
+      this.#drop('compound-truncated', base + missing.offset, missing.detail)
   }
 
   #compressed(bytes: Uint8Array, start: number, end: number, base: number, depth: number): void {
