@@ -233,8 +233,8 @@ export class DatagramSender {
 
   /** Drops all queued gossip packets. */
   close(): void {
-    for (let next = this.#waiting.shift(); next; next = this.#waiting.shift())
-      this.#counters.dropped('closed', next.peer.address, 'the transport closed')
+    while (this.#waiting.length > 0)
+      this.#counters.dropped('closed', this.#dequeue().peer.address, 'the transport closed')
   }
 
   #sendTo(peer: Peer, packet: Uint8Array, lane: Lane): void {
@@ -288,11 +288,16 @@ export class DatagramSender {
     this.#unsettled--
     if (error) this.#counters.dropped('send-failed', peer.address, systemCode(error))
     while (this.#waiting.length > 0 && this.#queued() === 0) {
-      const next = this.#waiting.shift()!
-      next.peer.waiting--
-      this.#waitingBytes -= next.packet.length
+      const next = this.#dequeue()
       this.#write(next.peer, next.packet)
     }
+  }
+
+  #dequeue(): { readonly peer: Peer; readonly packet: Uint8Array } {
+    const next = this.#waiting.shift()!
+    next.peer.waiting--
+    this.#waitingBytes -= next.packet.length
+    return next
   }
 }
 
