@@ -22,6 +22,7 @@ const VERSION = 1
 export class BodySealer {
   /** The nonce of the next body. */
   readonly #nonce = freshNonce()
+  // Invariant: `#prepared` is an unused cipher for `#preparedKey` and `#nonce`. Each body advances `#nonce` by 1.
   #prepared: CipherGCM | undefined
   #preparedKey: Uint8Array | undefined
 
@@ -59,6 +60,8 @@ export class BodyOpener {
   readonly #expectedNonce = new Uint8Array(NONCE_BYTES)
   /** Whether the last body had the expected nonce. Peers that use random nonces get no prepared decipher. */
   #isCounting = false
+  // Invariant: `#prepared` is an unused decipher for `#preparedKey` and `#expectedNonce`, and is set only while
+  // `#isCounting`. It never changes which bodies are accepted.
   #prepared: DecipherGCM | undefined
   #preparedKey: Uint8Array | undefined
 

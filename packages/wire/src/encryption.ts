@@ -120,6 +120,8 @@ export class Keyring {
     })
   }
 
+  // Invariant: at most `MAX_KEYS` distinct keys of a valid length. Once it has a key, it is never empty again. A call
+  // that throws changes nothing.
   /** Frozen, because `keys()` returns it, and emptying it would turn encryption off. */
   #keys: readonly Uint8Array[] = Object.freeze([])
 

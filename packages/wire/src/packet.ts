@@ -177,10 +177,13 @@ export function decodePacket(payload: Uint8Array, limits?: PacketLimits): Decode
 
 // Decodes the messages of one packet by offset, since creating a view of each message costs more than decoding it.
 class PacketDecoder implements DecodedPacket {
+  // Invariant: `messages` and `drops` together have at most `#maxMessages` items. If `#full`, the last drop is the only
+  // `too-many-messages`.
   readonly messages: PacketMessage[] = []
   readonly drops: Drop[] = []
   readonly #maxDecompressedBytes: number
   readonly #maxMessages: number
+  // Invariant: 0 <= `#expandableBytes` <= `#maxDecompressedBytes`.
   #expandableBytes: number
   #full = false
 
@@ -274,6 +277,7 @@ class PacketDecoder implements DecodedPacket {
  */
 export class Part {
   readonly message: PacketMessage
+  // Invariant: `#sizeBytes` is -1 or the length of the encoded message, whichever getter is read first.
   #sizeBytes = -1
   #bytes: Uint8Array | undefined
 

@@ -228,6 +228,7 @@ const ENTRY_BYTES = 128
  * of members. Iteration yields what the receiver will decode, so unknown versions appear as zeros.
  */
 export class PackedStates implements NodeStates {
+  // Invariant: the first `#end` bytes of `#words` are exactly `#length` encoded entries, in the order of addition.
   #words: Words
   #end = 0
   #length = 0
@@ -284,6 +285,8 @@ const MISSES_PER_SEARCH = 16
  */
 export class ReceivedStates implements NodeStates {
   #bytes: Uint8Array = new Uint8Array(0)
+  // Invariant: each offset is the start of a complete entry in `#bytes`. `#kinds` is a subsequence of `#entries` that
+  // has every combination of state and versions.
   /** The offset of each canonical entry, or the decoded entry if its encoding was not canonical. */
   readonly #entries: (number | NodeState)[] = []
   readonly #kinds: (number | NodeState)[] = []

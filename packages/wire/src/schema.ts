@@ -147,6 +147,7 @@ const values: unknown[] = [null, null, null, null, null, null, null, null]
 
 /** The decoding state of a partially received map, so that decoding can resume. Each map needs its own instance. */
 export class MapProgress {
+  // Invariant: decoding that resumes from these fields gives the same result as decoding the whole map at once.
   /** The field values decoded so far, or `undefined` if no progress has been saved. */
   values: readonly unknown[] | undefined
   /** Number of fields that remain to be read, including the current one. */

@@ -198,6 +198,8 @@ class MessageReader {
   #nonCanonicalNodes = 0
   isPushPull = false
   #map = new MapProgress()
+  // Invariant: `nodes` is empty until `#header` is set, and then holds the complete entries before `offset`: at most
+  // `#header.nodeCount`, which is at most `#maxNodeStates`.
   /** The push/pull header, once it has been decoded. */
   #header: PushPullHeader | undefined
   /** The push/pull entries received so far. */
@@ -339,6 +341,8 @@ export class StreamReader {
   readonly #options: StreamReaderOptions
   /** The label of the request, which an encrypted reply must authenticate. */
   label: string
+  // Invariant: `#offset` and `#end` <= `#length` <= `#bytes.length` <= 2 * `#length`. The first `#length` bytes are the
+  // input so far, so `heldBytes` never counts less than the buffered input.
   #bytes = new Uint8Array(0)
   #length = 0
   #offset = 0
@@ -349,6 +353,7 @@ export class StreamReader {
   readonly #compressedMap = new MapProgress()
   /** The decoder of an unencrypted, uncompressed message, once such a message has started. */
   #message: MessageReader | undefined
+  // Invariant: a decoded message is final, and a failure stays a failure.
   #result: StreamResult = needMore
 
   constructor(options: StreamReaderOptions) {

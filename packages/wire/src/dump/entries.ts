@@ -83,6 +83,8 @@ export type OpenEntry = Mutable<DumpEntry>
 
 /** Collects the entries and problems of one dump, up to their limits. */
 export class DumpBuilder {
+  // Invariant: each entry and problem is either listed or counted as omitted, and is omitted only if its list is at its
+  // limit. No layer name is returned twice.
   readonly dump: Mutable<Dump> & { entries: DumpEntry[]; problems: DumpProblem[] }
   /** The writer for top-level entries of the input. */
   readonly writer: EntryWriter
