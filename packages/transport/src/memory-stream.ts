@@ -32,6 +32,9 @@ export class MemoryStream implements TransportStream {
   readonly #counters: Counters
   readonly #onClosed: () => void
   #peer: MemoryStream | undefined
+  // Invariant: the peer's handler receives a prefix of the written bytes, at most one `onEnd`, which follows all of
+  // them, and finally one `onClose`.
+  // Invariant: each item in `#sent` has a scheduled delivery or is counted in `#heldBack`.
   /** Items in flight to the peer. */
   readonly #sent = new Fifo<Item>()
   /** Number of items that became due while the link did not deliver them. */

@@ -274,6 +274,8 @@ export class Counters {
   streamsAccepted = 0
   /** See {@link Transport.activity}. */
   activity = 0
+  // Invariant: `#drops` counts every drop. `#notices` holds the first `MAX_PENDING_DROP_NOTICES` of those not yet
+  // reported, in order, and a report is scheduled whenever it is not empty.
   readonly #drops: Partial<Record<TransportDropReason, number>> = {}
   #notices: Parameters<TransportHandler['onDrop']>[] = []
   #handler: TransportHandler | undefined
@@ -334,6 +336,8 @@ const MAX_WAITING_DIALS = 16_384
 /** Limits the number of concurrent dials to each peer. */
 export class DialBudget {
   readonly #schedule: Schedule
+  // Invariant: a peer is listed only while 1 <= `inFlight` <= `MAX_DIALS_PER_PEER`. Dials wait only while it is at that
+  // limit, and start in order. Each waiting dial has one timer and one abort listener.
   readonly #peers = new Map<Address, { inFlight: number; readonly waiting: Set<() => void> }>()
 
   constructor(schedule: Schedule) {

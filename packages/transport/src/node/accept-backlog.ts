@@ -30,6 +30,8 @@ export interface AcceptBacklogSystem {
 /** Monitors the accept queue of one listening socket. No timer is set while the socket is idle. */
 export class AcceptBacklog {
   readonly #system: AcceptBacklogSystem
+  // Invariant: one timer is set if `#isWatching`, and none otherwise. `#isWatching` is true exactly when
+  // `#acceptedInTurn` or `#fullTurns` is above 0.
   #isWatching = false
   #acceptedInTurn = 0
   /** Consecutive turns that accepted as many connections as they could. */

@@ -107,6 +107,8 @@ interface UnfinishedPacket {
 /** Reads the accepted connections of one transport. */
 export class PacketReader {
   readonly #limits: PacketReaderLimits
+  // Invariant: `#heldBytes` is the sum over `#unfinished`, and at most `maxUnfinishedBytes` between events. A packet is
+  // in `#unfinished`, and has timers, from `packetBegun` until its only `packetEnded`.
   readonly #unfinished = new Set<UnfinishedPacket>()
   #heldBytes = 0
 

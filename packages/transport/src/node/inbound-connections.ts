@@ -14,6 +14,7 @@ type InboundConnection = readonly [socket: Socket, remote: Address]
  */
 export class InboundConnections {
   readonly #limit: number
+  // Invariant: `#size` is the number of connections in `#byHost`, and at most `#limit`. No listed host is without one.
   /** The connections of each host, the oldest first. */
   readonly #byHost = new Map<string, OrderedMap<Socket, Address>>()
   #size = 0

@@ -100,6 +100,8 @@ export class SocketStream implements TransportStream {
   readonly #socket: Socket
   readonly #counters: Counters
   #onKept: (() => void) | undefined
+  // Invariant: `#handler` is set at most once. It receives data in order, at most one `onEnd`, and finally one
+  // `onClose`, which has no error only if both directions ended.
   #handler: StreamHandler | undefined
   #error: Error | undefined
   /** Whether any data was received. `bytesRead` cannot be used, since it includes the TLS handshake on Deno. */
@@ -204,6 +206,8 @@ export class SocketStream implements TransportStream {
 
 /** The open TCP connections of one transport. */
 export class Connections {
+  // Invariant: each tracked socket's bytes are counted once: in `#open` until it closes, and then in the closed totals.
+  // `#whenEmpty` is empty if `#open` is.
   readonly #open = new Set<Socket>()
   #closedBytesRead = 0
   #closedBytesWritten = 0

@@ -211,6 +211,9 @@ export class DatagramSender {
   readonly #counters: Counters
   readonly #limits: typeof datagramSenderLimits
   readonly #peers = new OrderedMap<Address, Peer>()
+  // Invariant: each packet is written once, dropped once, or in `#waiting`. Gossip is written in order.
+  // Invariant: `#waitingBytes` and each peer's `waiting` count the packets in `#waiting`, and are within `#limits`.
+  // Invariant: `#waiting` is empty unless `#unsettled` > 0, so a callback will drain it.
   readonly #waiting = new Fifo<{ readonly peer: Peer; readonly packet: Uint8Array }>()
   #waitingBytes = 0
   /** Datagrams whose `onSettled` has not been called. */

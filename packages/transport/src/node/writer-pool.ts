@@ -43,6 +43,12 @@ export class WriterPool {
   readonly #limits: WriterPoolLimits
   readonly #system: WriterPoolSystem
   readonly #maxSlowDials: number
+  // Invariant: each packet is written once, dropped once, or in `#waiting`, which is ordered by deadline.
+  // Invariant: `#waitingBytes` is the size of the payloads in `#waiting`, and both are within their limits.
+  // Invariant: `#cancelTimer` is set exactly when `#waiting` is not empty.
+  // Invariant: `#slowDials` <= `#dialling.size` <= `#writing`, and `#slowDials` <= `#maxSlowDials`.
+  // Invariant: `#writing` <= `maxConcurrentWrites`. With `maxConcurrentDials`, that limit applies to `#dialling`, and
+  // `#writing` stays below the sum of both, because a dial that has connected never waits for a writer.
   readonly #waiting: (WaitingPacket & { readonly deadline: number })[] = []
   readonly #dialling = new Set<Address>()
   readonly #slowUntil = new OrderedMap<Address, number>()
