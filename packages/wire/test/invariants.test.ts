@@ -21,7 +21,7 @@ it('Keyring holds a bounded list of distinct keys, never empties, and is unchang
   const keyOf = (id: number): Uint8Array => new Uint8Array(id === 0 ? 15 : 16).fill(id)
   const calls = fc.tuple(fc.constantFrom('add', 'use', 'remove', 'replace'), fc.nat(5), fc.array(fc.nat(5)))
   fc.assert(
-    fc.property(fc.constantFrom(0, MAX_KEYS - 2), history(calls), (initial, steps) => {
+    fc.property(fc.constantFrom(0, MAX_KEYS - 1, MAX_KEYS), history(calls), (initial, steps) => {
       let model = Array.from({ length: initial }, (_, index) => 100 + index)
       const keyring = new Keyring(model.map(keyOf))
       for (const [call, id, ids] of steps) {
