@@ -3,6 +3,7 @@
 import { EventEmitter, getEventListeners } from 'node:events'
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -11,7 +12,7 @@ import { AcceptBacklog } from '../src/node/accept-backlog.ts'
 import { PacketReader, packetConnection } from '../src/node/dskit-packets.ts'
 import { InboundConnections } from '../src/node/inbound-connections.ts'
 import { Connections, SocketStream } from '../src/node/tcp.ts'
-import { DatagramSender } from '../src/node/udp-tcp.ts'
+import { DatagramSender, udpTcpTransport } from '../src/node/udp-tcp.ts'
 import { type WaitingPacket, WriterPool } from '../src/node/writer-pool.ts'
 import { Counters, DialBudget, type Lane, MAX_DIALS_PER_PEER, type TransportStream } from '../src/transport.ts'
 import { type RecordedStream, Recorder, receive, text } from './recorder.ts'
@@ -166,7 +167,7 @@ it('DialBudget starts waiting dials in order as slots become free, and keeps no 
       // Leaves two slots.
       for (let count = 2; count < MAX_DIALS_PER_PEER; count++)
         void budget.within(to, { timeoutMs: 12 }, () => new Promise(() => {}))
-      type Dial = { id: number; deadline: number; controller: AbortController; end: PromiseWithResolvers<void> }
+      type Dial = { id: number; deadline: number; controller: AbortController; end: Deferred }
       const all: Dial[] = []
       const running: Dial[] = []
       let waiting: Dial[] = []
@@ -175,7 +176,7 @@ it('DialBudget starts waiting dials in order as slots become free, and keeps no 
       for (const [id, { action, pick, size }] of steps.entries()) {
         if (action === 'dial') {
           const controller = new AbortController()
-          const dial: Dial = { id, deadline: clock.nowMs + 12, controller, end: Promise.withResolvers() }
+          const dial: Dial = { id, deadline: clock.nowMs + 12, controller, end: deferred() }
           all.push(dial)
           waiting.push(dial)
           const run = (): Promise<void> => {
@@ -476,6 +477,38 @@ it('a memory network and its transports account for every packet and byte, under
         sum(seen.packets.map(({ bytes }) => bytes.length)),
       )
     }),
+    few,
+  )
+})
+
+it('SocketTransport opens at most once, never after close, and drops exactly the packets sent while not open', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.constantFrom('listen', 'send', 'send', 'settle', 'settle', 'close')),
+      async (actions) => {
+        const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
+        const calls: Promise<unknown>[] = []
+        const opened: { bound: string; wasClosed: boolean }[] = []
+        const expected = { sent: 0, dropped: 0 }
+        let isClosed = false
+        for (const action of [...actions, 'close', 'settle', 'send']) {
+          if (action === 'listen') {
+            const listening = transport.listen(new Recorder())
+            calls.push(listening.then(({ bound }) => opened.push({ bound, wasClosed: isClosed })).catch(() => {}))
+          } else if (action === 'close') {
+            isClosed = true
+            calls.push(transport.close())
+          } else if (action === 'settle') await Promise.all(calls)
+          else {
+            expected[opened.length > 0 && !isClosed ? 'sent' : 'dropped']++
+            transport.send(opened[0]?.bound ?? '127.0.0.1:0', Uint8Array.of(1), 'probe')
+          }
+        }
+        const { packetsSent, drops } = transport.stats()
+        expect({ sent: packetsSent, dropped: drops.closed }).toEqual(expected)
+        expect(opened.map(({ wasClosed }) => wasClosed).join()).toMatch(/^(false)?$/)
+      },
+    ),
     few,
   )
 })

@@ -84,6 +84,8 @@ export abstract class SocketTransport implements Transport {
   readonly #streams = new Set<Socket>()
   readonly #dials = new DialBudget(realSchedule)
   #sockets: readonly BoundSocket[] = []
+  // Invariant: the transport is `open` at most once, and `closed` is final. A packet sent in any other phase than
+  // `open` is counted as dropped.
   #phase: 'new' | 'opening' | 'open' | 'closed' = 'new'
   #opening: Promise<unknown> = Promise.resolve()
   #closing: Promise<void> | undefined
