@@ -39,7 +39,7 @@ describe('RingDesc', () => {
           expect(ring.size).toBe(map.size)
           const tombstones = sorted.filter(([, entry]) => entry.isTombstone)
           expect(ring.tombstoneCount).toBe(tombstones.length)
-          for (const [, entry] of tombstones) expect(ring.oldestTombstone).toBeLessThanOrEqual(Number(entry.timestamp))
+          expect(ring.oldestTombstone).toBe(Math.min(...tombstones.map(([, entry]) => Number(entry.timestamp))))
           for (const [name, entry] of map) expect(ring.get(name)).toBe(entry)
           for (const name of names) if (!map.has(name)) expect(ring.get(name)).toBeUndefined()
         }

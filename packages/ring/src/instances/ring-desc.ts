@@ -167,6 +167,8 @@ export class RingDesc implements Census {
   /** The empty ring. */
   static readonly empty = new RingDesc(new NameIndex([]), [])
 
+  // Invariant: `size`, `tombstoneCount` and `oldestTombstone` describe the entries of `#chunks` exactly. The names of
+  // `#index` are distinct and in byte order. No edit changes a version that shares a chunk or the index.
   /** Number of entries, tombstones included. */
   readonly size: number
   /** Number of tombstones. */

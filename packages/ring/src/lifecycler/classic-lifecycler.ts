@@ -57,6 +57,8 @@ type Stage =
 export class ClassicLifecycler implements Lifecycler {
   readonly #options: ClassicLifecyclerOptions
   readonly #basic: BasicLifecycler
+  // Invariant: those of `#basic` hold for this machine too, although `#basic` emits `joined` for each of its
+  // registrations.
   #stage: Stage = { name: 'starting' }
 
   constructor(options: ClassicLifecyclerOptions) {

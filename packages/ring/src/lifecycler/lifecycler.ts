@@ -119,6 +119,8 @@ interface Registration {
 export class BasicLifecycler implements Lifecycler {
   readonly #options: BasicLifecyclerOptions
   readonly #entry: OwnEntry
+  // Invariant: at most one edit is in flight. Between the start and the end, there is either that edit or a deadline,
+  // unless heartbeats are off. `joined` is emitted at most once, and no effect follows `left` or `failed`.
   #phase: Phase = { name: 'idle' }
   #isEditing = false
   /** Whether another write is needed once the edit in flight completes. */

@@ -77,6 +77,7 @@ export class Registration {
   readonly #onWritten: () => void
   readonly #joining = handledDeferred()
   readonly #leaving = handledDeferred()
+  // Invariant: every call settles, whatever the order of calls, and no timer remains once `#ended` is set.
   readonly #requests = new PendingRequests()
   /** Aborted when the time for shutdown hooks runs out. */
   readonly #outOfTime = new AbortController()

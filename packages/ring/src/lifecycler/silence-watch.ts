@@ -17,6 +17,7 @@ interface Heartbeat {
 export class SilenceWatch {
   readonly #system: Pick<RingSystem, 'now'>
   readonly #marks: Pick<MemberMarks, 'isAlive'> | undefined
+  // Invariant: an entry's `seenAt` changes only with its timestamp, and never with the wall clock.
   /** The last heartbeat of each instance in the most recently checked ring, by id. */
   #heartbeats: ReadonlyMap<string, Heartbeat> | undefined
 

@@ -48,6 +48,8 @@ export class RingView {
 
   /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
+  // Invariant: a view that reuses the `Roster` and `Topology` of a previous one equals a view built from scratch. Its
+  // caches never change a result.
   readonly #rules: ViewRules
   /** All instances, including those in excluded zones, which still take part in token conflicts. */
   readonly #whole: Roster

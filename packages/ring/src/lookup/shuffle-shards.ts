@@ -137,6 +137,7 @@ interface CachedShard<Shard> {
 
 /** Caches the last few shards of recently used tenants. */
 export class ShardCache<Shard> {
+  // Invariant: a tenant's list holds its last `MAX_SHARDS_EACH` draws, at most one for each size and window.
   readonly #tenants = new RecentMap<string, CachedShard<Shard>[]>(MAX_TENANTS)
 
   get(identifier: string, size: number, window: number, draw: () => Shard): Shard {
@@ -157,11 +158,12 @@ const noShards = <Shard>(): CachedShard<Shard>[] => []
 /** A bounded cache that evicts the less recently used half of its capacity at a time. */
 export class RecentMap<Key, Value> {
   readonly #limit: number
+  // Invariant: each generation has at most half of `#limit` values, and together they hold the most recently used half.
   #recent = new Map<Key, Value>()
   /** The older generation of values, evicted next unless they are used again. */
   #former = new Map<Key, Value>()
 
-  /** `limit` is at least 2. */
+  /** `limit` is even, and at least 2. */
   constructor(limit: number) {
     this.#limit = limit
   }

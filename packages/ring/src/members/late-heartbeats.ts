@@ -24,6 +24,8 @@ export class LateHeartbeats {
   /** The stored rings, by key. */
   readonly #rings = new Map<string, RingDesc>()
   readonly #suspects = new Set<string>()
+  // Invariant: at most one timer is set. One is set while there is a suspect and a ring, and a check without both sets
+  // none.
   #disarm: Disarm | undefined
 
   constructor(

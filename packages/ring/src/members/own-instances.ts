@@ -22,12 +22,14 @@ export class OwnInstances {
   readonly #store: RingStore
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   readonly #ownMark: () => number | undefined
+  // Invariant: after a check of a ring, only its entries with a count above 0 have this member's mark.
   /**
    * The number of active registrations, by ring and instance id. 0 means that this process ran the instance earlier.
    */
   readonly #claims = new Map<string, number>()
   /** Keys of the rings awaiting a check for stale entries. */
   readonly #toCheck = new Set<string>()
+  // Invariant: at most one timer is set, and only while `#toCheck` is not empty and `#isClosed` is false.
   #disarm: Disarm | undefined
   #isClosed = false
 

@@ -64,6 +64,8 @@ export class RingMerges {
   readonly #joinedAt = new Map<string, number>()
   readonly #lost = new Set<string>()
   #returnedAt = Number.NEGATIVE_INFINITY
+  // Invariant: each `#evidence` causes at most one warning, which names 2 to `MAX_NAMED` instances. At most one timer
+  // is set, and none once `#isClosed`.
   #evidence: MergeEvidence | undefined
   #disarm: Disarm | undefined
   #isClosed = false

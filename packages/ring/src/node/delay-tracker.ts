@@ -49,6 +49,7 @@ export class DelayTracker {
   /** Id of the local beacon being written. It must stay in `#seen` although the store does not contain it yet. */
   #publishing: string | undefined
   #startedAtMs = 0
+  // Invariant: each beacon is counted at most once: in `#published` if it is local, otherwise in `#received`.
   #published = 0
   #received = 0
 

@@ -9,6 +9,7 @@ const givenIn = (options: object): [string, unknown][] =>
   Object.entries(options).filter(([name, value]) => value !== undefined && !ORIGIN_OF_ID.includes(name))
 
 export class RingCache {
+  // Invariant: `#rings` and `#byKey` hold the same rings, each once.
   /** The rings by key and options. */
   readonly #rings = new Map<string, Ring>()
   /** The rings of each key, oldest first. */

@@ -87,6 +87,9 @@ export class PartitionLifecycler {
   readonly #outdated: () => readonly string[]
   /** The name of this instance's owner entry. */
   readonly ownerName: string
+  // Invariant: at most one edit is in flight. Between the start and the end, there is either that edit or a deadline.
+  // `joined` is emitted at most once, and no effect follows `left` or `failed`.
+  // Invariant: `#attempts` <= `MAX_EDIT_ATTEMPTS`.
   #phase: Phase = 'idle'
   /** Number of attempts made to join or to leave. */
   #attempts = 0

@@ -158,6 +158,8 @@ type BatchOutcome = { readonly error: unknown } | 'succeeded' | undefined
  * a quorum rejects the request as invalid, that is the result, even if another replica was down.
  */
 class BatchTracker {
+  // Invariant: until there is an outcome, `#pending` is the number of keys whose `#succeeded` is below `#needed`. The
+  // first response that determines the outcome returns it.
   readonly #needed: Int32Array
   readonly #mayFail: Int32Array
   /** Per key, the number of replicas whose response is outstanding. */

@@ -67,6 +67,8 @@ export class ClientPool<Client> {
   readonly #options: ClientPoolOptions<Client>
   readonly #system: Timers
   readonly #logger: Pick<ProblemLogger, 'warn'>
+  // Invariant: each created client is either in `#members` or closed exactly once. After `close`, `#members` is empty
+  // and no check is scheduled.
   readonly #members = new Map<string, Member<Client>>()
   #disarm: (() => void) | undefined
   #isClosed = false

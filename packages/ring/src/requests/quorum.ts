@@ -127,6 +127,8 @@ class QuorumRun<Instance extends InZone, Result> {
   readonly #instances: readonly Instance[]
   readonly #options: QuorumOptions<Instance, Result>
   readonly #quorum: Quorum
+  // Invariant: each result is either returned or cleaned up, exactly once. No call stays in flight unaborted once
+  // `#isSettled`.
   /** Abort controllers by instance position, for calls in flight and for results still in use. */
   readonly #calls = new Map<number, AbortController>()
   readonly #results = new Map<number, Result>()
@@ -281,6 +283,7 @@ class Quorum {
   readonly #maxUnavailable: number
   readonly #first: readonly Zone[]
   readonly #held: Zone[]
+  // Invariant: `#completed` counts the zones whose calls have all succeeded, and `#failed` those with a failed call.
   #completed = 0
   #failed = 0
 

@@ -15,6 +15,8 @@ export class TokenSaver {
   readonly #system: RingSystem
   readonly #onFailing: (error: unknown) => void
   readonly #closed = new AbortController()
+  // Invariant: at most one save or pause is in flight, and a save starts only for `#latest`. `#saving` resolves once
+  // `#latest` is stored, or after a last attempt.
   #latest: Uint32Array | undefined
   #saving: Promise<void> = Promise.resolve()
 
