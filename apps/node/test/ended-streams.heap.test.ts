@@ -25,8 +25,8 @@ const streams: [string, Make][] = [
   ['messages()', (options) => node.messages(options)],
   ['events()', (options) => node.events(options)],
   ['watchPublished()', (options) => node.watchPublished('state', options)],
-  ['ring.changes()', (options) => node.ring('ring').changes(options)],
-  ['partitionRing.changes()', (options) => node.partitionRing('partitions').changes(options)],
+  ['ring.changes()', (options) => node.ring('ring').changes({ ...options, initial: false })],
+  ['partitionRing.changes()', (options) => node.partitionRing('partitions').changes({ ...options, initial: false })],
   ['kv.watch()', (options) => node.kv.watch('key', options)],
 ]
 
