@@ -1,7 +1,7 @@
 /** The diagnostics channels on which nodes publish. */
 import { channel } from 'node:diagnostics_channel'
 import type { KvChange } from '@hearsay/kv'
-import type { TaggedMemberEvent } from '@hearsay/membership/internal'
+import type { TaggedMemberEvent } from '@hearsay/membership'
 import type { HearsayNode, SeedStatus } from './node.ts'
 
 /**

@@ -2,15 +2,16 @@
 
 import type { SeedStatus } from '@hearsay/discovery'
 import type { NameLookupMetrics } from '@hearsay/discovery/internal'
-import type { KvMetrics, KvStore, PlainArgument, PlainValue } from '@hearsay/kv'
+import type { KvMetrics, KvStore, Publishing } from '@hearsay/kv'
 import type {
   JoinResult,
   MemberlistMetrics,
   MemberProblem,
   SpreadResult,
+  TaggedMember,
+  TaggedMemberEvent,
   ZoneRoutingMetrics,
 } from '@hearsay/membership'
-import type { TaggedMember, TaggedMemberEvent } from '@hearsay/membership/internal'
 import type {
   Abortable,
   BroadcastResult,
@@ -57,7 +58,7 @@ export interface LeaveOptions {
  * A running cluster member, with access to membership, messaging, the key-value store and hash rings. Created by
  * `createNode`.
  */
-export interface HearsayNode extends MessagingMethods {
+export interface HearsayNode extends MessagingMethods, Publishing {
   /** This member's name, which is unique in the cluster. */
   readonly name: string
   /** The advertised address, as `ip:port`, at which other members reach this node. */
@@ -112,26 +113,6 @@ export interface HearsayNode extends MessagingMethods {
   rings(): readonly string[]
   /** Returns the Mimir or Tempo partition ring stored under `key`, for reading and editing. */
   partitionRing(key: string): PartitionRing
-  /**
-   * Shares a value that describes this member, such as its load, and replaces its previous value under `key`. The value
-   * must be plain data (see `encodeValue`) and can be of any size.
-   *
-   * This is not publish/subscribe: readers get the latest value, and may skip earlier ones. To deliver every message to
-   * subscribers, use `node.topic(definition).publish(body)`.
-   *
-   * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out
-   * to be alive.
-   */
-  publish<Value = PlainValue>(key: string, value: PlainValue | PlainArgument<Value>): Promise<void>
-  /** Removes the value that this member published under `key`. */
-  unpublish(key: string): Promise<void>
-  /** Returns the values that members have published under `key`, by member name. */
-  published<T = PlainValue>(key: string): ReadonlyMap<string, T>
-  /**
-   * Yields the current result of `published(key)`, and again after each change, until the node closes or `signal`
-   * aborts.
-   */
-  watchPublished<T = PlainValue>(key: string, options?: Abortable): AsyncIterableIterator<ReadonlyMap<string, T>>
   /**
    * Adds a listener for one of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors thrown by the
    * listener are logged.

@@ -1,5 +1,4 @@
 /** The options of `createNode`: defaults, profiles, validation, and the mapping to `Memberlist` options. */
-import { hostname } from 'node:os'
 import type { SeedOptions } from '@hearsay/discovery'
 import { seedChecks, seedDefaults } from '@hearsay/discovery/internal'
 import type { AnyValueType, KvStoreOptions } from '@hearsay/kv'
@@ -13,7 +12,6 @@ import {
   type MemberlistOptions,
   mimir,
   type NodeSystem,
-  nodeSystem,
   wan,
   ZoneRouting,
 } from '@hearsay/membership'
@@ -22,6 +20,7 @@ import {
   checkEncryptionKeys,
   checkTags,
   checkZone,
+  defaultName,
   encryptionOf,
   ownMeta,
   refusedSeeds,
@@ -43,7 +42,6 @@ import {
   count,
   flag,
   group,
-  hexDigits,
   leaveDefaults,
   loggerOf,
   must,
@@ -401,8 +399,7 @@ export function resolveOptions(options: NodeOptions): Settings {
   const settings: Settings = {
     ...defaults,
     ...usual,
-    // The default name follows dskit's scheme.
-    name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
+    name: `${namePrefix}${defaultName(isSystem(given.system) ? given.system : undefined)}`,
     ...given,
     ...(bindAddress && {
       bindAddress: Array.isArray(bindAddress) ? bindAddress.map(withLoopbackIp) : withLoopbackIp(bindAddress),

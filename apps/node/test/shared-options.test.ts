@@ -74,6 +74,7 @@ describe('options shared with createNode are accepted by', () => {
       allowedCidrs: ['10.0.0.0/8'],
       compression: 'snappy',
       meta: Uint8Array.of(1),
+      tags: {},
       delegateProtocol: { min: 1, max: 3, current: 2 },
       initialIncarnation: 7,
       packetSizeBytes: 1000,

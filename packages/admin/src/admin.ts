@@ -1,5 +1,6 @@
 /** The HTTP API, metrics and pages of a node as one fetch handler, for any server. */
 
+import type { ComposedMember } from '@hearsay/runtime'
 import {
   assertOptions,
   brandError,
@@ -13,6 +14,7 @@ import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { logEvents } from './api/members.ts'
+import { adminNodeOf, isStarting } from './composed-member.ts'
 import { accessControl } from './http/access.ts'
 import { Credentials } from './http/credentials.ts'
 import { EventLog, EventStreams } from './http/event-stream.ts'
@@ -38,20 +40,24 @@ export interface Admin {
 }
 
 /**
- * Creates the handler for a node's HTTP API, metrics and pages.
+ * Creates the handler for a node's HTTP API, metrics and pages. For a composed member, pass its `Memberlist`.
  *
  * `node` may be a function that returns `undefined` while the node is starting. Until the node exists, `/live` succeeds
  * and other requests get 503. Throws `AdminOptionsError` for invalid options, and if there is neither `apiToken` nor
  * `authorize`.
  */
-export function createAdmin(node: AdminNode | (() => AdminNode | undefined), options: AdminOptions): Admin {
+export function createAdmin(
+  node: AdminNode | ComposedMember | (() => AdminNode | ComposedMember | undefined),
+  options: AdminOptions,
+): Admin {
   assertValidOptions(options)
   const system = options.system ?? hostSystem
   const credentials = options.apiToken === undefined ? undefined : new Credentials(options.apiToken, system)
-  let knownNode = typeof node === 'function' ? undefined : node
+  let knownNode = typeof node === 'function' ? undefined : adminNodeOf(node, 'createAdmin')
   const currentNode = (): AdminNode | undefined => {
-    if (typeof node === 'function') knownNode = node()
-    return knownNode
+    const member = typeof node === 'function' ? node() : node
+    knownNode = member && adminNodeOf(member, 'createAdmin')
+    return member && isStarting(member) ? undefined : knownNode
   }
   const streams = new EventStreams(system)
   const events = new EventLog()

@@ -31,21 +31,20 @@ export { Admission, admissionRemedies } from './io/admission.ts'
 export { Delegates, delegateHost } from './io/delegates.ts'
 export { type DrivenMachine, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { demandListener } from './io/events.ts'
-export { MergeDecisions } from './io/merge-decisions.ts'
-export { checkMemberName, memberlistChecks } from './io/options.ts'
-export * from './machine/machine.ts'
-export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
-export { assertKnownOptions, assertNoMemberFilter, assertNoSurplus, invalidCall } from './node/arguments.ts'
-export { checkEncryptionKeys, decodeKey, encryptionOf, keyProblem } from './node/encryption-options.ts'
 export {
   checkTags,
   hasTags,
   ownMeta,
-  type TaggedMember,
-  type TaggedMemberEvent,
-  TaggedMembers,
   tagsInMeta,
-} from './node/member-tags.ts'
+} from './io/member-tags.ts'
+export { MergeDecisions } from './io/merge-decisions.ts'
+export { checkMemberName, memberlistChecks } from './io/options.ts'
+export { defaultName } from './io/system.ts'
+export * from './machine/machine.ts'
+export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-relay.ts'
+export { assertKnownOptions, assertNoMemberFilter, assertNoSurplus, invalidCall } from './node/arguments.ts'
+export { checkEncryptionKeys, decodeKey, encryptionOf, keyProblem } from './node/encryption-options.ts'
+export { hasOlderMember } from './node/member-as-node.ts'
 export { failedSeedWarning } from './node/split-diagnostics.ts'
 export { isAlone, whileOthersListen } from './node/while-others-listen.ts'
 export { checkZone, zonePlace } from './node/zone-options.ts'

@@ -7,7 +7,6 @@ import { solePeerAt } from '../src/io/live-peers.ts'
 import { StateTransfer, StateTransfers } from '../src/io/state-transfers.ts'
 import { LARGE_TRANSFER_BYTES } from '../src/io/transfer-timeout.ts'
 import { Machine } from '../src/machine/machine.ts'
-import { ownMeta, TaggedMembers, tagsInMeta } from '../src/node/member-tags.ts'
 import { whileOthersListen } from '../src/node/while-others-listen.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
 import { endpoint, indirectPingFor, quiet, range, recordOf } from './harness.ts'
@@ -142,12 +141,13 @@ it('finishMoves waits until a returning member is listed at its new address', as
 it('tags appear in the members and events of a peer', async () => {
   const { world, network, a } = await pair()
   const tags = { role: 'api' }
-  const tagged = new TaggedMembers(a, tagsInMeta)
-  const events = tagged.events()
-  const c = world.member('c', network, { meta: ownMeta({ tags })! })
-  await world.finish(c.start().then(() => c.join([a.address])))
+  const events = a.events()
+  const c = world.member('c', network, { tags })
+  await world.finish(c.start({ join: [a.address] }))
   expect((await events.next()).value.member.tags).toEqual(tags)
-  expect([tagged.get('c')?.tags, tagged.all().map((member) => member.tags)]).toEqual([tags, [{}, {}, tags]])
+  expect([a.member('c')?.tags, c.self.tags]).toEqual([tags, tags])
+  expect(a.members().map((member) => member.tags)).toEqual([{}, {}, tags])
+  await expect(c.updateMeta(Uint8Array.of(1))).rejects.toThrow('would erase the tags')
   await events.return!()
   expect((await events.next()).done).toBe(true)
 })

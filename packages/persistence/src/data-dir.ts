@@ -103,6 +103,7 @@ export class DataDir {
   readonly #incarnation: IncarnationFile
   readonly #tokens = new Map<string, TokensFile>()
   #isAbandoned = false
+  #isOpen = false
   #closing: Promise<void> | undefined
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
@@ -127,13 +128,15 @@ export class DataDir {
     this.#lock = new DataDirLock(path, { name, logger, system }, (file) =>
       this.#abandon('another node has taken over the dataDir lock', file),
     )
+    store.openFiles = () => this.#openAtStart()
     store.closeFiles = () => this.close()
   }
 
   /**
    * Locks the directory, restores the store and starts saving it periodically. If another process holds the lock,
    * nothing is read and `holder` describes that process. Rejects with the code `DATA_DIR_FOREIGN` if the directory
-   * belongs to a cluster with another label or other keys, and with any file system error.
+   * belongs to a cluster with another label or other keys, and with any file system error. If the store is
+   * replicated, `memberlist.start({ join })` does this, and rejects with `DATA_DIR_IN_USE` if the lock is held.
    */
   async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
     // The first check leaves a foreign directory untouched. The second sees what the lock's last holder has recorded.
@@ -144,7 +147,15 @@ export class DataDir {
     await makeOwnFilesPrivate(this.#disk, this.#path)
     await makeTokensPrivate(this.#disk, join(this.#path, 'tokens'))
     await this.#storeFile.open()
+    this.#isOpen = true
     return { ok: true }
+  }
+
+  async #openAtStart(): Promise<void> {
+    const opened = this.#isOpen ? undefined : await this.open()
+    if (opened?.ok !== false) return
+    const message = `dataDir ${this.#path} is used by ${opened.holder}; give each member its own directory`
+    throw Object.assign(new Error(message), { code: 'DATA_DIR_IN_USE' })
   }
 
   /** Returns a value for the `tokenStore` option of a `Ring`. */

@@ -1,6 +1,7 @@
+import type { ComposedMember } from '@hearsay/runtime'
 import type { ClusterAdapter } from 'socket.io-adapter'
 import { HearsayAdapter } from './adapter.ts'
-import type { ClusterNode } from './cluster-node.ts'
+import { type ClusterNode, clusterNodeOf } from './cluster-node.ts'
 import { ClusterServer } from './cluster-server.ts'
 import { linkOf } from './link.ts'
 import { type AdapterOptions, assertAdapterArguments, DEFAULT_KEY } from './options.ts'
@@ -14,12 +15,13 @@ export interface Namespace {
 
 /**
  * Creates the value for a Socket.IO server's `adapter` option. All servers in the cluster with the same `key` then act
- * as one.
+ * as one. For a composed member, pass its `Memberlist`.
  */
 export function createAdapter(
-  node: ClusterNode,
+  member: ClusterNode | ComposedMember,
   options: AdapterOptions = {},
 ): (namespace: Namespace) => ClusterAdapter {
+  const node = clusterNodeOf(member, 'createAdapter')
   assertAdapterArguments(node, options)
   const servers = new WeakMap<object, ClusterServer>()
   // Not an arrow function, because Socket.IO calls it with `new`.

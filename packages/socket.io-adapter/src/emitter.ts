@@ -1,10 +1,11 @@
 /** Sends events to the clients of Socket.IO servers from a process that is not one of them. */
 
+import type { ComposedMember } from '@hearsay/runtime'
 import { ThrottledLogger } from '@hearsay/runtime'
 import { loggerOf, loggerOfNode, nodeClock } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, MessageType } from 'socket.io-adapter'
 import { plainOptions } from './answers.ts'
-import type { ClusterNode } from './cluster-node.ts'
+import { type ClusterNode, clusterNodeOf } from './cluster-node.ts'
 import { linkOf } from './link.ts'
 import { assertEmitterArguments, DEFAULT_KEY, type EmitterOptions } from './options.ts'
 import { Outbox } from './outbox.ts'
@@ -120,7 +121,8 @@ export class Emitter<Events extends object = AnyEvents> extends BroadcastOperato
   readonly #options: EmitterOptions
   readonly #outbox: Outbox
 
-  constructor(node: ClusterNode, options: EmitterOptions = {}, nsp = '/') {
+  constructor(member: ClusterNode | ComposedMember, options: EmitterOptions = {}, nsp = '/') {
+    const node = clusterNodeOf(member, 'new Emitter')
     assertEmitterArguments(node, options)
     const outbox = outboxOf(node, options)
     super(outbox, nsp.startsWith('/') ? nsp : `/${nsp}`, { rooms: new Set(), except: new Set(), flags: {} })

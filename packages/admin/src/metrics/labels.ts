@@ -34,7 +34,7 @@ export function measuredRings(node: AdminNode, previous: MeasuredRings | undefin
   const all = new Set([...instanceRings, ...partitionRings])
   const joined = [
     ...instanceRings.filter((key) => node.ring(key).lifecyclerMetrics() !== undefined),
-    ...partitionRings.filter((key) => node.partitionRing(key).owners().length > 0),
+    ...partitionRings.filter((key) => node.partitionRing?.(key).owners().length),
   ]
   const kept = [...(previous?.instanceRings ?? []), ...(previous?.partitionRings ?? [])].filter((key) => all.has(key))
   const measured = new Set([...new Set([...joined, ...kept, ...all])].filter(isLabelValue).slice(0, MAX_MEASURED_RINGS))

@@ -1,5 +1,6 @@
 /** The parts of membership and messaging that `replicate` uses. This package depends on neither. */
-import type { MemberShutdown, TimeLimit } from '@hearsay/runtime/internal'
+import type { System } from '@hearsay/runtime'
+import type { MemberShutdown, NodeView } from '@hearsay/runtime/internal'
 import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
 import type { WriteOrder } from '../direct/write-channel.ts'
 import type { HandoverMembers } from '../handover/store-handover.ts'
@@ -25,12 +26,16 @@ export interface MembershipPort extends HandoverMembers {
   readonly isFetchingState: boolean
   readonly hasOnlyOtherSeeds: boolean
   storeSupport(): {
-    readonly system: TimeLimit['timers']
+    readonly system: System
     readonly maxGossipedBytes: number
     readonly maxStateBytes: number | undefined
   }
   use(delegate: KvDelegate & { ownsMessage(payload: Uint8Array): boolean; onPing?(member: Member): void }): unknown
-  readonly startup: { add(steps: { loadState(signal: AbortSignal | undefined): Promise<void> }): void }
+  readonly name: string
+  readonly asNode: NodeView
+  readonly startup: {
+    add(steps: { open(): Promise<void> | undefined; loadState(signal: AbortSignal | undefined): Promise<void> }): void
+  }
   skipSilentSeeds(): void
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
   members(): readonly Member[]
@@ -50,6 +55,6 @@ export interface MessagingPort {
 /** What messaging provides to an attached store. */
 export interface StoreConnections {
   readonly peers: KvPeers
-  readonly clocks: ClusterClock & { measured(): Promise<void> }
+  readonly clocks: ClusterClock & { measured(): Promise<void>; onSetBack: (() => void) | undefined }
   isReplaced(member: string): boolean
 }

@@ -18,6 +18,7 @@ import { StoreHandover, type Unconfirmed } from '../handover/store-handover.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { MemberEvent, MembershipPort, MessagingPort, StoreConnections } from './ports.ts'
 import { ProbedMembers } from './probed-members.ts'
+import { type Publishing, startPublishing } from './publishing.ts'
 import { isStorePair } from './shared-channel.ts'
 
 const POLL_MS = 10
@@ -39,7 +40,7 @@ export const leaveChecks: Checks<LeaveOptions> = {
 }
 
 /** The result of `replicate`. It needs no closing: replication ends when the store or the memberlist closes. */
-export interface Replication {
+export interface Replication extends Publishing {
   /**
    * Resolves when the state of the seeds that have answered is readable. `memberlist.start({ join })` and
    * `memberlist.join()` wait for this themselves. Rejects with NO_HOST before the start, and with STOPPED after a
@@ -74,6 +75,10 @@ const noConnections: KvPeers = {
 }
 
 export class StoreReplication implements Replication {
+  readonly publish: Publishing['publish']
+  readonly unpublish: Publishing['unpublish']
+  readonly published: Publishing['published']
+  readonly watchPublished: Publishing['watchPublished']
   readonly #store: KvStore
   readonly #settings: Settings
   readonly #connections: StoreConnections | undefined
@@ -108,7 +113,7 @@ export class StoreReplication implements Replication {
       store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expectsOthers(isOnlyForHearsay)
     }
     if (!node) memberlist.skipSilentSeeds()
-    memberlist.startup.add({ loadState: (signal) => this.#loadState(signal) })
+    memberlist.startup.add({ open: () => store.openFiles?.(), loadState: (signal) => this.#loadState(signal) })
     store.useLimits(this.#support)
     const writes = messaging && node?.replication !== 'none' ? store.link.orderWrites() : undefined
     this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly, writes)
@@ -117,6 +122,18 @@ export class StoreReplication implements Replication {
     shutdown.flushTimeoutMs = settings.flushTimeoutMs ?? shutdown.flushTimeoutMs
     shutdown.add(this.#steps())
     store.shutdown = shutdown
+    const publishing = startPublishing(store, memberlist, this.#connections?.clocks, node ? 'node' : 'replication')
+    this.publish = publishing.publish
+    this.unpublish = publishing.unpublish
+    this.published = publishing.published
+    this.watchPublished = publishing.watchPublished
+    memberlist.asNode.provide({
+      ...publishing,
+      kv: store,
+      sends: (codecId: string) => store.link.maySend(codecId),
+      isGossipOnly,
+    })
+    memberlist.asNode.addMetrics(() => ({ kv: store.metrics() }))
   }
 
   async ready(): Promise<void> {

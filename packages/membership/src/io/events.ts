@@ -6,11 +6,12 @@ import { EventStream, ThrottledLogger } from '@hearsay/runtime'
 import { clustersMerged, ListenerList, MAX_WAITING_EVENTS, shown, stackOf } from '@hearsay/runtime/internal'
 import type { MessageSource } from '../contract/hooks.ts'
 import type { IncarnationClaim, OtherCluster } from '../contract/inputs-effects.ts'
-import { hostOf, type Member, type MemberEvent } from '../contract/members.ts'
+import { hostOf, type Member } from '../contract/members.ts'
 import { nameInUse } from '../contract/problems.ts'
 import { MAX_NAME_BYTES } from '../contract/tuning.ts'
 import { MemberlistError } from '../errors.ts'
 import { callGuarded, Delegates } from './delegates.ts'
+import type { TaggedMemberEvent } from './member-tags.ts'
 import type { Counters } from './metrics.ts'
 import { Notifications } from './notifications.ts'
 import type { MemberlistSettings } from './options.ts'
@@ -26,7 +27,7 @@ export interface Message extends MessageSource {
 /** The listener argument for each event type. */
 export interface Events {
   readonly message: Message
-  readonly member: MemberEvent
+  readonly member: TaggedMemberEvent
 }
 
 /** The delegates, listeners and event streams of one member. */
@@ -47,8 +48,8 @@ export class EventListeners {
   readonly #warnings: ThrottledLogger
   /** Throttled separately from `#warnings`, so that many senders cannot crowd out other warnings. */
   readonly #incarnationWarnings: ThrottledLogger
-  readonly #streams = new Set<EventStream<MemberEvent>>()
-  readonly #listeners = { message: new ListenerList<Message>(), member: new ListenerList<MemberEvent>() }
+  readonly #streams = new Set<EventStream<TaggedMemberEvent>>()
+  readonly #listeners = { message: new ListenerList<Message>(), member: new ListenerList<TaggedMemberEvent>() }
   /** Names of members declared dead. An entry is removed when the member rejoins or is reaped. */
   readonly #dead = new Set<string>()
   readonly #failures = new RepeatedFailures()
@@ -74,8 +75,8 @@ export class EventListeners {
   }
 
   /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
-  stream(signal?: AbortSignal): AsyncIterableIterator<MemberEvent> {
-    const stream: EventStream<MemberEvent> = new EventStream({
+  stream(signal?: AbortSignal): AsyncIterableIterator<TaggedMemberEvent> {
+    const stream: EventStream<TaggedMemberEvent> = new EventStream({
       signal,
       // A single push/pull can produce one event per member before any reader runs.
       capacity: () => Math.max(MAX_WAITING_EVENTS, this.#recordCount()),
@@ -94,7 +95,7 @@ export class EventListeners {
     for (const stream of [...this.#streams]) stream.end()
   }
 
-  event(event: MemberEvent): void {
+  event(event: TaggedMemberEvent): void {
     this.#counters.events.add(event.type)
     this.#log(event)
     for (const stream of this.#streams) stream.push(event)
@@ -203,7 +204,7 @@ export class EventListeners {
   }
 
   /** Logs members that are declared dead, that flap, or that rejoin after being declared dead. */
-  #log({ type, member: { name, address }, evidence: { accuser, receivedFrom } }: MemberEvent): void {
+  #log({ type, member: { name, address }, evidence: { accuser, receivedFrom } }: TaggedMemberEvent): void {
     const { logger, system } = this.#settings
     if (type === 'fail') {
       this.#dead.add(name)

@@ -2,10 +2,11 @@
 
 import type { Logger, OptionProblem, Some } from '@hearsay/runtime'
 import {
-  assertOptions,
   brandError,
   type Checks,
   callable,
+  checkOptions as checkEachOption,
+  checkedLater,
   count,
   each,
   flag,
@@ -15,16 +16,17 @@ import {
   loggerOf,
   loggerWith,
   mustWithoutValue,
-  type OptionProblems,
+  OptionProblems,
   objectWith,
   oneOf,
   pick,
   required,
   shown,
   text,
+  throwIfAny,
 } from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
-import { type Encryption, Keyring } from '@hearsay/wire'
+import { type Encryption, Keyring, type MemberTags } from '@hearsay/wire'
 import { cidrProblem, MAX_LABEL_BYTES } from '@hearsay/wire/internal'
 import type { IncarnationStore } from '../contract/incarnation-store.ts'
 import { improved, type Policy } from '../contract/policy.ts'
@@ -41,7 +43,8 @@ import {
 import { completeTuning, type WithTuningOverrides } from '../contract/tuning-overrides.ts'
 import type { Routing } from '../dissemination/peer-selection.ts'
 import { WAITING_PACKETS_LIMIT } from './driver.ts'
-import { type NodeSystem, nodeSystem } from './system.ts'
+import { checkTags, hasTags, ownMeta, tagsInMeta } from './member-tags.ts'
+import { defaultName, type NodeSystem, nodeSystem } from './system.ts'
 
 /** Options of a `Memberlist` in full. The constructor also accepts the short forms of {@link MemberlistInit}. */
 export interface MemberlistOptions {
@@ -81,6 +84,13 @@ export interface MemberlistOptions {
   readonly streamCompression?: 'always' | 'if-smaller' | undefined
   /** The member's metadata, at most 512 bytes. A delegate's `meta` takes precedence. Default empty. */
   readonly meta?: Uint8Array | undefined
+  /**
+   * Plain data that other members read as `member.tags`, such as a role or an HTTP port. Tags are sent in place of
+   * `meta`, and are limited to 512 bytes when encoded. Default none.
+   */
+  readonly tags?: MemberTags | undefined
+  /** @internal Reads the tags in metadata. Serf has a format of its own. */
+  readonly decodeTags?: ((meta: Uint8Array) => MemberTags) | undefined
   /**
    * Minimum, maximum and current version of the application's protocol. Members check them for compatibility. Default
    * 0, 0, 0.
@@ -133,7 +143,12 @@ export interface MemberlistOptions {
  * The argument of `new Memberlist`: {@link MemberlistOptions}, with the short forms of `transport` and `tuning` that
  * `createNode` accepts.
  */
-export interface MemberlistInit extends Omit<WithTuningOverrides<MemberlistOptions>, 'transport'> {
+export interface MemberlistInit extends Omit<WithTuningOverrides<MemberlistOptions>, 'name' | 'transport'> {
+  /**
+   * The member's name, unique in the cluster: 1 to 255 bytes, without `/`. Default: the host name and eight random
+   * hexadecimal digits.
+   */
+  readonly name?: string | undefined
   /** The transport for packets and streams, or a factory such as `memoryNetwork()`. */
   readonly transport: Transport | { transport(): Transport }
 }
@@ -209,6 +224,8 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
     if (problems.require(size !== undefined, path, 'must be a Uint8Array'))
       problems.require(size! <= MAX_META_BYTES, path, `must have at most ${MAX_META_BYTES} bytes, not ${size}`)
   },
+  tags: checkedLater,
+  decodeTags: internal(callable),
   delegateProtocol: group<NonNullable<MemberlistOptions['delegateProtocol']>>(
     each(['min', 'max', 'current'], required(count(0, 255))),
     (problems, { min, max, current }, path) => {
@@ -258,14 +275,19 @@ export type MemberlistSettings = ReturnType<typeof checkOptions>
 function expand(init: MemberlistInit): MemberlistOptions {
   const source = init?.transport as { transport?(): Transport; listen?: unknown } | undefined
   const isFactory = typeof source?.transport === 'function' && source.listen === undefined
-  const options = isFactory ? { ...init, transport: source.transport!() } : init
+  const withTransport = isFactory ? { ...init, transport: source.transport!() } : init
+  const hasNoName = init?.transport !== undefined && init.name === undefined
+  const options = hasNoName ? { ...withTransport, name: defaultName(init.system) } : withTransport
   return completeTuning(options as WithTuningOverrides<MemberlistOptions>, lan)
 }
 
 /** Checks options and fills in defaults. Throws {@link MemberlistConfigError}. */
 export function checkOptions(init: MemberlistInit) {
   const options = expand(init)
-  assertOptions(options, memberlistChecks, (_message, problems) => new MemberlistConfigError(problems))
+  const problems = new OptionProblems()
+  checkEachOption(problems, options, memberlistChecks)
+  checkTags(problems, Object(options))
+  throwIfAny(problems, (_message, all) => new MemberlistConfigError(all))
   const { name, transport, logger, routing, incarnationStore, initialIncarnation } = options
   const { tuning = lan, encryption = { keyring: new Keyring() }, protocolVersion = 2 } = options
   const { delegateProtocol = { min: 0, max: 0, current: 0 } } = options
@@ -294,7 +316,10 @@ export function checkOptions(init: MemberlistInit) {
     compression: options.compression ?? 'lzw',
     streamCompression: options.streamCompression ?? 'if-smaller',
     maxDecompressedBytes: options.maxDecompressedBytes ?? 40 * 1024 * 1024,
-    meta: options.meta?.slice() ?? new Uint8Array(0),
+    meta: ownMeta(options)?.slice() ?? new Uint8Array(0),
+    hasTags: hasTags(options),
+    decodeTags: options.decodeTags ?? tagsInMeta,
+    hasRandomName: init.name === undefined,
     versions: {
       protocolMin: 1,
       protocolMax: 5,

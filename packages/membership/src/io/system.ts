@@ -1,9 +1,9 @@
 /** The clocks, timers, random numbers and name lookups of a member. */
 
 import { randomFillSync } from 'node:crypto'
-import { networkInterfaces } from 'node:os'
+import { hostname, networkInterfaces } from 'node:os'
 import type { System } from '@hearsay/runtime'
-import { listInterfaces, nodeClock } from '@hearsay/runtime/internal'
+import { hasMethods, hexDigits, listInterfaces, nodeClock } from '@hearsay/runtime/internal'
 import { nameResolver, type Resolver } from './names/system.ts'
 
 /** The process facilities that a member depends on. Simulations supply their own implementation. */
@@ -57,3 +57,7 @@ export function nodeSystem(): NodeSystem {
       ),
   }
 }
+
+/** Returns a name in dskit's scheme, which no later process has. `system` has not been validated yet. */
+export const defaultName = (system: Pick<System, 'random'> | undefined): string =>
+  `${hostname()}-${hexDigits(hasMethods(system, 'random') ? system! : nodeSystem(), 8)}`

@@ -3,14 +3,14 @@
  */
 
 import { ThrottledLogger } from '@hearsay/runtime'
-import { droppable, pause } from '@hearsay/runtime/internal'
+import { droppable, hasMethods, pause } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, parseAddress } from '@hearsay/wire'
 import { MAX_STREAM_USER_BYTES, mappedIp } from '@hearsay/wire/internal'
 import type { BroadcastEnd } from '../contract/broadcast.ts'
 import { clockIncarnation } from '../contract/clock-incarnation.ts'
 import type { Effect, Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
-import type { Member, MemberEvent } from '../contract/members.ts'
+import type { Member } from '../contract/members.ts'
 import { extendsHeardSuspicions } from '../contract/policy.ts'
 import type { MemberProblem } from '../contract/problems.ts'
 import { MAX_PING_PAYLOAD_BYTES } from '../contract/tuning.ts'
@@ -34,6 +34,7 @@ import { EventListeners, type Events, type Message } from '../io/events.ts'
 import { IncarnationKeeper } from '../io/incarnation.ts'
 import { LinkHints, type LinkMonitor } from '../io/link-hints.ts'
 import { livePeerAt, solePeerAt } from '../io/live-peers.ts'
+import type { TaggedMember, TaggedMemberEvent } from '../io/member-tags.ts'
 import { MergeDecisions } from '../io/merge-decisions.ts'
 import { Counters, type MemberlistMetrics } from '../io/metrics.ts'
 import { Network } from '../io/network.ts'
@@ -52,6 +53,7 @@ import {
   invalidCall,
   type Receiver,
 } from './arguments.ts'
+import { MemberAsNode } from './member-as-node.ts'
 import { MemberProblems } from './member-problems.ts'
 import { Shutdown } from './shutdown.ts'
 import { warnOfFailedJoin } from './split-diagnostics.ts'
@@ -71,14 +73,22 @@ export interface WaitOptions {
 }
 export type SignalOption = Pick<WaitOptions, 'signal'>
 
+/** A `SeedJoiner` from `@hearsay/discovery`. */
+export interface SeedSource {
+  joinFirst(): Promise<{ readonly code: 'JOIN_FAILED' | 'NAME_IN_USE'; readonly message: string } | undefined>
+  start(): void
+}
+
 /** Options of `memberlist.start`. */
 export interface StartOptions {
   /**
-   * The seeds to join, as for `join`. An empty list starts a new cluster. Default: the member only listens, and you
-   * call `join` yourself.
+   * The seeds to join, as for `join`, or a `SeedJoiner`. An empty list starts a new cluster. Default: the member only
+   * listens, and you call `join` yourself.
    */
-  readonly join?: readonly string[] | undefined
+  readonly join?: readonly string[] | SeedSource | undefined
 }
+
+const alreadyStarted = (): MemberlistError => new MemberlistError('ALREADY_STARTED', 'start() was already called')
 
 const SIGNAL_OPTION = ['signal']
 const WAIT_OPTIONS = ['timeoutMs', 'signal']
@@ -86,7 +96,7 @@ const SEND_OPTIONS = ['reliable', 'signal']
 const INTERNAL_JOIN_OPTIONS = ['isAutomatic', 'isRetry', 'isStartup', 'isReported', 'areEnough']
 
 /**
- * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
+ * One member of a cluster. Construct it and its parts, then call `start({ join })`. To shut down, call
  * `leave` and then `close`, or declare it with `await using`.
  */
 export class Memberlist {
@@ -98,6 +108,8 @@ export class Memberlist {
   readonly shutdown: Shutdown
   /** @internal The steps that the parts of this member add to its start. */
   readonly startup = new Startup()
+  /** @internal This member and its parts, for the packages that take a node. */
+  readonly asNode: MemberAsNode
   #isSeed = false
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
@@ -134,6 +146,7 @@ export class Memberlist {
     const { system, tuning, policy, incarnationStore } = settings
     const counters = this.#counters
     this.#settings = settings
+    this.asNode = new MemberAsNode(this, settings)
     this.shutdown = new Shutdown(this, settings, {
       announce: (timeoutMs) => this.#announceLeave({ timeoutMs }),
       close: () => (this.#closing = this.#close()),
@@ -181,7 +194,10 @@ export class Memberlist {
    */
   start(options?: StartOptions): Promise<void> {
     // As a callback, this receives the result of an earlier promise.
-    if (Object(options) !== options || this.shutdown.isClosing || this.#starting) return this.#listen()
+    const hasOptions = Object(options) === options
+    if (this.#startingAndJoining && this.startup.isRunning && !this.shutdown.isClosing)
+      return Promise.reject(alreadyStarted())
+    if (!hasOptions || this.shutdown.isClosing || this.#starting) return this.#listen()
     this.#startingAndJoining = this.#startAndJoin(options!)
     return this.#startingAndJoining
   }
@@ -189,10 +205,11 @@ export class Memberlist {
   async #startAndJoin(options: StartOptions): Promise<void> {
     const { join } = this.#checked('start()', options, ['join'], 'start({ join: seeds })')
     if (join === undefined) return this.#listen()
-    const seeds = seedList(join)
+    const seeds = hasMethods(join, 'joinFirst') ? (join as SeedSource) : seedList(join as readonly string[])
     try {
-      await this.startup.run(() => this.#listen().then(() => this.join(seeds, { isReported: false })))
+      await this.startup.run(() => this.#listen().then(() => this.#joinAtStart(seeds)))
       this.#running()
+      if ('joinFirst' in seeds) seeds.start()
     } catch (error) {
       // Otherwise `close()` would mark this failure as handled.
       this.#startingAndJoining = undefined
@@ -201,9 +218,16 @@ export class Memberlist {
     }
   }
 
+  async #joinAtStart(seeds: readonly string[] | SeedSource): Promise<void> {
+    // The internal option keeps `join` from running the steps of the start itself.
+    if (!('joinFirst' in seeds)) return void (await this.join(seeds, { isReported: false }))
+    const failure = await seeds.joinFirst()
+    if (failure) throw new MemberlistError(failure.code, failure.message, { cause: failure })
+  }
+
   #listen(): Promise<void> {
     if (this.shutdown.isClosing) return droppable(Promise.reject(closed()))
-    if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
+    if (this.#starting) return Promise.reject(alreadyStarted())
     this.#starting = this.#start()
     return this.#starting
   }
@@ -312,20 +336,21 @@ export class Memberlist {
   }
 
   /** The local member. */
-  get self(): Member {
-    return this.#running().self
+  get self(): TaggedMember {
+    return this.#tagged(this.#running().self)
   }
 
   /** Returns a snapshot of every known member, including dead and left members until they are reaped. */
-  members(): readonly Member[]
-  members(filter?: unknown): readonly Member[] {
+  members(): readonly TaggedMember[]
+  members(filter?: unknown): readonly TaggedMember[] {
     if (filter !== undefined) assertNoMemberFilter('memberlist', filter)
-    return this.#machine?.members() ?? []
+    return this.#machine?.members().map(this.#tagged) ?? []
   }
 
   /** Returns a snapshot of the named member, or `undefined` if it is unknown. */
-  member(name: string): Member | undefined {
-    if (typeof name === 'string') return this.#machine?.member(name)
+  member(name: string): TaggedMember | undefined {
+    const member = typeof name === 'string' ? this.#machine?.member(name) : undefined
+    if (member) return this.#tagged(member)
     const advice = 'and other lookups take a name: pass member.name'
     if (Object(name) === name) throw invalidCall(`${this.#receiver}.member()`, advice)
     return undefined
@@ -405,6 +430,7 @@ export class Memberlist {
       this.#isSeed ||= result.includesSelf === true || result.seeds.some((each) => !each.ok && each.reachedSelf)
       const isReported = options.isReported || this.#settings.isPartOfNode
       if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
+      if (!options.isReported && result.seeds.length > 0) this.asNode.latestJoin = result.seeds
       if (wasAlone) await this.startup.joined(signal)
       return result
     })
@@ -494,7 +520,7 @@ export class Memberlist {
   }
 
   /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
-  events(options: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
+  events(options: SignalOption = {}): AsyncIterableIterator<TaggedMemberEvent> {
     const usage = `\`for await (const event of ${this.#receiver}.events())\` or \`${this.#receiver}.on('member', listener)\``
     const { signal } = this.#checked('events()', options, SIGNAL_OPTION, usage)
     return this.#listeners.stream(signal)
@@ -502,7 +528,7 @@ export class Memberlist {
 
   /** Adds a listener for user messages or membership events. Errors thrown by a listener are logged and counted. */
   on(type: 'message', listener: (message: Message) => void): this
-  on(type: 'member', listener: (event: MemberEvent) => void): this
+  on(type: 'member', listener: (event: TaggedMemberEvent) => void): this
   on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void, extra?: unknown): this {
     assertNoSurplus('memberlist.on()', extra, 'use off() to remove a listener')
     this.#listeners.add(type, listener)
@@ -511,7 +537,7 @@ export class Memberlist {
 
   /** Removes a listener. */
   off(type: 'message', listener: (message: Message) => void): this
-  off(type: 'member', listener: (event: MemberEvent) => void): this
+  off(type: 'member', listener: (event: TaggedMemberEvent) => void): this
   off<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): this {
     if (listener === undefined)
       throw invalidCall('memberlist.off()', 'needs the listener: pass the function that on() got')
@@ -610,6 +636,11 @@ export class Memberlist {
   updateMeta(meta?: Uint8Array, options: WaitOptions = {}): Promise<SpreadResult> {
     return this.#call(async (machine) => {
       const { timeoutMs = DEFAULT_META_TIMEOUT_MS, signal } = this.#checked('updateMeta()', options, WAIT_OPTIONS)
+      if (meta !== undefined && this.#settings.hasTags)
+        throw invalidCall(
+          'memberlist.updateMeta()',
+          'would erase the tags: use replication.publish() for data that changes',
+        )
       const next = meta === undefined ? (this.#listeners.delegates.meta() ?? machine.self.meta) : bytes(meta, 'meta')
       return (await this.#calls.ask({ kind: 'update-meta', meta: next, timeoutMs }, signal)).result
     })
@@ -904,6 +935,8 @@ export class Memberlist {
     return droppable((async () => ask(this.#running()))())
   }
 
+  readonly #tagged = (member: Member): TaggedMember => ({ ...member, tags: this.#settings.decodeTags(member.meta) })
+
   get #isAlone(): boolean {
     return this.members().every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')
   }
@@ -965,7 +998,7 @@ export class Memberlist {
         return this.#network.streams.close(effect)
       case 'event':
         this.#problems?.memberEvent(effect.event)
-        return this.#listeners.event(effect.event)
+        return this.#listeners.event({ ...effect.event, member: this.#tagged(effect.event.member) })
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)
       case 'declared-dead':

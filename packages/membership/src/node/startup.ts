@@ -2,6 +2,8 @@
 
 /** The steps of one part. Each runs for all parts before the next begins. */
 export interface StartSteps {
+  /** Opens files, before the member listens. */
+  open?(): Promise<void> | undefined
   /** Buffers what arrives for the application, before the member listens. */
   hold?(): void
   /** Resolves when the state of the seeds is readable. Runs once, after the first join. */
@@ -15,6 +17,12 @@ export interface StartSteps {
 export class Startup {
   readonly #parts: StartSteps[] = []
   #hasLoadedState = false
+  #isRunning = false
+
+  /** Whether {@link run} is in progress. */
+  get isRunning(): boolean {
+    return this.#isRunning
+  }
 
   add(steps: StartSteps): void {
     this.#parts.push(steps)
@@ -23,10 +31,13 @@ export class Startup {
   /** Runs a whole start. `listenAndJoin` starts the member, and tries its seeds. */
   async run(listenAndJoin: () => Promise<unknown>): Promise<void> {
     for (const part of this.#parts) part.hold?.()
+    this.#isRunning = true
     try {
+      for (const part of this.#parts) await part.open?.()
       await listenAndJoin()
       await this.joined(undefined)
     } finally {
+      this.#isRunning = false
       for (const part of this.#parts) part.release?.()
     }
   }

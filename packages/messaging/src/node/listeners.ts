@@ -1,6 +1,6 @@
 /** The listeners and message iterators of a member. */
-import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
-import { demandListener, type TaggedMemberEvent } from '@hearsay/membership/internal'
+import type { Memberlist, Message, TaggedMemberEvent } from '@hearsay/membership'
+import { demandListener } from '@hearsay/membership/internal'
 import type { GapEvent, NodeMessage, RejoinEvent } from '../calls/call-types.ts'
 import { invalidArgument } from '../errors.ts'
 import type { MessageReaders } from './message-readers.ts'
@@ -52,12 +52,7 @@ export class MessagingListeners {
     if (!added || added.has(listener)) return
     demandListener(listener, type, Object.keys(this.#added))
     const inner = (event: MessagingEvents[T]): unknown => {
-      const given =
-        type === 'message'
-          ? this.#message(event as Message)
-          : type === 'member'
-            ? (this.#node?.withTags(event as MemberEvent) ?? event)
-            : event
+      const given = type === 'message' ? this.#message(event as Message) : event
       if (once) this.remove(type, listener)
       return listener(given as MessagingEvents[T])
     }

@@ -1,6 +1,5 @@
 /** The arguments of `new Messaging`, and their validation. */
-import type { MemberEvent, Memberlist } from '@hearsay/membership'
-import type { TaggedMemberEvent } from '@hearsay/membership/internal'
+import type { Memberlist } from '@hearsay/membership'
 import type { System } from '@hearsay/runtime'
 import { assertOptions, type Checks, checkedLater, hasMethods, internal, objectWith } from '@hearsay/runtime/internal'
 import { invalidArgument } from '../errors.ts'
@@ -15,15 +14,11 @@ export interface MessagingOptions {
 
 /** The settings that only a node has. */
 export interface NodeRole {
-  readonly bootId: string
   /**
    * Returns an error if receivers would misinterpret the payload as another kind of message. On a connection, messages
    * have their own frame type.
    */
   payloadError(payload: Uint8Array, isOnConnection: boolean): Error | undefined
-  /** Called when the cluster time moves backwards. */
-  onClockSetBack(): void
-  withTags(event: MemberEvent): TaggedMemberEvent
   unknownEvent(message: string): Error
 }
 
@@ -35,6 +30,7 @@ const checks: Checks<MessagingOptions> = {
 export function assertValidArguments(memberlist: Memberlist, options: MessagingOptions): void {
   if (!hasMethods(memberlist, 'storeSupport'))
     throw invalidArgument('the first argument must be a Memberlist. Call new Messaging(memberlist).')
+  if ('handle' in memberlist.asNode) throw invalidArgument('the memberlist already has a Messaging. Share that one.')
   assertOptions(options, checks, (message) =>
     invalidArgument(`${message}. To receive messages and gaps, call messaging.on() or messaging.messages().`),
   )

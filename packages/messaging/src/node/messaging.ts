@@ -28,7 +28,6 @@ import {
   type RequestDefinition,
   type StandardSchema,
   shown,
-  uuid,
 } from '@hearsay/runtime/internal'
 import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
 import type {
@@ -138,7 +137,7 @@ export class Messaging implements MessagingMethods {
     const support = memberlist.storeSupport()
     const { logger } = support
     const { node, system = support.hasInjectedSystem ? support.system : nodeSystem } = options
-    const bootId = node?.bootId ?? uuid(support.system)
+    const { bootId } = memberlist.asNode
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     const gap = (member: string, isCertain: boolean): void => {
@@ -213,7 +212,6 @@ export class Messaging implements MessagingMethods {
     this.#undelivered = new Undelivered({ ...parts, reports, topics, goodbye, replacements })
     messaging.onReleased = (member) => this.#undelivered.released(member)
     memberlist.onDeclaredDead(declaredDead)
-    if (node) this.#clocks.onSetBack = node.onClockSetBack
     const steps = leaveSteps({ ...parts, reports, topics, presences: this.#presences, goodbye })
     memberlist.shutdown.add({ ...steps, closeMessaging: () => this.close(), closed: () => this.#listeners.close() })
     this.#store = storeConnections({ ...parts, logger, clocks: this.#clocks, replacements })
@@ -224,6 +222,21 @@ export class Messaging implements MessagingMethods {
       // Waits for the next event loop turn, so that the application can add its listeners and handlers first.
       release: () => system.afterIo(() => messaging.release()),
     })
+    memberlist.asNode.provide(this.asNode)
+    memberlist.asNode.addMetrics(() => ({ messaging: this.metrics() }))
+    memberlist.asNode.addProblemSource(() => this.problems())
+  }
+
+  /** @internal What the packages that take a node use of its messaging. */
+  get asNode(): Pick<Messaging, 'activity' | 'handle' | 'request' | 'notify' | 'on' | 'off'> {
+    return {
+      activity: this.activity,
+      handle: this.handle.bind(this),
+      request: this.request.bind(this),
+      notify: this.notify.bind(this),
+      on: this.on.bind(this),
+      off: this.off.bind(this),
+    }
   }
 
   /** Whether this object, or its member, was closed. */

@@ -10,6 +10,7 @@ import {
   internal,
   type MemberShutdown,
   mustWithoutValue,
+  type NodeView,
   required,
   runsHearsay,
   type TimeLimit,
@@ -73,7 +74,9 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
     /** @internal */
     readonly shutdown: MemberShutdown
     /** @internal */
-    storeSupport(): { readonly isDskitTransport: boolean }
+    readonly asNode: NodeView
+    /** @internal */
+    storeSupport(): { readonly isDskitTransport: boolean; readonly hasRandomName: boolean }
   }
   /** That memberlist's `Messaging` from `@hearsay/messaging`, which requests need. Default: none. */
   readonly messaging?:
@@ -160,6 +163,11 @@ export class MemberRings {
     })
     this.#requestOwner = messaging?.connectRings((key) => this.#ownedKeys.owns(key))
     memberlist.shutdown.add({ leaveRings: ({ limit }) => this.#leave(limit), closeClients: () => this.close() })
+    memberlist.asNode.provide({
+      ring: this.get.bind(this),
+      rings: () => this.keys(),
+      partitionRing: (key: string) => this.partitionRing(key),
+    })
   }
 
   /**
@@ -192,12 +200,12 @@ export class MemberRings {
     })
   }
 
-  /** @internal Returns the keys of the rings in the store. */
+  /** Returns the keys of the rings in the store. */
   keys(): readonly string[] {
     return this.#store.ringKeys?.() ?? []
   }
 
-  /** @internal */
+  /** Returns the Mimir or Tempo partition ring stored under `key`, like `node.partitionRing`. */
   partitionRing(key: string): PartitionRing {
     const { memberlist, logger, system } = this.#options
     const known =
@@ -225,7 +233,7 @@ export class MemberRings {
 
   #withDefaults(key: string, options: NodeRingOptions): RingInit {
     const { memberlist, logger, system, node } = this.#options
-    const { isDskitTransport } = memberlist.storeSupport()
+    const { isDskitTransport, hasRandomName } = memberlist.storeSupport()
     // Go programs can register in a ring only through etcd, Consul, or gossip over dskit's transport.
     const isShared = this.#isExternal || isDskitTransport
     const own = { id: memberlist.name, address: memberlist.address, zone: '', ...given(options.instance ?? {}) }
@@ -233,14 +241,14 @@ export class MemberRings {
     const { hasDefaultId, hasHostId, ...rest } = others
     const reachable = withoutWildcard(address, memberlist.address)
     const isNamedAfterMember = omitsId(options)
-    const hasRandomId = isNamedAfterMember && node?.hasRandomName === true
+    const hasRandomId = isNamedAfterMember && (node?.hasRandomName ?? hasRandomName)
     const tokenStore = this.#tokenStore(key, hasRandomId ? RANDOM_ID_IN_FILES : instanceId, tokensFile)
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
     const neverForgets = node?.followsMimir || asksForReplicas(options)
     const forgetAfterMs = neverForgets ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     let versions = options.instance?.versions
     if (isShared && !node?.followsMimir) versions = withOrigin(versions, memberlist)
-    if (hasRandomId && (!node.followsMimir || this.#writesMarks)) versions = withRandomId(versions, memberlist)
+    if (hasRandomId && (!node?.followsMimir || this.#writesMarks)) versions = withRandomId(versions, memberlist)
     return {
       ...rest,
       isPartOfNode: true,

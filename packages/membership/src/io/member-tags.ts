@@ -1,4 +1,4 @@
-/** Decodes the tags in member metadata, and validates a node's `tags` option. */
+/** Decodes the tags in member metadata, and validates the `tags` option. */
 import type { OptionProblems } from '@hearsay/runtime/internal'
 import { messageOf } from '@hearsay/runtime/internal'
 import type { MemberTags } from '@hearsay/wire'
@@ -6,7 +6,6 @@ import { decodeMemberTags, encodeMemberTags } from '@hearsay/wire/internal'
 import type { Member, MemberEvent } from '../contract/members.ts'
 import { MAX_META_BYTES } from '../contract/tuning.ts'
 import { afterZoneMeta, encodeZoneMeta, ZoneRole } from '../dissemination/zone-routing.ts'
-import type { Memberlist } from './memberlist.ts'
 
 /** A snapshot of one member, with its tags. */
 export interface TaggedMember extends Member {
@@ -28,7 +27,7 @@ interface TagOptions {
 /** Whether the options have tags. An empty object counts as none. */
 export const hasTags = ({ tags }: TagOptions): boolean => tags !== undefined && Object.keys(tags).length > 0
 
-/** The metadata of a node, not counting its zone. The options must have passed {@link checkTags}. */
+/** The metadata of a member, not counting its zone. The options must have passed {@link checkTags}. */
 export const ownMeta = (options: TagOptions): Uint8Array | undefined =>
   hasTags(options) ? encodeMemberTags(options.tags!, (message) => new Error(message)) : options.meta
 
@@ -61,45 +60,3 @@ export function checkTags(problems: OptionProblems, options: TagOptions): void {
 
 /** Returns the tags in a member's metadata, where they follow its zone if it has one. */
 export const tagsInMeta = (meta: Uint8Array): MemberTags => decodeMemberTags(afterZoneMeta(meta))
-
-/** The members and events of a memberlist, with tags. */
-export class TaggedMembers {
-  readonly #memberlist: Memberlist
-  readonly #decode: (meta: Uint8Array) => MemberTags
-
-  /** @param decode Reads the tags in metadata. Serf has a format of its own. */
-  constructor(memberlist: Memberlist, decode: (meta: Uint8Array) => MemberTags) {
-    this.#memberlist = memberlist
-    this.#decode = decode
-  }
-
-  all(): readonly TaggedMember[] {
-    return this.#memberlist.members().map((member) => this.#tagged(member))
-  }
-
-  get(name: string): TaggedMember | undefined {
-    const member = this.#memberlist.member(name)
-    return member && this.#tagged(member)
-  }
-
-  event(event: MemberEvent): TaggedMemberEvent {
-    return { ...event, member: this.#tagged(event.member) }
-  }
-
-  events(options?: Parameters<Memberlist['events']>[0]): AsyncIterableIterator<TaggedMemberEvent> {
-    const events = this.#memberlist.events(options)
-    const tagged = (result: IteratorResult<MemberEvent>): IteratorResult<TaggedMemberEvent> =>
-      result.done ? result : { done: false, value: this.event(result.value) }
-    return {
-      next: () => events.next().then(tagged),
-      return: async () => tagged((await events.return?.()) ?? { done: true, value: undefined }),
-      [Symbol.asyncIterator]() {
-        return this
-      },
-    }
-  }
-
-  #tagged(member: Member): TaggedMember {
-    return { ...member, tags: this.#decode(member.meta) }
-  }
-}
