@@ -78,6 +78,7 @@ import { Undelivered } from './undelivered.ts'
 import { Witness } from './witness.ts'
 
 interface SendOptions extends Abortable {
+  /** With `false`, the message is sent as one packet, which may be lost. Default true. */
   readonly reliable?: boolean | undefined
 }
 

@@ -27,14 +27,12 @@ export async function composeMember(
   { name, seeds, hasMessaging, logger }: Settings,
 ): Promise<ClusterMember> {
   const memberlist = new Memberlist({ name, transport, system, logger })
-  const messaging = hasMessaging ? new Messaging(memberlist, { system }) : undefined
+  const messaging = hasMessaging ? new Messaging(memberlist) : undefined
   const store = new KvStore({ system, logger })
-  const replication = replicate(store, { memberlist, messaging })
+  replicate(store, { memberlist, messaging })
   const rings = new MemberRings({ memberlist, store, messaging, system, logger })
   messaging?.handle('echo', (body) => body)
-  await memberlist.start()
-  await memberlist.join(seeds)
-  await replication.ready()
+  await memberlist.start({ join: seeds })
   return {
     name,
     kv: store,
