@@ -81,6 +81,23 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'ring-settings-that-cannot-work' },
   { changeset: 'failed-ring-hooks-reject' },
   { changeset: 'member-settings-that-cannot-work' },
+  {
+    changeset: 'messaging-takes-plain-data',
+    error: /(export named|exported member|matching export).*(decodeBody|encodeBody|Format)/,
+    edits: [
+      ...[
+        ['decodeBody, encodeBody, Messaging', 'Messaging'],
+        ['encodeBody({ hello: decodeBody(body) })', '({ hello: body })'],
+        ["encodeBody(['a', 1])", "['a', 1]"],
+        ['decodeBody(answer)', 'answer'],
+      ].map(([before, after]) => ({ file: 'packages/messaging/README.md', before: before!, after: after! })),
+      ...[
+        ['Format, Messaging', 'Messaging'],
+        ['({ format: Format.bytes, bytes: new TextEncoder().encode(number) })', 'number'],
+        ['({ bytes }) => Number(new TextDecoder().decode(bytes))', '(number) => number'],
+      ].map(([before, after]) => ({ file: 'examples/failover/src/ticket-office.js', before: before!, after: after! })),
+    ],
+  },
   { changeset: 'unknown-primary-store' },
   { changeset: 'prefix-watchers-miss-nothing' },
   { changeset: 'sharded-calls-wait-for-their-save' },
