@@ -201,6 +201,26 @@ describe('requests to replicas', () => {
     expect(called()).not.toContain('a1')
   })
 
+  it.each(['basic', 'classic'] as const)(
+    'follow a %s instance to its next member in an external store',
+    async (lifecycler) => {
+      const members = new Members()
+      const settings = { node: { ringStore: members.externalStore() } }
+      const caller = await members.start('caller', settings)
+      const rpc = caller.rings.get('single', { replicationFactor: 1 }).rpc(push)
+      for (const name of ['first', 'second']) {
+        const { messaging, rings, process } = await members.start(name, settings)
+        messaging.rpc(push).handle(() => name)
+        const own = rings.get('single', { replicationFactor: 1, instanceId: 'x', address: 'x.internal:9095' })
+        await members.finish(own.join({ lifecycler, tokens: 1 }))
+        await members.wait(1000)
+        expect(await members.finish(rpc.quorum('key', []))).toEqual([name])
+        await members.finish(own.leave({ keepEntry: true }))
+        process.crash()
+      }
+    },
+  )
+
   it("do not move a dead member's keys to another instance", async () => {
     const { members, hosts, ring, rpc, called } = await start([['a1'], ['a2'], ['b1'], ['c1']])
     const key = keys.find((each) => ids(ring.replicas(each).instances).includes('a2'))!
