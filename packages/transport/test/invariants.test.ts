@@ -12,6 +12,7 @@ import { AcceptBacklog } from '../src/node/accept-backlog.ts'
 import { PacketReader, packetConnection } from '../src/node/dskit-packets.ts'
 import { InboundConnections } from '../src/node/inbound-connections.ts'
 import { Connections, SocketStream } from '../src/node/tcp.ts'
+import { TicketGate } from '../src/node/tls.ts'
 import { DatagramSender, udpTcpTransport } from '../src/node/udp-tcp.ts'
 import { type WaitingPacket, WriterPool } from '../src/node/writer-pool.ts'
 import { Counters, DialBudget, type Lane, MAX_DIALS_PER_PEER, type TransportStream } from '../src/transport.ts'
@@ -509,6 +510,32 @@ it('SocketTransport opens at most once, never after close, and drops exactly the
         expect(opened.map(({ wasClosed }) => wasClosed).join()).toMatch(/^(false)?$/)
       },
     ),
+    few,
+  )
+})
+
+it('TicketGate forwards writes in order, and holds back only those since its last write while released', () => {
+  fc.assert(
+    fc.property(history('write', 'write', 'hold', 'release'), (steps) => {
+      let [written, due, forwarded] = ['', '', '']
+      let isHolding = false
+      const write = (chunk: Buffer, done?: () => void): void => {
+        forwarded += chunk
+        done?.()
+      }
+      const gate = new TicketGate(Object.assign(new FakeSocket(), { write }).asSocket)
+      for (const [index, { action }] of steps.entries()) {
+        if (action === 'write') {
+          written += `${index};`
+          if (!isHolding) due = written
+          gate.write(`${index};`)
+        } else {
+          isHolding = action === 'hold'
+          gate[action]()
+        }
+        expect(forwarded).toBe(due)
+      }
+    }),
     few,
   )
 })

@@ -1,10 +1,12 @@
 // Tests that invalid certificate files are reported at startup, and that changed files are reloaded.
 import { X509Certificate } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import nodeTls, { connect } from 'node:tls'
+import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { tcpTransport } from '../src/node/dskit-tcp.ts'
 import { TlsIdentity } from '../src/node/tls.ts'
 import { type TlsOptions, tlsProblems, unsupportedTls } from '../src/node/tls-options.ts'
@@ -227,3 +229,34 @@ describe('changed TLS files', () => {
 function damage(pem: string): string {
   return pem.replace(/^(-----BEGIN [A-Z ]+-----\n).{20}/, '$1AAAAAAAAAAAAAAAAAAAA')
 }
+
+it('TlsIdentity keeps the last valid files, and counts each change that it sees once, as a reload or an error', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom('valid', 'broken', 'use', 'use')), (actions) => {
+      let reported = 0
+      const options = files(first)
+      const identity = new TlsIdentity(options, () => reported++)
+      const expected = { valid: 0, broken: 0 }
+      let loaded = identity.current()
+      let unseen: 'valid' | 'broken' | undefined
+      for (const [index, action] of actions.entries()) {
+        if (action !== 'use') {
+          // Distinct modification times, since writes may be faster than the file system's clock.
+          utimesSync(file('cert.pem', action === 'valid' ? first.cert : 'no certificate'), index, index)
+          unseen = action
+          continue
+        }
+        if (unseen) expected[unseen]++
+        expect(identity.current() === loaded).toBe(unseen !== 'valid')
+        expect([identity.reloads, identity.reloadErrors, reported]).toEqual([
+          expected.valid,
+          expected.broken,
+          expected.broken,
+        ])
+        loaded = identity.current()
+        unseen = undefined
+      }
+    }),
+    { numRuns: runs(100, 10) },
+  )
+})

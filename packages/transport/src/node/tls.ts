@@ -31,6 +31,8 @@ export class TlsIdentity {
   reloadErrors = 0
   readonly #options: TlsOptions
   readonly #onBrokenReload: (detail: string) => void
+  // Invariant: `#loaded` is from the last files that were valid. Each change of `#stamp` adds 1 to either `reloads` or
+  // `reloadErrors`.
   #stamp: string
   #loaded: LoadedTls
   #retryAtMs = Number.POSITIVE_INFINITY
@@ -239,6 +241,7 @@ function nameFault(
  */
 export class TicketGate extends Duplex {
   readonly #raw: Socket
+  // Invariant: the bytes written to `#raw`, followed by `#held`, are all bytes written to the gate, in order.
   readonly #held: Uint8Array[] = []
   #holding = false
 
