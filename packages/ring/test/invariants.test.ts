@@ -13,6 +13,7 @@ import { markIn, markOfMember, withMark } from '../src/instances/marks.ts'
 import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../src/instances/other-dskit-values.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { MAX_EDIT_ATTEMPTS } from '../src/lifecycler/lifecycler.ts'
+import { instanceRegister, OwnEntry } from '../src/lifecycler/own-entry.ts'
 import { SilenceWatch } from '../src/lifecycler/silence-watch.ts'
 import { DeadInstances, Readiness } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
@@ -22,12 +23,16 @@ import { LateHeartbeats } from '../src/members/late-heartbeats.ts'
 import { OwnInstances } from '../src/members/own-instances.ts'
 import { RingMerges } from '../src/members/ring-merges.ts'
 import { DelayTracker } from '../src/node/delay-tracker.ts'
-import type { Ring } from '../src/node/ring.ts'
+import { Ring } from '../src/node/ring.ts'
 import { RingCache } from '../src/node/ring-cache.ts'
+import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import { PartitionLifecycler } from '../src/partitions/partition-lifecycler.ts'
+import { PartitionRing } from '../src/partitions/partition-ring.ts'
 import { PartitionRingDesc } from '../src/partitions/partition-ring-desc.ts'
+import { PartitionRingView } from '../src/partitions/partition-ring-view.ts'
 import { ClientPool } from '../src/requests/client-pool.ts'
 import { TokenSaver } from '../src/tokens/token-saver.ts'
+import { randomTokens } from '../src/tokens/tokens.ts'
 import { Members } from './members.ts'
 import { at, I, ring } from './rings.ts'
 import { SimulatedLifecycler } from './simulated-lifecycler.ts'
@@ -512,5 +517,99 @@ it("DelayTracker measures each other member's beacon once, and counts its own on
       tracker.close()
     }),
     { numRuns: runs(100, 10) },
+  )
+})
+
+it('OwnEntry writes rising timestamps, the requested flag, and its full number of uncontested tokens', () => {
+  fc.assert(
+    fc.property(history('write', 'write', 'lose', 'contest', 'forget', 'flag'), (steps) => {
+      const generator = randomTokens(new VirtualSystem().random)
+      const own = new OwnEntry({
+        instance: { id: 'me', address: 'me:1' },
+        tokenCount: 4,
+        generator,
+        heartbeatPeriodMs: 1000,
+      })
+      let stored = own.registered(RingDesc.empty, instanceRegister(InstanceState.ACTIVE).register, 1, at(1000))
+      let last = own.learn(stored)!.entry
+      let readOnly = false
+      for (const { action, pick } of steps) {
+        // The lower id wins a contested token.
+        if (action === 'contest') stored = stored.with([['a', I(1000, 'ACTIVE', [last.tokens[pick % 4]!])]])
+        else if (action === 'forget') stored = stored.with([['me', undefined]])
+        else if (action === 'flag') {
+          readOnly = pick % 2 === 0
+          own.setReadOnly(readOnly)
+        } else if (action === 'lose') own.renewed(stored, true, at(1000))
+        else {
+          const wasForgotten = stored.get('me') === undefined
+          stored = own.renewed(stored, true, at(1000))
+          const { entry, lostCount } = own.learn(stored)!
+          const contested = (tokens: Uint32Array): number =>
+            tokens.filter((one) => stored.get('a')?.tokens.includes(one)).length
+          if (wasForgotten) expect(entry.tokens).toEqual(last.tokens)
+          else expect([entry.tokens.length, contested(entry.tokens), lostCount]).toEqual([4, 0, contested(last.tokens)])
+          expect([entry.readOnly, entry.timestamp > last.timestamp]).toEqual([readOnly, true])
+          last = entry
+        }
+      }
+    }),
+    few,
+  )
+})
+
+it('the cached view of a Ring equals a new one, as entries change and heartbeats time out', async () => {
+  await fc.assert(
+    fc.asyncProperty(history('heartbeat', 'remove', 'wait', 'wait'), async (steps) => {
+      const system = new VirtualSystem()
+      const store = new VirtualStore(system)
+      const reader = new Ring({ key: 'ring', store, system, instance: { id: 'me', address: 'me:1' } })
+      const described = ({ instances }: RingView): string =>
+        instances.map((one) => one.id + one.isHeartbeatHealthy).join()
+      for (const { action, pick } of steps) {
+        const entry = I(system.wallNow() / 1000, 'ACTIVE', [pick % 3])
+        if (action === 'wait') await system.advance(1000 * pick)
+        else store.ring = store.ring.with([[idOf(pick), action === 'remove' ? undefined : entry]])
+        expect(described(reader.view())).toBe(described(new RingView(store.ring, system.wallNow())))
+      }
+      await reader.close()
+    }),
+    few,
+  )
+})
+
+it('PartitionOwner counts consistently, settles its promises and leaves no timer, and PartitionRing follows it', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      fc.boolean(),
+      history('wait', 'wait', 'wait', 'break', 'mend', 'own', 'stop'),
+      async (removeOwnerOnLeave, steps) => {
+        const system = new VirtualSystem()
+        const store = new VirtualStore(system, partitionRingDesc)
+        const partitions = new PartitionRing({ key: 'partitions', store, system, logger: false })
+        const promises: Promise<void>[] = []
+        for (const [index, { action, pick }] of steps.entries()) {
+          const owners = partitions.owners()
+          const owner = owners[pick % owners.length]
+          if (action === 'own')
+            promises.push(partitions.own({ instanceId: `${index}`, partition: 0, removeOwnerOnLeave }).joined)
+          else if (action === 'break' || action === 'mend')
+            store.failure = action === 'break' ? new Error('broken') : undefined
+          else if (action === 'stop' && pick < 20) owner?.close()
+          else if (action === 'stop' && owner) promises.push(owner.leave())
+          await system.advance(action === 'wait' ? 100 * pick : 0)
+          for (const { metrics } of owners) {
+            expect(metrics.otherPartitionsFailures).toBeLessThanOrEqual(metrics.ownedPartitionFailures)
+            expect(metrics.ownedPartitionFailures).toBeLessThanOrEqual(metrics.reconciles)
+          }
+          expect(system.armed).toBe(owners.filter(({ hasEnded }) => !hasEnded).length)
+          expect(partitions.view().partitions).toEqual(new PartitionRingView(store.ring).partitions)
+        }
+        for (const owner of partitions.owners()) owner.close()
+        const settled = Promise.allSettled(promises).then(() => 'settled')
+        expect([await Promise.race([settled, settle()]), system.armed]).toEqual(['settled', 0])
+      },
+    ),
+    { numRuns: runs(200) },
   )
 })

@@ -64,6 +64,9 @@ export class OwnEntry {
   /** Whether the entry stays in the ring after the instance has left. */
   isKept = false
   readonly #options: OwnEntryOptions
+  // Invariant: each renewal supersedes the stored entry and has the last requested read-only flag, even if earlier
+  // edits were discarded. It drops the tokens that others have won, unless the entry is missing: that restores those of
+  // `#last`.
   /** The last version of the entry seen in the ring. */
   #last: InstanceDesc | undefined
   /** Whether the stored entry has had this instance's address since the start. */
