@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { PeerIndex } from '../src/contract/members.ts'
-import { FailedContacts } from '../src/joining/rejoins.ts'
+import { FailedContacts } from '../src/joining/failed-contacts.ts'
 import { PeerColumns } from '../src/table/member-table.ts'
 import { endpoint, recordOf } from './harness.ts'
 

@@ -2,8 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { clockIncarnation } from '../src/contract/clock-incarnation.ts'
 import type { Tuning } from '../src/contract/tuning.ts'
-import { MAX_REJOIN_SEEDS } from '../src/joining/missing-seeds.ts'
-import { SOON_FOR_MS, SOON_MS } from '../src/joining/rejoins.ts'
+import { MAX_REJOIN_SEEDS, SOON_FOR_MS, SOON_MS } from '../src/joining/retries.ts'
 import { aliveOf, Bench, endpoint, quiet, seeded, stateOf, streams } from './harness.ts'
 
 const peer = endpoint(99)

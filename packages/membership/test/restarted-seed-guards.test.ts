@@ -4,7 +4,7 @@ import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/contract/inputs-effects.ts'
 import { type MemberStatus, StateNumber } from '../src/contract/members.ts'
-import { SOON_FOR_MS, SOON_MS } from '../src/joining/rejoins.ts'
+import { SOON_FOR_MS, SOON_MS } from '../src/joining/retries.ts'
 import {
   aliveOf,
   Bench,

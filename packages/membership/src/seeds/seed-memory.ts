@@ -3,7 +3,7 @@
 import { MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../contract/tuning.ts'
 import type { Counters } from '../io/metrics.ts'
 import type { MemberlistSettings } from '../io/options.ts'
-import { SOON_FOR_MS, SOON_MS } from '../joining/rejoins.ts'
+import { SOON_FOR_MS, SOON_MS } from '../joining/retries.ts'
 import type { ResolvedSeed } from './seeds.ts'
 
 /**

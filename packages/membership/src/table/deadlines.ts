@@ -67,6 +67,10 @@ export class Deadlines {
     this.#isNextKnown = false
   }
 
+  at(kind: DeadlineKind): number {
+    return this.#times[kind]!
+  }
+
   get next(): Deadline | undefined {
     if (!this.#isNextKnown) this.#findNext()
     return this.#next
