@@ -1,7 +1,7 @@
 /** Decides when to try which address: that of a missing seed, of a member that was declared dead, or of a ping's sender. */
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { Ping, PushPull } from '@hearsay/wire'
-import type { JoinPurpose } from '../contract/inputs-effects.ts'
+import type { Input, JoinPurpose } from '../contract/inputs-effects.ts'
 import { isLivePeer, NO_PEER, type PeerIndex, StateNumber } from '../contract/members.ts'
 import type { Context } from '../status/context.ts'
 import { replyAddress } from '../status/reply-address.ts'
@@ -89,6 +89,9 @@ export class Retries {
   #largestCount = 1
   #seeds: ReadonlyMap<string, Seed> = new Map()
   #minPauseMs = 0
+  #unresolved = { count: 0, sinceMs: 0 }
+  #lookUpAllAt = NEVER
+  #lookUpMissingAt = NEVER
   #mayJoinSenderAt = Number.NEGATIVE_INFINITY
 
   constructor(context: Context, pushPulls: PushPulls, inquiries: Inquiries) {
@@ -100,7 +103,16 @@ export class Retries {
   }
 
   /** Replaces the seed addresses. Only the first {@link MAX_REJOIN_SEEDS} are used. */
-  setSeeds(addresses: readonly string[], minPauseMs: number, now: number): void {
+  setSeeds(
+    { addresses, minPauseMs = 0, unresolvedCount = 0 }: Extract<Input, { kind: 'set-seeds' }>,
+    now: number,
+  ): void {
+    if (unresolvedCount > this.#unresolved.count) {
+      this.#unresolved.sinceMs = now
+      // The name of a service that is starting gains addresses quickly, even if none of the known ones is missing.
+      this.#lookUpAllAt = Math.min(this.#lookUpAllAt, this.#lookupTime(0, now))
+    }
+    this.#unresolved.count = unresolvedCount
     this.#minPauseMs = minPauseMs
     const fresh = (): Seed => ({ missingSinceMs: undefined, nextAt: NEVER, isInFlight: false, hasAnswered: false })
     const kept = addresses.slice(0, MAX_REJOIN_SEEDS).filter((address) => !this.#context.isOwnEndpoint(address))
@@ -144,7 +156,7 @@ export class Retries {
     const { table, tuning, random, deadlines, out } = this.#context
     this.contacts.removeOutdated(now - tuning.rejoin.forgetAfterMs)
     if (!this.#isEnabled || this.contacts.size === 0) return deadlines.set(deadlineOrder.rejoin, NEVER)
-    const pauseMs = this.#pauseMs(now - this.contacts.lastSinceMs)
+    const pauseMs = this.#pauseMs(now - this.contacts.lastSinceMs, table.liveCount)
     deadlines.set(deadlineOrder.rejoin, now + pauseMs * (1 - JITTER + 2 * JITTER * random()))
     // Recently failed members are more likely to be back than those that failed hours ago.
     const contacts = this.contacts.latest(now - SOON_FOR_MS)
@@ -196,31 +208,32 @@ export class Retries {
     )
   }
 
-  /** Tries the missing seeds that are due, and looks for the successors of suspect ones. */
+  /** Tries the missing seeds that are due, looks for the successors of suspect ones, and requests lookups. */
   retrySeeds(now: number): void {
     this.#context.deadlines.set(SEEDS_DEADLINE, NEVER)
-    if (!this.#isEnabled || this.#seeds.size === 0) return
-    const { intervalMs } = this.#context.tuning.rejoin
+    if (!this.#isEnabled) return
+    const { table, tuning } = this.#context
     const missing = [...this.#seeds].filter(([address, seed]) => this.#isMissing(address, seed))
+    const count = Math.max(table.liveCount, missing.length)
     // Also check periodically, because one member can replace another within a single input without changing the member
     // count.
-    let nextAt = now + intervalMs
+    let nextAt = now + tuning.rejoin.intervalMs
     for (const [address, seed] of missing) {
       if (seed.missingSinceMs === undefined) {
         seed.missingSinceMs = now
-        this.#schedule(seed, this.#pauseMs(0, missing.length), 0.5, now)
-      } else if (seed.nextAt <= now) this.#trySeed(address, seed, now, missing.length)
+        this.#schedule(seed, this.#pauseMs(0, count), 0.5, now)
+      } else if (seed.nextAt <= now) this.#trySeed(address, seed, now, count)
       nextAt = Math.min(nextAt, seed.nextAt)
     }
     for (const [address, seed] of this.#seeds) {
       if (!seed.isOfHearsay || !this.#isSuspect(address)) continue
       if (seed.checkAt === undefined || seed.checkAt <= now) {
         seed.checkAt = now + SOON_MS
-        this.findSuccessor(this.#context.table.findEndpoint(address), now)
+        this.findSuccessor(table.findEndpoint(address), now)
       }
       nextAt = Math.min(nextAt, seed.checkAt)
     }
-    this.#context.deadlines.set(SEEDS_DEADLINE, nextAt)
+    this.#context.deadlines.set(SEEDS_DEADLINE, Math.min(nextAt, this.#requestLookups(missing, now)))
   }
 
   /**
@@ -268,8 +281,8 @@ export class Retries {
   }
 
   #wakeLost(now: number): void {
-    const { deadlines, random } = this.#context
-    const pauseMs = this.#pauseMs(now - this.contacts.lastSinceMs)
+    const { deadlines, random, table } = this.#context
+    const pauseMs = this.#pauseMs(now - this.contacts.lastSinceMs, table.liveCount)
     // Randomize the delay, so that members that lost the same peers do not all reconnect at once.
     if (this.#isEnabled && this.contacts.size > 0 && deadlines.at(deadlineOrder.rejoin) > now + pauseMs)
       deadlines.set(deadlineOrder.rejoin, now + pauseMs * random())
@@ -277,8 +290,8 @@ export class Retries {
 
   #wakeSeeds(now: number): void {
     const { deadlines } = this.#context
-    if (this.#isEnabled && this.#seeds.size > 0 && deadlines.at(SEEDS_DEADLINE) > now)
-      deadlines.set(SEEDS_DEADLINE, now)
+    const hasSeeds = this.#seeds.size > 0 || this.#lookUpAllAt !== NEVER
+    if (this.#isEnabled && hasSeeds && deadlines.at(SEEDS_DEADLINE) > now) deadlines.set(SEEDS_DEADLINE, now)
   }
 
   #isMissing(address: string, seed: Seed): boolean {
@@ -310,11 +323,9 @@ export class Retries {
     return runsHearsay(this.#context.table.incarnation(peer))
   }
 
-  #trySeed(address: string, seed: Seed, now: number, missingCount: number): void {
+  #trySeed(address: string, seed: Seed, now: number, count: number): void {
     const { table, tuning, out } = this.#context
-    const pauseMs = seed.hasAnswered
-      ? tuning.rejoin.intervalMs
-      : this.#pauseMs(now - seed.missingSinceMs!, missingCount)
+    const pauseMs = seed.hasAnswered ? tuning.rejoin.intervalMs : this.#pauseMs(now - seed.missingSinceMs!, count)
     this.#schedule(seed, pauseMs, JITTER, now)
     if (seed.isInFlight) return
     seed.isInFlight = true
@@ -387,11 +398,33 @@ export class Retries {
     this.#pushPulls.begin({ to, join: true, onEnd: count })
   }
 
-  /** Returns the retry interval for an address that has been missing for `missingForMs`, as one of `missingCount`. */
-  #pauseMs(missingForMs: number, missingCount = 1): number {
-    const { table, tuning } = this.#context
-    const soonMs = SOON_MS * Math.max(1, Math.max(table.liveCount, missingCount) / SHARED_BY)
-    return Math.min(tuning.rejoin.intervalMs, missingForMs < SOON_FOR_MS ? soonMs : NEVER)
+  /** Requests the lookups that are due, because DNS records change. Returns when the next ones are due. */
+  #requestLookups(missing: readonly (readonly [string, Seed])[], now: number): number {
+    if (this.#lookUpAllAt === NEVER) return NEVER
+    const onlyMissing = now < this.#lookUpAllAt
+    const isDue = now >= this.#nextLookupAt
+    if (isDue) this.#context.out.push({ kind: 'look-up-seeds', onlyMissing })
+    if (isDue && !onlyMissing) this.#lookUpAllAt = this.#lookupTime(SOON_FOR_MS, now)
+    const { count, sinceMs } = this.#unresolved
+    const latestMs = Math.max(count > 0 ? sinceMs : -NEVER, ...missing.map(([, seed]) => seed.missingSinceMs!))
+    if (now - latestMs >= SOON_FOR_MS) this.#lookUpMissingAt = NEVER
+    else if (isDue || this.#lookUpMissingAt === NEVER) this.#lookUpMissingAt = this.#lookupTime(0, now)
+    return this.#nextLookupAt
+  }
+
+  /** While seeds are missing, a lookup of all seeds waits for their next lookup, so that none is resolved twice. */
+  get #nextLookupAt(): number {
+    return this.#lookUpMissingAt === NEVER ? this.#lookUpAllAt : this.#lookUpMissingAt
+  }
+
+  #lookupTime(missingForMs: number, now: number): number {
+    return now + this.#pauseMs(missingForMs, 1) * (1 - JITTER * this.#context.random())
+  }
+
+  /** Returns the retry interval for a missing address. `count` is the number of members that are retrying or missing. */
+  #pauseMs(missingForMs: number, count: number): number {
+    const { intervalMs } = this.#context.tuning.rejoin
+    return missingForMs >= SOON_FOR_MS ? intervalMs : Math.min(intervalMs, SOON_MS * Math.max(1, count / SHARED_BY))
   }
 
   get #isEnabled(): boolean {

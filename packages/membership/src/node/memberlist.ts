@@ -1005,6 +1005,8 @@ export class Memberlist {
         return this.#listeners.notifications.afterQueued(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
       case 'reach':
         return this.#problems?.advertised.changed(effect.reach)
+      case 'look-up-seeds':
+        return this.#seeds?.lookUp(effect.onlyMissing)
       case 'rejoin-declined':
         return this.#problems?.rejoinDeclined(effect)
       case 'name-in-use':

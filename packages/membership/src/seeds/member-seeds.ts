@@ -1,9 +1,10 @@
-/** Joins the seeds of a running member, and knows which of them lead to live members. */
+/** Joins and remembers the seeds of a running member. The state machine decides when they are retried or looked up. */
 import { startedAtMs } from '@hearsay/runtime/internal'
 import type { Listening } from '@hearsay/transport'
 import { parseAddress } from '@hearsay/wire'
 import type { Input, JoinPurpose, SeedOutcome } from '../contract/inputs-effects.ts'
 import type { Member } from '../contract/members.ts'
+import { MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from '../contract/tuning.ts'
 import { livePeerAt } from '../io/live-peers.ts'
 import type { Counters } from '../io/metrics.ts'
 import type { MemberlistSettings } from '../io/options.ts'
@@ -13,7 +14,6 @@ import type { Machine } from '../machine/machine.ts'
 import { isOfHost, ownEndpoints } from '../status/local-member.ts'
 import { type JoinResult, joinSeeds, type KnownMembers, type SilentAddresses } from './join-seeds.ts'
 import { PortRangeJoiner } from './port-range.ts'
-import { SeedMemory } from './seed-memory.ts'
 import { resolveSeed, SharedLookups } from './seeds.ts'
 
 /** The parts of the local member that {@link MemberSeeds} depends on. */
@@ -36,7 +36,10 @@ export class MemberSeeds {
   readonly #resolver: SharedLookups
   /** The port of seeds that do not specify one. */
   readonly #defaultPort: number
-  readonly #memory: SeedMemory
+  readonly #counters: Counters
+  /** The seeds of earlier joins, oldest first. `isLookingUp` keeps an unresponsive resolver from being queried again. */
+  readonly #remembered = new Map<string, { addresses: readonly string[]; isLookingUp: boolean }>()
+  readonly #isRetrying: boolean
   readonly #range: PortRangeJoiner | undefined
 
   constructor(settings: MemberlistSettings, counters: Counters, member: JoiningMember) {
@@ -51,12 +54,8 @@ export class MemberSeeds {
     this.#defaultPort = settings.seedPort ?? portRange?.first ?? parseAddress(bound)!.port
     this.#range =
       portRange && new PortRangeJoiner(portRange, { address, isOwnEndpoint, isLivePeer, contact }, this.#system)
-    this.#memory = new SeedMemory(settings, counters, {
-      isLive: (address) => this.#range?.isLive(address) ?? this.isLive(address),
-      lookUp: (seed) => resolveSeed(seed, this.#defaultPort, this.#resolver),
-      onAddresses: (all) =>
-        member.input({ kind: 'set-seeds', addresses: this.#retryAddresses(all), minPauseMs: member.minSeedPauseMs() }),
-    })
+    this.#counters = counters
+    this.#isRetrying = settings.tuning.rejoin.intervalMs > 0
   }
 
   /** See {@link Memberlist.join}. */
@@ -69,11 +68,11 @@ export class MemberSeeds {
   ): Promise<JoinResult> {
     const { streams, contact } = this.#member
     const isDialling = (address: string): boolean => streams.isDialling(address)
-    this.#memory.remember(seeds)
+    if (this.#isRetrying) this.#remember(seeds)
     const host = {
       resolver: this.#resolver,
       defaultPort: this.#defaultPort,
-      resolved: (seed: string, addresses: readonly string[]) => this.#memory.resolved(seed, addresses),
+      resolved: (seed: string, addresses: readonly string[]) => this.#resolved(seed, addresses),
       contact: (address: string) => contact(address, signal, purpose),
       isTransferringState: (address: string) => streams.isTransferringState(address),
       silent: areEnough && { timers: this.#system, isDialling, areEnough },
@@ -87,19 +86,37 @@ export class MemberSeeds {
     const { machine, contact } = this.#member
     if (!machine.hasJoined && !evenIfNeverJoined) return
     if (machine.table.liveCount !== 1 && !machine.hasLostSeed(this.#system.now())) return
-    const lookups = this.#memory.lookUpAll().map(async (lookup) => this.#retryAddresses(await lookup))
+    const lookups = Array.from(this.#remembered, async ([seed, known]) => {
+      const { addresses } = await resolveSeed(seed, this.#defaultPort, this.#resolver)
+      return this.#retryAddresses(addresses.length > 0 ? addresses : known.addresses)
+    })
     await joinAny(lookups, (address) => contact(address, signal, 'last'))
   }
 
+  /** Resolves the remembered seeds again, and passes their addresses to the state machine. */
+  lookUp(onlyMissing: boolean): void {
+    const isLive = (address: string): boolean => this.#range?.isLive(address) ?? this.isLive(address)
+    for (const [seed, known] of this.#remembered) {
+      if (known.isLookingUp || (onlyMissing && known.addresses.length > 0 && known.addresses.every(isLive))) continue
+      known.isLookingUp = true
+      this.#counters.seedLookups++
+      void resolveSeed(seed, this.#defaultPort, this.#resolver).then(({ addresses }) => {
+        known.isLookingUp = false
+        if (addresses.length === 0) this.#counters.seedLookupFailures++
+        this.#resolved(seed, addresses)
+      })
+    }
+  }
+
   isSeedAlive(seed: string): boolean {
-    const addresses = this.#memory.addressesOf(seed).flatMap((address) => this.#range?.peersAt(address) ?? address)
+    const addresses = this.#addressesOf(seed).flatMap((address) => this.#range?.peersAt(address) ?? address)
     return addresses.some((address) => this.isLive(address) && !this.#isOwnEndpoint(address))
   }
 
   hasJoinedSeed(seed: string): boolean {
     const { machine } = this.#member
     if (!machine.hasJoined) return false
-    return this.isSeedAlive(seed) || this.#memory.addressesOf(seed).some((address) => machine.hasRejoined(address))
+    return this.isSeedAlive(seed) || this.#addressesOf(seed).some((address) => machine.hasRejoined(address))
   }
 
   isLoopbackAlias(seed: string): boolean {
@@ -107,7 +124,7 @@ export class MemberSeeds {
     const aliases = this.#system.loopbackAliases?.() ?? []
     const isAlias = (address: string): boolean =>
       address !== advertised && this.#isOwnEndpoint(address) && isOfHost(parseAddress(address)!.ip, aliases)
-    return this.#memory.addressesOf(seed).some(isAlias)
+    return this.#addressesOf(seed).some(isAlias)
   }
 
   /** Returns whether an address belongs to a live peer or to the local member. */
@@ -116,8 +133,41 @@ export class MemberSeeds {
   }
 
   stop(): void {
-    this.#memory.stop()
+    this.#remembered.clear()
     this.#resolver.cancel()
+  }
+
+  /** Keeps the latest {@link MAX_REMEMBERED_SEEDS} seeds. */
+  #remember(seeds: readonly string[]): void {
+    for (const seed of seeds) {
+      const known = this.#remembered.get(seed)
+      this.#remembered.delete(seed)
+      this.#remembered.set(seed, known ?? { addresses: [], isLookingUp: false })
+    }
+    for (const oldest of [...this.#remembered.keys()].slice(0, -MAX_REMEMBERED_SEEDS)) this.#remembered.delete(oldest)
+    this.#setSeeds()
+  }
+
+  #resolved(seed: string, addresses: readonly string[]): void {
+    const known = this.#remembered.get(seed)
+    // A failed lookup keeps the previous addresses, since the name server itself may be down.
+    if (!known || addresses.length === 0) return
+    known.addresses = addresses
+    this.#setSeeds()
+  }
+
+  #setSeeds(): void {
+    const bySeed = Array.from(this.#remembered.values(), ({ addresses }) => addresses)
+    this.#member.input({
+      kind: 'set-seeds',
+      addresses: this.#retryAddresses([...new Set(bySeed.flat())].slice(0, MAX_SEED_ADDRESSES)),
+      minPauseMs: this.#member.minSeedPauseMs(),
+      unresolvedCount: bySeed.filter((addresses) => addresses.length === 0).length,
+    })
+  }
+
+  #addressesOf(seed: string): readonly string[] {
+    return this.#remembered.get(seed)?.addresses ?? []
   }
 
   #knownMembers(areEnough: SilentAddresses['areEnough'], signal: AbortSignal | undefined): KnownMembers {
