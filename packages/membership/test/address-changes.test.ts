@@ -286,11 +286,32 @@ describe('a live member whose name or address is announced by another member', (
   })
 
   it('is not probed early when the announcement is stale, it is no longer live, or provenTakeover is off', () => {
-    expect(sent(contest(six(), 5))).toEqual([])
+    expect(sent(contest(six(), 5)).map(({ to }) => to)).toEqual([endpoint(77)])
     expect(sent(contest(six({ policy: { provenTakeover: false } })))).toEqual([])
     const bench = six({ policy: { verifiedDeaths: false } })
     bench.hear(peer, { type: 'dead', incarnation: 5, node: 'n2', from: 'x' })
     expect(sent(contest(bench))).toEqual([])
+  })
+
+  it.each([
+    ['a newer claim, if the holder answers', 6, [endpoint(2)], true],
+    ['a newer claim, if the holder is silent', 6, [endpoint(77)], false],
+    ['an older claim, if both answer', 4, [endpoint(2), endpoint(77)], true],
+    ['an older claim, if the holder is silent', 4, [endpoint(77)], false],
+    ['an older claim, if the claimant is silent', 4, [endpoint(2)], false],
+  ])('has a conflict only with proof: %s', (_, incarnation, running, isConflict) => {
+    const bench = six()
+    const effects = [...contest(bench, incarnation)]
+    for (const effect of effects)
+      if (running.includes(packets([effect])[0]?.to ?? ''))
+        for (const { seqNo } of pinged([effect]))
+          effects.push(...bench.hear(peer, { type: 'ack', seqNo, payload: null }))
+    expect(events(effects)).toMatchObject(isConflict ? [{ type: 'conflict', claimedBy: endpoint(77) }] : [])
+  })
+
+  it('causes one ping per probe timeout to the addresses of older claims', () => {
+    const bench = six()
+    expect([contest(bench, 4), contest(bench, 4)].map((effects) => pinged(effects).length)).toEqual([1, 0])
   })
 
   it('is not probed when probing is off', () => {

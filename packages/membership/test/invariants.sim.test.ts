@@ -120,12 +120,11 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('a name conflict has not changed the record', () => {
-    always((moment) => {
-      const conflicts = events(moment.effects).filter(({ type }) => type === 'conflict')
-      if (conflicts.length === 0 || moment.input.kind !== 'packet') return false
-      for (const { member } of conflicts)
-        expect(moment.after.members.get(member.name)).toEqual(moment.before.members.get(member.name))
+  it('a refused claim has changed no record, and has caused no event', () => {
+    always(({ input, effects, before, after }) => {
+      if (input.kind !== 'packet' || !reasons(effects).includes('address-conflict')) return false
+      expect(after.members).toEqual(before.members)
+      expect(events(effects)).toEqual([])
       return true
     })
   })
@@ -165,8 +164,7 @@ describe('after every input', () => {
           const merge = () => bench.give({ kind: 'stream-request', exchange: -1, from: peer, message: stateOf(nodes) })
           merge()
           const before = viewOf(bench)
-          const again = events(merge()).filter(({ type }) => type !== 'conflict')
-          expect(again).toEqual([])
+          expect(events(merge())).toEqual([])
           expect(viewOf(bench)).toEqual(before)
         },
       ),

@@ -65,7 +65,7 @@ export interface MemberEvent {
   readonly type: 'join' | 'update' | 'suspect' | 'alive' | 'leave' | 'fail' | 'reap' | 'conflict'
   readonly member: Member
   readonly evidence: Evidence
-  /** Only for `conflict`: the other address that announced this name and was rejected. */
+  /** Only for `conflict`: the address of the other process that uses this name. */
   readonly claimedBy?: string
 }
 

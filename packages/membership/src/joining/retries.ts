@@ -1,4 +1,6 @@
-/** Decides when to try which address: that of a missing seed, of a member that was declared dead, or of a ping's sender. */
+/**
+ * Decides when to try which address: that of a missing seed, of a member that was declared dead, or of a ping's sender.
+ */
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { Ping, PushPull } from '@hearsay/wire'
 import type { Input, JoinPurpose } from '../contract/inputs-effects.ts'
@@ -21,7 +23,9 @@ export const SOON_FOR_MS = 5 * 60_000
  * every seed.
  */
 const SHARED_BY = 8
-/** Random variation of a pause, as a fraction of it, so that members that miss the same peer do not all dial at once. */
+/**
+ * Random variation of a pause, as a fraction of it, so that members that miss the same peer do not all dial at once.
+ */
 const JITTER = 0.2
 /** Failed members remembered for rejoining, as a multiple of the peak member count. */
 const CONTACTS_PER_MEMBER = 2
@@ -74,9 +78,9 @@ interface Seed {
 }
 
 /**
- * Retries lost members, and seeds that are not live members. A seed that left, failed or moved may return under any name
- * and with no known peers, so only members that list it as a seed can bring it back. Any such address may also be reused
- * by another cluster, which must not be joined.
+ * Retries lost members, and seeds that are not live members. A seed that left, failed or moved may return under any
+ * name and with no known peers, so only members that list it as a seed can bring it back. Any such address may also be
+ * reused by another cluster, which must not be joined.
  */
 export class Retries {
   readonly counts = { attempts: 0, successes: 0 }
@@ -421,7 +425,9 @@ export class Retries {
     return now + this.#pauseMs(missingForMs, 1) * (1 - JITTER * this.#context.random())
   }
 
-  /** Returns the retry interval for a missing address. `count` is the number of members that are retrying or missing. */
+  /**
+   * Returns the retry interval for a missing address. `count` is the number of members that are retrying or missing.
+   */
   #pauseMs(missingForMs: number, count: number): number {
     const { intervalMs } = this.#context.tuning.rejoin
     return missingForMs >= SOON_FOR_MS ? intervalMs : Math.min(intervalMs, SOON_MS * Math.max(1, count / SHARED_BY))

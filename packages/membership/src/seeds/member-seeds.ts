@@ -37,7 +37,9 @@ export class MemberSeeds {
   /** The port of seeds that do not specify one. */
   readonly #defaultPort: number
   readonly #counters: Counters
-  /** The seeds of earlier joins, oldest first. `isLookingUp` keeps an unresponsive resolver from being queried again. */
+  /**
+   * The seeds of earlier joins, oldest first. `isLookingUp` keeps an unresponsive resolver from being queried again.
+   */
   readonly #remembered = new Map<string, { addresses: readonly string[]; isLookingUp: boolean }>()
   readonly #isRetrying: boolean
   readonly #range: PortRangeJoiner | undefined

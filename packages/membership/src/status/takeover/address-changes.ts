@@ -116,5 +116,13 @@ export const livenessCheck = (context: Context, node: string, incarnation: numbe
 ]
 
 /** Reports that two live members have the same name. */
-export const reportNameConflict = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
+export function reportNameConflict(
+  context: Context,
+  peer: PeerIndex,
+  claimedBy: string,
+  source: Source = 'probe',
+): void {
+  const { table, out } = context
+  out.event('conflict', peer, { source }, claimedBy)
   out.push({ kind: 'name-in-use', name: table.name(peer), address: table.endpoint(peer), claimedBy })
+}

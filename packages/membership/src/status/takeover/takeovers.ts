@@ -45,6 +45,8 @@ export class Takeovers {
   readonly #members: MemberActions
   /** The claimant's endpoint for each name whose holder is being probed. */
   readonly #claimants = new Map<string, string>()
+  /** The latest ping to a claimant that is not newer than the holder. One is sent per probe timeout. */
+  #olderClaim: { name: string; endpoint: string; seqNo: number; untilMs: number } | undefined
   /** Each side has its own rate limit, so that a claim suppresses no other message about the name. */
   readonly #toHolders: Reminders
   readonly #toClaimants: Reminders
@@ -76,13 +78,11 @@ export class Takeovers {
       else if (!hasGoMember(table, isLive)) queue.control(peer, new Part(pending))
       return
     }
-    out.event('conflict', peer, { source }, endpoint)
+    if (outcome === 'refuse-and-report') reportNameConflict(this.#context, peer, endpoint, source)
     out.ignored('address-conflict', from)
-    if (outcome === 'refuse-and-report') reportNameConflict(this.#context, peer, endpoint)
+    if (outcome === 'refuse' && isLive(table, peer)) this.#pingClaimant(claim.node, endpoint, now)
     if (outcome === 'refuse-and-probe') {
-      if (this.#claimants.size < MAX_NAME_CLAIMS || this.#claimants.has(claim.node))
-        this.#claimants.set(claim.node, endpoint)
-      this.#members.probeSoon(peer, now)
+      this.#probeHolder(peer, endpoint, now)
       this.#notifyClaimant(peer, claim, endpoint, now)
     }
     if (claim.incarnation >= table.incarnation(peer)) this.#notifyHolder(peer, claim, now)
@@ -102,11 +102,8 @@ export class Takeovers {
   ownNameClaimed(claim: CompleteAlive, port: number, source: Source, now: number, from?: string): void {
     const { table, out, policy, isAllowed } = this.#context
     if (isAllowed?.(claim.address) === false) return out.ignored('address-not-allowed', from)
-    if (!this.previousAddress.onReported({ ...claim, port }, false, now)) {
-      const claimedBy = formatAddress(claim.address, port)
-      out.event('conflict', table.selfIndex, { source }, claimedBy)
-      if (!policy.provenTakeover) reportNameConflict(this.#context, table.selfIndex, claimedBy)
-    }
+    if (policy.provenTakeover) this.previousAddress.onReported({ ...claim, port }, false, now)
+    else reportNameConflict(this.#context, table.selfIndex, formatAddress(claim.address, port), source)
     if (source === 'gossip' && from !== undefined) this.previousAddress.notify(from, claim.incarnation)
     out.ignored('address-conflict', from)
   }
@@ -135,15 +132,20 @@ export class Takeovers {
 
   /** Returns true if an ack belongs to a takeover. An ack from a member's old address cancels the move of its name. */
   acked(seqNo: number, now: number): boolean {
-    const { table, out, queue } = this.#context
+    const { table, queue } = this.#context
+    if (seqNo === this.#olderClaim?.seqNo) {
+      const { name, endpoint } = this.#olderClaim
+      const holder = table.find(name)
+      if (holder !== NO_PEER && isLive(table, holder)) this.#probeHolder(holder, endpoint, now)
+      return true
+    }
     const change = this.addressChanges.acked(seqNo)
     if (!change) return this.previousAddress.acked(seqNo) || this.successions.acked(seqNo, now)
     const { message, source, endpoint } = change
     const peer = table.find(message.node)
     if (peer === NO_PEER) return true
     if (queue.about(peer)?.message === message) queue.dropControl(peer)
-    out.event('conflict', peer, { source }, endpoint)
-    reportNameConflict(this.#context, peer, endpoint)
+    reportNameConflict(this.#context, peer, endpoint, source)
     return true
   }
 
@@ -173,6 +175,20 @@ export class Takeovers {
     }
   }
 
+  #probeHolder(peer: PeerIndex, claimedBy: string, now: number): void {
+    const name = this.#context.table.name(peer)
+    if (this.#claimants.size < MAX_NAME_CLAIMS || this.#claimants.has(name)) this.#claimants.set(name, claimedBy)
+    this.#members.probeSoon(peer, now)
+  }
+
+  /** Checks whether an older claim comes from a running process, and not from stale gossip about a previous one. */
+  #pingClaimant(name: string, endpoint: string, now: number): void {
+    if (this.#olderClaim && now < this.#olderClaim.untilMs) return
+    const seqNo = this.#context.nextSeqNo()
+    this.#olderClaim = { name, endpoint, seqNo, untilMs: now + this.#context.tuning.probe.timeoutMs }
+    this.#context.out.send(endpoint, [this.#context.ping(name, seqNo)], 'probe')
+  }
+
   /** Forwards a refused claim, which is not gossiped, to the holder. A Go member would only log a conflict. */
   #notifyHolder(peer: PeerIndex, claim: CompleteAlive, now: number): void {
     const { table, policy } = this.#context
@@ -198,6 +214,8 @@ export class Takeovers {
     const { table, out, policy, self } = this.#context
     const evidence = table.evidence(peer)
     const from = table.status(peer) === 'left' ? claim.node : self.name
+    // An ack from the new holder says nothing about claims against the previous one.
+    this.#claimants.delete(claim.node)
     table.setEndpoint(peer, claim.address, port)
     // The member at the new address may have a lower incarnation.
     table.setEvidence(peer, claim.incarnation)

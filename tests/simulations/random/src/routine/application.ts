@@ -97,7 +97,11 @@ export class Application extends Workload {
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
     onCreated?.(node)
     this.#isOnlySeed = this.#environment.isOnlySeed(this.host)
-    node.on('member', ({ type, member }) => ledger.trace(`${label} sees ${type} of ${member.name}`))
+    node.on('member', ({ type, member, claimedBy }) => {
+      ledger.trace(`${label} sees ${type} of ${member.name}`)
+      if (type === 'conflict')
+        ledger.violate('no-warning', `${label} sees a conflict of ${member.name} with ${claimedBy}`)
+    })
     if (isJob) return
     const { wholeNode } = this
     if (wholeNode) {
