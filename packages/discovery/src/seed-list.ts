@@ -52,7 +52,7 @@ export const MAX_PROVIDED_SEEDS = 10_000
 /** A provider and the seeds that it last returned. */
 interface Source {
   readonly provider: SeedProvider
-  seeds: readonly string[]
+  seeds: ReadonlySet<string>
   /** Why the provider's latest query failed or returned no seeds. */
   problem: string | undefined
 }
@@ -67,9 +67,9 @@ export class SeedList {
     this.#logger = logger
     this.#sources = sources.map((source) => {
       if (typeof source === 'string')
-        return { provider: { name: source, seeds: () => [source] }, seeds: [source], problem: undefined }
+        return { provider: { name: source, seeds: () => [source] }, seeds: new Set([source]), problem: undefined }
       const provider = typeof source === 'function' ? { name: source.name || 'a function', seeds: source } : source
-      return { provider, seeds: [], problem: undefined }
+      return { provider, seeds: new Set(), problem: undefined }
     })
   }
 
@@ -100,6 +100,11 @@ export class SeedList {
       )
   }
 
+  /** Returns whether any provider listed a seed when it was last queried. */
+  has(seed: string): boolean {
+    return this.#sources.some(({ seeds }) => seeds.has(seed))
+  }
+
   /** Records the join outcome of a seed. */
   note(status: SeedStatus): void {
     this.#outcomes.set(status.seed, status)
@@ -109,7 +114,7 @@ export class SeedList {
   status(): readonly SeedStatus[] {
     const seeds = this.#seeds().map((seed): SeedStatus => this.#outcomes.get(seed) ?? { seed, outcome: 'pending' })
     const withoutSeeds = this.#sources
-      .filter((source) => source.seeds.length === 0)
+      .filter((source) => source.seeds.size === 0)
       .map(
         ({ provider: { name: seed }, problem: reason }): SeedStatus =>
           reason === undefined ? { seed, outcome: 'pending' } : { seed, outcome: 'failed', reason },
@@ -127,7 +132,7 @@ export class SeedList {
       )
       if (!(Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string' && seed !== '')))
         throw new TypeError('it must return an array of strings')
-      source.seeds = seeds.slice(0, MAX_PROVIDED_SEEDS)
+      source.seeds = new Set(seeds.slice(0, MAX_PROVIDED_SEEDS))
       source.problem = seeds.length === 0 ? `${provider.name} returned no seeds` : undefined
     } catch (error) {
       const why = signal.aborted ? 'timed out' : messageOf(error)
@@ -143,6 +148,6 @@ export class SeedList {
   }
 
   #seeds(): readonly string[] {
-    return [...new Set(this.#sources.flatMap(({ seeds }) => seeds))]
+    return [...new Set(this.#sources.flatMap(({ seeds }) => [...seeds]))]
   }
 }

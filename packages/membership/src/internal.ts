@@ -45,7 +45,7 @@ export { alertmanagerRelay, alertmanagerStateRelay } from './node/alertmanager-r
 export { assertKnownOptions, assertNoMemberFilter, assertNoSurplus, invalidCall } from './node/arguments.ts'
 export { checkEncryptionKeys, decodeKey, encryptionOf, keyProblem } from './node/encryption-options.ts'
 export { hasOlderMember } from './node/member-as-node.ts'
-export { failedSeedWarning } from './node/split-diagnostics.ts'
+export { SeedWarnings } from './seeds/seed-warnings.ts'
 export { isAlone, whileOthersListen } from './node/while-others-listen.ts'
 export { checkZone, zonePlace } from './node/zone-options.ts'
 export { noAnswer } from './seeds/join-seeds.ts'

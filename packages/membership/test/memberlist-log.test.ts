@@ -60,13 +60,16 @@ it('warns once a minute about two members with the same name', async () => {
   expect(lines).toEqual(expect.arrayContaining([told(one.address, other.address), told(other.address, one.address)]))
 })
 
-it('warns once, with the reason, if repeated joins reach no seed', async () => {
+it('warns once, with the reason, a minute after repeated joins have reached no seed', async () => {
   const { world, network, lines, members } = await logged('a', 'b')
   const [a, b] = members
   network.cut(a.address, b.address, 'both')
   for (let round = 0; round < 2; round++) await world.finish(b.join([a.address, b.address]))
   const fields = { seed: a.address, reason: expect.stringContaining(a.address), code: 'HEARSAY_SEED_UNREACHABLE' }
-  expect(lines).toEqual([['warn', 'a seed could not be joined', fields]])
+  const waiting = ['info', 'waiting for a seed', { seed: fields.seed, reason: fields.reason }]
+  expect(lines).toEqual([waiting])
+  await world.pass(60_000)
+  expect(lines).toEqual([waiting, ['warn', 'a seed could not be joined', fields]])
 })
 
 it('does not warn about a spare seed, during or after the join that succeeds', async () => {

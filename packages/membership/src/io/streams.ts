@@ -139,8 +139,10 @@ export class Streams {
     dial.then(endDial, endDial)
     dial.then(
       (stream) => this.#runExchange(effect, stream, abort.signal),
-      (error: unknown) =>
-        this.#fail(effect, false, messageOf(error), { isRefused: textProperty(error, 'code') === 'DIAL_REFUSED' }),
+      (error: unknown) => {
+        const code = textProperty(error, 'code')
+        this.#fail(effect, false, messageOf(error), { isRefused: code === 'DIAL_REFUSED', isRejected: code === 'TLS_FAILED' })
+      },
     )
   }
 
@@ -386,7 +388,7 @@ export class Streams {
       if (effect.expectReply) stream.destroy()
       report()
     }
-    const fail = (reason: string): void => finish(() => this.#fail(effect, true, reason))
+    const fail = (reason: string, isRejected = false): void => finish(() => this.#fail(effect, true, reason, { isRejected }))
     const read = (): void => {
       const result = reader.next()
       if (result.kind === 'need-more') return
@@ -397,7 +399,7 @@ export class Streams {
         // Deno can report the reset that follows a rejected certificate as a normal end.
         const tlsHint =
           stream.usesTls && transfer.receivedBytes === 0 ? ", or reject this member's TLS certificate" : ''
-        fail(unreadableAnswer(effect.to, refusal) + tlsHint)
+        fail(unreadableAnswer(effect.to, refusal) + tlsHint, transfer.receivedBytes > 0)
       }
     }
     signal.addEventListener('abort', () => finish(() => stream.destroy()), { once: true })
@@ -460,12 +462,12 @@ export class Streams {
     effect: EffectOf<'open-stream'>,
     contacted: boolean,
     reason: string,
-    { isTooLarge = false, isRefused = false, reachedSelf = false } = {},
+    { isTooLarge = false, isRefused = false, isRejected = false, reachedSelf = false } = {},
   ): void {
     if (!this.#outgoing.delete(effect.exchange) || this.#stopped) return
     const { exchange, message } = effect
     if (message.type === 'push-pull') this.#counters.pushPullsFailed++
-    this.#network.input({ kind: 'stream-failed', exchange, contacted, reason, isTooLarge, isRefused, reachedSelf })
+    this.#network.input({ kind: 'stream-failed', exchange, contacted, reason, isTooLarge, isRefused, isRejected, reachedSelf })
   }
 }
 

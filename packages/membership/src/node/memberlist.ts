@@ -56,8 +56,8 @@ import {
 import { MemberAsNode } from './member-as-node.ts'
 import { MemberProblems } from './member-problems.ts'
 import { Shutdown } from './shutdown.ts'
-import { warnOfFailedJoin } from './split-diagnostics.ts'
 import { Startup } from './startup.ts'
+import { SeedWarnings } from '../seeds/seed-warnings.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 
 const DEFAULT_META_TIMEOUT_MS = 10_000
@@ -120,7 +120,7 @@ export class Memberlist {
   readonly #listeners: EventListeners
   readonly #incarnations: IncarnationKeeper | undefined
   readonly #mergeDecisions: MergeDecisions
-  readonly #joinWarnings: ThrottledLogger
+  readonly #seedWarnings: SeedWarnings
   #isConnected: (member: string) => boolean = () => false
   #machine: Machine | undefined
   #driver: MembershipDriver | undefined
@@ -151,7 +151,13 @@ export class Memberlist {
       announce: (timeoutMs) => this.#announceLeave({ timeoutMs }),
       close: () => (this.#closing = this.#close()),
     })
-    this.#joinWarnings = new ThrottledLogger(system, settings.logger)
+    const joinWarnings = new ThrottledLogger(system, settings.logger)
+    this.#seedWarnings = new SeedWarnings({
+      timers: system,
+      isSettled: () => this.hasJoined,
+      info: (message, fields) => settings.logger?.info(message, fields),
+      warn: (message, fields) => joinWarnings.warn(fields.seed, message, fields),
+    })
     this.#network = new Network(settings, counters, (input) => {
       if (input.kind === 'stream-request') this.#problems?.advertised.connectedFrom(input.from)
       this.#input(input)
@@ -390,7 +396,8 @@ export class Memberlist {
   /**
    * Performs one push/pull with every address of every seed. Resolves with the result for each seed, even if the signal
    * aborts after a seed was joined. A member that has yet to join a cluster logs `HEARSAY_SEED_UNREACHABLE` if all
-   * seeds fail. A member that was alone then waits until it is ready, as in {@link start}.
+   * seeds fail: at once if a seed is invalid or rejects it, and otherwise if it is still alone after a minute, or
+   * when it closes. After a join, a member that was alone waits until it is ready, as in {@link start}.
    *
    * Seeds are remembered. While a seed is not among the live members, it is resolved and retried: frequently at first,
    * then every `tuning.rejoin.intervalMs`.
@@ -429,7 +436,10 @@ export class Memberlist {
       const result = await this.#calls.during(joining)
       this.#isSeed ||= result.includesSelf === true || result.seeds.some((each) => !each.ok && each.reachedSelf)
       const isReported = options.isReported || this.#settings.isPartOfNode
-      if (!isReported && !signal?.aborted && !this.hasJoined) warnOfFailedJoin(this.#joinWarnings, result)
+      if (!isReported && !signal?.aborted && !this.hasJoined && result.joinedCount === 0)
+        for (const seed of result.seeds)
+          // A name conflict has a warning of its own.
+          if (!seed.ok && !seed.isSelf && seed.nameHolder === undefined) this.#seedWarnings.failed(seed)
       if (!options.isReported && result.seeds.length > 0) this.asNode.latestJoin = result.seeds
       if (wasAlone) await this.startup.joined(signal)
       return result
@@ -973,6 +983,7 @@ export class Memberlist {
   async #close(): Promise<void> {
     // Closing during startup must not turn the failed start into an unhandled rejection.
     for (const start of [this.#starting, this.#startingAndJoining]) if (start) droppable(start)
+    this.#seedWarnings.stop(this.hasJoined)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()
     this.#network.streams.stop()

@@ -1,9 +1,8 @@
 /** Describes splits of a dskit cluster that need an operator's attention. */
-import type { ProblemFields, ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import type { ProblemLogger } from '@hearsay/runtime'
 import type { Timers } from '@hearsay/runtime/internal'
 import type { MemberEvent, PeerTable } from '../contract/members.ts'
 import type { MemberProblem } from '../contract/problems.ts'
-import type { JoinResult } from '../seeds/join-seeds.ts'
 import type { DeclinedRejoin } from '../sync/dskit-groups.ts'
 
 /** Time from the failure of the last peer until a member reports that it is cut off. */
@@ -53,20 +52,5 @@ export class Isolation {
     this.#disarm?.()
     this.#disarm = undefined
     this.problem = undefined
-  }
-}
-
-export const failedSeedWarning = (seed: string, reason: string | undefined): [string, ProblemFields] => [
-  'a seed could not be joined',
-  { seed, reason, code: 'HEARSAY_SEED_UNREACHABLE' },
-]
-
-/** Reports a join that reached no seed. The member then forms a cluster of its own, in which it owns every key. */
-export function warnOfFailedJoin(logger: ThrottledLogger, { seeds, joinedCount }: JoinResult): void {
-  if (joinedCount > 0) return
-  for (const result of seeds) {
-    // A name conflict has a warning of its own.
-    if (result.ok || result.isSelf || result.nameHolder !== undefined) continue
-    logger.warn(result.seed, ...failedSeedWarning(result.seed, result.reason))
   }
 }

@@ -6,7 +6,7 @@ import type { SeedOutcome } from '../contract/inputs-effects.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../contract/tuning.ts'
 import { aborted, MemberlistError } from '../errors.ts'
 import type { Resolver } from '../io/names/system.ts'
-import { resolveSeed } from './seeds.ts'
+import { resolveSeed, seedProblem } from './seeds.ts'
 
 /*
  * A join contacts each address once. Many addresses are contacted in batches, and the names are looked up again before
@@ -25,6 +25,8 @@ export type JoinedSeed =
       readonly isSelf?: true
       /** Set if the seed has an address, such as that of a load balancer, whose connections led back to this member. */
       readonly reachedSelf?: true
+      /** @internal Set if waiting cannot help: the seed is invalid, or its reply rules out a join. */
+      readonly isRejected?: true
       /** Set if the seed has answered, and its state is still being transferred. */
       readonly isTransferring?: true
       /** The address of another live member with this member's name, if that caused the failure. */
@@ -160,7 +162,10 @@ function resultOf({ seed, addresses, reason }: FoundSeed, { outcomes, skipped }:
     const confirmed = joined.some((answer) => answer.confirmed)
     return { seed, ok: true, addresses: joined.map(({ address }) => address), confirmed }
   }
-  if (answers.length === 0) return { seed, ok: false, reason: (reason ?? noAnswer(seed)) + portHint(seed) }
+  if (answers.length === 0) {
+    const isInvalid = seedProblem(seed) !== undefined || seed.includes(',')
+    return { seed, ok: false, reason: (reason ?? noAnswer(seed)) + portHint(seed), ...(isInvalid && { isRejected: true }) }
+  }
   const inUse = answers.find((answer) => !answer.ok && answer.nameHolder !== undefined)
   if (inUse && !inUse.ok) return { seed, ok: false, reason: inUse.reason, nameHolder: inUse.nameHolder! }
   // A name may resolve to this member and to others. Only the others count as failures.
@@ -171,6 +176,7 @@ function resultOf({ seed, addresses, reason }: FoundSeed, { outcomes, skipped }:
   const [first] = addresses
   const reachedSelf = answers.some((answer) => !answer.ok && answer.reachedSelf)
   const isTransferring = answers.some((answer) => !answer.ok && answer.isTransferring)
+  const isRejected = answers.some((answer) => !answer.ok && answer.isRejected)
   const explanation = (first === seed ? reasons : `${seed}: ${reasons}`) + portHint(seed)
   return {
     seed,
@@ -178,6 +184,7 @@ function resultOf({ seed, addresses, reason }: FoundSeed, { outcomes, skipped }:
     reason: explanation,
     ...(reachedSelf && { reachedSelf }),
     ...(isTransferring && { isTransferring }),
+    ...(isRejected && { isRejected }),
   }
 }
 

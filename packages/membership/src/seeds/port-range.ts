@@ -143,12 +143,13 @@ export class PortRangeJoiner {
     const running = this.#scans.get(host)
     if (running) return running
     const scan = new Promise<SeedOutcome>((resolve, reject) => {
-      this.#contactAll(this.#rangeAt(address), resolve).then((reasons) => {
+      this.#contactAll(this.#rangeAt(address), resolve).then(({ reasons, isRejected }) => {
         const { first, last } = this.range
         resolve({
           address,
           ok: false,
           reason: `${address}: could not join a member on ports ${first} to ${last}: ${reasons.join('; ')}`,
+          ...(isRejected && { isRejected }),
         })
       }, reject)
     }).finally(() => this.#scans.delete(host))
@@ -156,8 +157,9 @@ export class PortRangeJoiner {
     return scan
   }
 
-  /** Contacts the addresses in order. Resolves with the distinct failure reasons. */
-  async #contactAll(addresses: readonly string[], onMember: (outcome: SeedOutcome) => void): Promise<string[]> {
+  /** Contacts the addresses in order. Resolves with the distinct failure reasons, and whether any is a rejection. */
+  async #contactAll(addresses: readonly string[], onMember: (outcome: SeedOutcome) => void): Promise<{ reasons: string[]; isRejected: boolean }> {
+    let isRejected = false
     const reasons = new Map<string, string>()
     const contacts: Promise<void>[] = []
     let isFound = false
@@ -168,6 +170,7 @@ export class PortRangeJoiner {
         isFound = true
         onMember(outcome)
       } else if (!outcome.ok) {
+        isRejected ||= outcome.isRejected === true
         const kind = outcome.reason.replaceAll(address, '')
         if (!reasons.has(kind) && reasons.size < MAX_NAMED_REASONS) reasons.set(kind, outcome.reason)
       }
@@ -179,7 +182,7 @@ export class PortRangeJoiner {
       await this.#waitAtMost(STAGGER_MS, contacted)
     }
     await Promise.all(contacts)
-    return [...reasons.values()]
+    return { reasons: [...reasons.values()], isRejected }
   }
 
   async #waitAtMost(timeoutMs: number, work: Promise<unknown>): Promise<void> {

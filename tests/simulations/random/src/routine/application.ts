@@ -59,6 +59,8 @@ export class Application extends Workload {
   node!: ClusterMember
   /** The same object as `node`, unless the member is composed. */
   wholeNode: HearsayNode | undefined
+  hasSeenPeer = false
+  readonly reportedSeeds = new Set<unknown>()
   readonly #kind: MemberKind
   readonly #environment: Environment
   readonly #received = new Set<unknown>()
@@ -85,6 +87,7 @@ export class Application extends Workload {
     const { label } = this
     const { ledger, isTrue, seedWaitMs } = this.#environment
     const warn = (_: string, fields: Readonly<Record<string, unknown>> = {}): void => {
+      this.reportedSeeds.add(fields.seed)
       if (isTrue(this, String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
       else ledger.violate('no-warning', `${label} logs ${JSON.stringify(fields)}`)
     }
@@ -97,7 +100,9 @@ export class Application extends Workload {
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
     onCreated?.(node)
     this.#isOnlySeed = this.#environment.isOnlySeed(this.host)
+    this.hasSeenPeer = node.members().length > 1
     node.on('member', ({ type, member, claimedBy }) => {
+      this.hasSeenPeer ||= !member.isSelf
       ledger.trace(`${label} sees ${type} of ${member.name}`)
       if (type === 'conflict')
         ledger.violate('no-warning', `${label} sees a conflict of ${member.name} with ${claimedBy}`)

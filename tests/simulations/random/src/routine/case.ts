@@ -17,6 +17,8 @@ const restartKinds = ['crash and restart', 'repeated crashes', 'quick deploy'] a
 
 /** One seed in this many keeps its basic case. They include those of `failedSeeds` that were found with one. */
 const BASIC_EVERY = 9
+/** One seed in this many starts its replicas over most of the minute for which a missing seed is not reported. */
+const SLOW_START_EVERY = 10
 
 export type Step =
   | (typeof stepKinds | typeof restartKinds)[number]
@@ -38,7 +40,8 @@ export interface RoutineCase {
   readonly replication: 'direct' | 'gossip'
   readonly hasDataDir: boolean
   readonly hasShardedState: boolean
-  readonly startsTogether: boolean
+  /** The first replicas start at random times within this period. */
+  readonly startSpreadMs: number
   readonly stopsTogether: boolean
   readonly maxDelayMs: number
   readonly steps: readonly Step[]
@@ -52,6 +55,7 @@ export function drawRoutineCase(seed: number): RoutineCase {
   const varied: RoutineCase = {
     ...basic,
     names: pick(random, ['default', 'default', 'fixed']),
+    startSpreadMs: seed % SLOW_START_EVERY === 5 ? 55_000 : basic.startSpreadMs,
     // Sharded state needs direct replication.
     replication: random() < 0.6 && !basic.hasShardedState ? 'gossip' : 'direct',
     seedKind: random() < 0.3 && basic.size === 2 ? 'static with one seed' : basic.seedKind,
@@ -76,7 +80,7 @@ function drawBasicCase(seed: number): RoutineCase {
     replication: 'direct',
     hasDataDir: random() < 0.25,
     hasShardedState: random() < 0.6,
-    startsTogether: random() < 0.5,
+    startSpreadMs: random() < 0.5 ? 5 : 5000,
     stopsTogether: random() < 0.5,
     maxDelayMs: pick(random, [0.5, 2, 5]),
     steps: Array.from({ length: size < 10 ? 4 : 2 }, step),

@@ -16,6 +16,8 @@ const STALE = ['10.0.1.3:7946', '10.0.1.4:7946']
 /** docs/reference/membership.md, "Seeds": the waits for a silent address, with and without a member that answers. */
 const SILENT_SEED_MS = 1500
 const JOIN_TIMEOUT_MS = 10_000
+/** docs/reference/membership.md, "Unreachable seeds". */
+const SEED_START_MS = 60_000
 
 export class Orchestrator implements Environment {
   readonly ledger: Ledger
@@ -59,10 +61,17 @@ export class Orchestrator implements Environment {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed().some(({ node }) => node.name === forgotten)
     if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined
     const isBehindSeed = ({ host }: Application): boolean => seed === BALANCER || String(reason).includes(host.address)
-    // A start reports its failures at the end of the round, by which time the seed may be running.
-    const triedAtMs = source.state === 'starting' ? source.startedAtMs : this.ledger.now
-    const wasServing = (each: Application): boolean => each !== source && each.readyAtMs <= triedAtMs
-    return code === 'HEARSAY_SEED_UNREACHABLE' && !this.serving().filter(wasServing).some(isBehindSeed)
+    const others = this.serving().filter((each) => each !== source)
+    const isOverdue = this.ledger.now >= source.startedAtMs + SEED_START_MS
+    const stopsAlone = source.state === 'stopping' && !source.hasSeenPeer
+    return code === 'HEARSAY_SEED_UNREACHABLE' && (isOverdue || stopsAlone) && !others.some(isBehindSeed)
+  }
+
+  /** Returns the serving nodes that should have reported the spare seed by now, and have not. */
+  silentAboutSpare(): Application[] {
+    if (this.#case.seedKind !== 'static with a spare') return []
+    const isOverdue = ({ readyAtMs }: Application): boolean => this.ledger.now > readyAtMs + SEED_START_MS + 1000
+    return this.serving().filter((each) => each.wholeNode && isOverdue(each) && !each.reportedSeeds.has(SPARE))
   }
 
   get hasShardedState(): boolean {

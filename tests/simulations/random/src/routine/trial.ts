@@ -217,7 +217,7 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
 
   async function run(): Promise<void> {
     const starts = service.firstHosts.map((host) =>
-      sleep(world, random() * (each.startsTogether ? 5 : 5000)).then(() => service.start(host)),
+      sleep(world, random() * each.startSpreadMs).then(() => service.start(host)),
     )
     await Promise.all(starts)
     await admit()
@@ -239,6 +239,7 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
     await afterReplication()
     serving().forEach(checkReplica)
     checkRings()
+    for (const { label } of service.silentAboutSpare()) ledger.violate('no-warning', `${label} has not reported the spare seed`)
     await runStrandedJob(world, service)
     ledger.trace('FULL STOP')
     if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))

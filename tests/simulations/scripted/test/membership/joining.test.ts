@@ -65,7 +65,7 @@ describe('a seed that is a load balancer', () => {
     expect(world.now).toBeLessThan(10_100)
   })
 
-  it('lets the first replica start unjoined with one warning, until the second one joins it', async () => {
+  it('lets the first replica start unjoined and without a warning, until the second one joins it', async () => {
     const { start, balance, wait, warnings } = service()
     balance(() => addressOf(0))
     const first = await start(0, { join })
@@ -74,7 +74,8 @@ describe('a seed that is a load balancer', () => {
     expect(first.seeds()).toMatchObject([{ outcome: 'failed' }])
     const second = await start(1, { join, requireJoin: true })
     expect([first.joined, second.joined]).toEqual([true, true])
-    expect(warnings).toEqual(['HEARSAY_SEED_UNREACHABLE'])
+    await wait(65_000)
+    expect(warnings).toEqual([])
   })
 
   it('lets a single replica become ready after joinTimeoutMs', async () => {
