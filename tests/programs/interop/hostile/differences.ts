@@ -11,6 +11,8 @@ export const differences = {
   'missing-versions':
     'A member without all six version bytes is ignored. A record of it would stop all later push/pulls.',
   'address-forms': 'The 4-byte and the 16-byte form of one IPv4 address are the same address, not a conflict.',
+  'proven-conflicts':
+    'A name that is announced from another address causes a `conflict` event only once a ping has shown that both processes run.',
   'incarnation-zero': 'An unknown member with incarnation 0 is ignored. memberlist records it as dead.',
   'version-updates': 'A change in a member’s protocol versions causes an `update` event.',
   'moves-after-leave':

@@ -98,6 +98,8 @@ function ofRecord({ fields }: Leaf, nameField: string, known: ReadonlyMap<string
   if (incarnation > MAX_INCARNATION) found.push('highest-incarnations')
   if (record !== undefined && (address.length === 16 || record.includes(' <'))) found.push('address-forms')
   if (record !== undefined && versionsOf({ fields }) !== USUAL) found.push('version-updates')
+  const endpoint = `${address.join('.')}:${numberOf(fields.get('Port'))}`
+  if (record !== undefined && !record.includes(` ${endpoint} `)) found.push('proven-conflicts')
   if (record?.startsWith('left')) found.push('moves-after-leave')
   if (record !== undefined && !record.startsWith('alive')) found.push('remembered-incarnations')
   return found.map((id) => ({ id, name: decodeText(name) }))

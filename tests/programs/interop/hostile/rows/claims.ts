@@ -71,10 +71,12 @@ const claims: readonly Case[] = [
     alive('known', 6, { Addr: raw(hex('7f000002')) }),
     {
       before: known,
+      differs: 'proven-conflicts',
     },
   ),
   packet('address of a known member', 'a known name at another port', alive('known', 6, { Port: uint(10) }), {
     before: known,
+    differs: 'proven-conflicts',
   }),
   packet(
     'address of a known member',
@@ -100,9 +102,12 @@ const claims: readonly Case[] = [
     alive('known', 9, { Port: uint(10) }),
     {
       before: [...known, dead('known', 5)],
+      differs: 'proven-conflicts',
     },
   ),
-  packet('address of a known member', 'the peer itself at another address', alive(NAME, 9)),
+  packet('address of a known member', 'the peer itself at another address', alive(NAME, 9), {
+    differs: 'proven-conflicts',
+  }),
   packet('address of a known member', 'the peer itself, newer', ({ self }) => alive(NAME, 9, { Port: uint(self) })),
   packet('address of a known member', 'the peer itself, as it is', ({ self }) => alive(NAME, 1, { Port: uint(self) })),
   packet('address of a known member', 'the peer itself, with other metadata', ({ self }) =>
