@@ -247,7 +247,12 @@ it('join failures give different advice for a firewalled seed and a stopped seed
   const silent = await start({ transport: network.transport('10.0.0.1:7946') })
   network.cut('10.0.0.3:7946', silent.address, 'both')
   const join = [silent.address, '10.0.0.2:7946']
-  const node = await start({ transport: network.transport('10.0.0.3:7946'), join, joinTimeoutMs: 200, logger: undefined })
+  const node = await start({
+    transport: network.transport('10.0.0.3:7946'),
+    join,
+    joinTimeoutMs: 200,
+    logger: undefined,
+  })
   await node.close()
   const about = (sentence: string) => [
     expect.stringContaining(sentence),

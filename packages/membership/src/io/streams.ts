@@ -141,7 +141,10 @@ export class Streams {
       (stream) => this.#runExchange(effect, stream, abort.signal),
       (error: unknown) => {
         const code = textProperty(error, 'code')
-        this.#fail(effect, false, messageOf(error), { isRefused: code === 'DIAL_REFUSED', isRejected: code === 'TLS_FAILED' })
+        this.#fail(effect, false, messageOf(error), {
+          isRefused: code === 'DIAL_REFUSED',
+          isRejected: code === 'TLS_FAILED',
+        })
       },
     )
   }
@@ -388,7 +391,8 @@ export class Streams {
       if (effect.expectReply) stream.destroy()
       report()
     }
-    const fail = (reason: string, isRejected = false): void => finish(() => this.#fail(effect, true, reason, { isRejected }))
+    const fail = (reason: string, isRejected = false): void =>
+      finish(() => this.#fail(effect, true, reason, { isRejected }))
     const read = (): void => {
       const result = reader.next()
       if (result.kind === 'need-more') return
@@ -467,7 +471,16 @@ export class Streams {
     if (!this.#outgoing.delete(effect.exchange) || this.#stopped) return
     const { exchange, message } = effect
     if (message.type === 'push-pull') this.#counters.pushPullsFailed++
-    this.#network.input({ kind: 'stream-failed', exchange, contacted, reason, isTooLarge, isRefused, isRejected, reachedSelf })
+    this.#network.input({
+      kind: 'stream-failed',
+      exchange,
+      contacted,
+      reason,
+      isTooLarge,
+      isRefused,
+      isRejected,
+      reachedSelf,
+    })
   }
 }
 

@@ -81,7 +81,14 @@ function contact(
   let selfConnections = 0
   const settle = (end: ExchangeEnd): void => {
     if (end.ok) done({ address: to, ok: true, confirmed: end.sawUs })
-    else done({ address: to, ok: false, reason: end.reason, ...(selfConnections > 0 && { reachedSelf: true }), ...(end.isRejected && { isRejected: true }) })
+    else
+      done({
+        address: to,
+        ok: false,
+        reason: end.reason,
+        ...(selfConnections > 0 && { reachedSelf: true }),
+        ...(end.isRejected && { isRejected: true }),
+      })
   }
   const exchange = (membersOnly: boolean, onEnd: (end: ExchangeEnd) => void, seen?: PushPull): void => {
     const unlessSelf = (end: ExchangeEnd): void => {

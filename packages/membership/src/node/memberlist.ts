@@ -43,6 +43,7 @@ import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
 import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
+import { SeedWarnings } from '../seeds/seed-warnings.ts'
 import { refusedSeeds } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
 import {
@@ -57,7 +58,6 @@ import { MemberAsNode } from './member-as-node.ts'
 import { MemberProblems } from './member-problems.ts'
 import { Shutdown } from './shutdown.ts'
 import { Startup } from './startup.ts'
-import { SeedWarnings } from '../seeds/seed-warnings.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
 
 const DEFAULT_META_TIMEOUT_MS = 10_000
@@ -437,8 +437,8 @@ export class Memberlist {
       this.#isSeed ||= result.includesSelf === true || result.seeds.some((each) => !each.ok && each.reachedSelf)
       const isReported = options.isReported || this.#settings.isPartOfNode
       if (!isReported && !signal?.aborted && !this.hasJoined && result.joinedCount === 0)
+        // A name conflict has a warning of its own.
         for (const seed of result.seeds)
-          // A name conflict has a warning of its own.
           if (!seed.ok && !seed.isSelf && seed.nameHolder === undefined) this.#seedWarnings.failed(seed)
       if (!options.isReported && result.seeds.length > 0) this.asNode.latestJoin = result.seeds
       if (wasAlone) await this.startup.joined(signal)

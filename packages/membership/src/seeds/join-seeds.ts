@@ -164,7 +164,12 @@ function resultOf({ seed, addresses, reason }: FoundSeed, { outcomes, skipped }:
   }
   if (answers.length === 0) {
     const isInvalid = seedProblem(seed) !== undefined || seed.includes(',')
-    return { seed, ok: false, reason: (reason ?? noAnswer(seed)) + portHint(seed), ...(isInvalid && { isRejected: true }) }
+    return {
+      seed,
+      ok: false,
+      reason: (reason ?? noAnswer(seed)) + portHint(seed),
+      ...(isInvalid && { isRejected: true }),
+    }
   }
   const inUse = answers.find((answer) => !answer.ok && answer.nameHolder !== undefined)
   if (inUse && !inUse.ok) return { seed, ok: false, reason: inUse.reason, nameHolder: inUse.nameHolder! }

@@ -158,7 +158,10 @@ export class PortRangeJoiner {
   }
 
   /** Contacts the addresses in order. Resolves with the distinct failure reasons, and whether any is a rejection. */
-  async #contactAll(addresses: readonly string[], onMember: (outcome: SeedOutcome) => void): Promise<{ reasons: string[]; isRejected: boolean }> {
+  async #contactAll(
+    addresses: readonly string[],
+    onMember: (outcome: SeedOutcome) => void,
+  ): Promise<{ reasons: string[]; isRejected: boolean }> {
     let isRejected = false
     const reasons = new Map<string, string>()
     const contacts: Promise<void>[] = []

@@ -31,17 +31,20 @@ describe('nodes that start 15 s apart, the first seed last, log no warning', () 
 })
 
 describe('a node reports', () => {
-  it.each([NOBODY, 'typo.test:7946'])('the seed %s after a minute, once, although it has joined another', async (seed) => {
-    const cluster = new Cluster()
-    const first = await cluster.start('first')
-    const { warnings } = await cluster.start('second', undefined, { join: [first.node.address, seed] })
-    await cluster.wait(58_000)
-    expect(warnings).toEqual([])
-    await cluster.wait(4000)
-    expect(warnings).toEqual([UNREACHABLE])
-    await cluster.wait(62_000)
-    expect(warnings).toEqual([UNREACHABLE])
-  })
+  it.each([NOBODY, 'typo.test:7946'])(
+    'the seed %s after a minute, once, although it has joined another',
+    async (seed) => {
+      const cluster = new Cluster()
+      const first = await cluster.start('first')
+      const { warnings } = await cluster.start('second', undefined, { join: [first.node.address, seed] })
+      await cluster.wait(58_000)
+      expect(warnings).toEqual([])
+      await cluster.wait(4000)
+      expect(warnings).toEqual([UNREACHABLE])
+      await cluster.wait(62_000)
+      expect(warnings).toEqual([UNREACHABLE])
+    },
+  )
 
   it.each<[string, NodeOptions]>([
     ['an invalid seed', { join: [() => ['dns+no-port.test']] }],
