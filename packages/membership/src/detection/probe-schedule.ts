@@ -23,6 +23,7 @@ export class ProbeTargets {
   readonly #context: Context
   readonly #order: RandomOrder
   readonly #schedule: ProbeSchedule | undefined
+  // Invariant: `#urgent` is unset or has 1 to `MAX_URGENT_PROBES` names.
   /** Names of the members to probe early, or `undefined` in the usual case that there are none. */
   #urgent: Set<string> | undefined
   /** Number of members added to `#urgent` since the latest regular probe. */

@@ -20,6 +20,7 @@ export class TransmitTier<Item extends Sized<Item>> {
   readonly #small = new PagedMap<AgeList<Item>>()
   /** Large items, in sending order. */
   readonly #large: Item[] = []
+  // Invariant: `size` is the number of items, and each refers to this tier.
   /** Number of items. Read-only outside this class. */
   size = 0
 

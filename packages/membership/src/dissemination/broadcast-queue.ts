@@ -64,10 +64,12 @@ export class BroadcastQueue {
     relayed: new BroadcastLane(),
     user: new BroadcastLane(),
   }
+  // Invariant: `#byPeer` holds exactly the items of the control lane.
   /** Membership messages, by the member that they are about. */
   readonly #byPeer = new PagedMap<QueuedItem>()
   // Never reset, because IDs determine the order of items and must be unique.
   #nextId = 1
+  // Invariant: between calls, `#itemCount` is the number of items in the lanes, and none exceeds `#largestBytes`.
   #itemCount = 0
   /** Upper bound on the size of any queued item. */
   #largestBytes = 0
@@ -364,6 +366,7 @@ export class BroadcastLane {
   readonly #spares: TransmitTier<QueuedItem>[] = []
   /** Index of the payloads in this lane, including those currently being added to a packet. */
   readonly payloads = new Supersession()
+  // Invariant: `items` and `bytes` are the totals of the tiers, and no tier is empty.
   /** Number of items. Read-only outside this class. */
   items = 0
   bytes = 0
@@ -441,6 +444,7 @@ type OneOrMore = QueuedItem | Set<QueuedItem>
 
 /** Finds the queued payloads of one class that a newer one replaces. */
 export class Supersession {
+  // Invariant: no key has an empty map.
   /** Payloads by key, then by first name: an item can be replaced only by one that contains its first name. */
   readonly #byKey = new Map<string, Map<string | undefined, OneOrMore>>()
 

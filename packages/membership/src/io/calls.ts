@@ -24,6 +24,7 @@ interface Waiting {
 
 /** Tracks pending calls. Each is settled exactly once. */
 export class Calls {
+  // Invariant: every request has a number below `#nextId`.
   readonly #waiting = new Map<RequestId, Waiting>()
   readonly #input: (input: Input) => void
   #nextId = 1

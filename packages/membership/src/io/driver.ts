@@ -80,6 +80,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
   declare protected readonly handler: MembershipHost
   declare protected readonly system: Pick<System, 'now' | 'arm' | 'afterIo'>
   #packetsLeft = PACKETS_PER_TURN
+  // Invariant: `#waitingPackets` is at most its limit, and 0 while the driver is idle.
   #waitingPackets = 0
   #isYielding = false
   readonly #waitingPacketsLimit: number

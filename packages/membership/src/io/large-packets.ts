@@ -46,6 +46,7 @@ export class LargePackets {
   readonly #bytesPerSecond: number
   #expandableBytes: number
   #countedAt: number
+  // Invariant: `#waiting` and `#waitingBytes` are 0 together, and `#expandableBytes` is from 0 to `#bytesPerSecond`.
   #waiting = 0
   #waitingBytes = 0
 

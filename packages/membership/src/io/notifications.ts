@@ -27,6 +27,7 @@ export class Notifications {
   readonly #system: Pick<System, 'afterIo'>
   readonly #onHurried: () => void
   readonly #waiting = new Fifo<Notification>()
+  // Invariant: `#waitingBytes` is at most `MAX_WAITING_NOTICE_BYTES`, and 0 while nothing waits.
   #waitingBytes = 0
   #open = false
   #scheduled = false

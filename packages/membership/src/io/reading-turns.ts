@@ -17,6 +17,7 @@ export interface Arrival {
  */
 export class ReadingTurns {
   readonly #system: Pick<System, 'now' | 'afterIo'>
+  // Invariant: a turn is scheduled while any arrival waits.
   readonly #waiting = new Set<Arrival>()
   #spentMs = 0
   #isYielding = false

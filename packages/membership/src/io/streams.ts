@@ -96,13 +96,16 @@ export class Streams {
   readonly #counters: Counters
   readonly #incoming = new Map<ExchangeId, Incoming>()
   readonly #outgoing = new Map<ExchangeId, AbortController>()
+  // Invariant: `#joins` is a subset of the open transfers.
   /** The outgoing push/pulls that belong to a join. */
   readonly #joins = new Set<StateTransfer>()
   /** The addresses of the dials in flight. */
   readonly #dials = new Map<ExchangeId, string>()
+  // Invariant: `#pushPulls` is a subset of `#incoming`, of at most `MAX_INBOUND_PUSH_PULLS`.
   /** The inbound push/pulls that have been admitted. */
   readonly #pushPulls = new Set<Incoming>()
   #nextIncoming = -1
+  // Invariant: `#heldBytes` is the total of `#incoming`, and at most `MAX_UNFINISHED_REQUEST_BYTES`.
   #heldBytes = 0
   #stopped = false
 

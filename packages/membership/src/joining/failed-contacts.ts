@@ -8,6 +8,7 @@ import { NO_PEER, type PeerIndex, type PeerTable } from '../contract/members.ts'
  */
 export class FailedContacts {
   readonly #table: PeerTable
+  // Invariant: each contact has a saved endpoint or a record, and the failure times ascend.
   /** Failed members in order of failure. `endpoint` is set only once the member's record has been removed. */
   readonly #byName = new OrderedMap<string, { readonly sinceMs: number; endpoint: string | undefined }>()
 

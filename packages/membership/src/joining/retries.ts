@@ -83,6 +83,7 @@ interface Seed {
  * reused by another cluster, which must not be joined.
  */
 export class Retries {
+  // Invariant: there are no more successes than attempts.
   readonly counts = { attempts: 0, successes: 0 }
   /** Failed members that are still candidates for reconnection. */
   readonly contacts: FailedContacts
@@ -91,6 +92,7 @@ export class Retries {
   readonly #pushPulls: PushPulls
   readonly #inquiries: Inquiries
   #largestCount = 1
+  // Invariant: there are at most `MAX_REJOIN_SEEDS`, none is the local member, and each missing one has a next attempt.
   #seeds: ReadonlyMap<string, Seed> = new Map()
   #minPauseMs = 0
   #unresolved = { count: 0, sinceMs: 0 }

@@ -56,6 +56,7 @@ export class Commands {
   readonly #pings = new Map<number, PendingPing>()
   /** Pending reliable sends, by stream ID. */
   readonly #sends = new Map<number, RequestId>()
+  // Invariant: `#deadlines` has one entry for each announcement and ping.
   readonly #deadlines: DeadlineHeap<Announcement | PendingPing>
 
   constructor(context: Context, localMember: LocalMember, addressChanges: AddressChanges, pushPulls: PushPulls) {

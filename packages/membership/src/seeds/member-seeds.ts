@@ -37,6 +37,7 @@ export class MemberSeeds {
   /** The port of seeds that do not specify one. */
   readonly #defaultPort: number
   readonly #counters: Counters
+  // Invariant: there are at most `MAX_REMEMBERED_SEEDS`.
   /**
    * The seeds of earlier joins, oldest first. `isLookingUp` keeps an unresponsive resolver from being queried again.
    */

@@ -36,6 +36,7 @@ const MAX_NAMED = 5
  */
 export class ClusterMerges {
   readonly #context: Context
+  // Invariant: `#oldCount` and the number of `#names` are at most `#count`, which is 0 exactly while no window is open.
   /** Number of established members discovered since {@link #sinceMs}. */
   #count = 0
   #oldCount = 0

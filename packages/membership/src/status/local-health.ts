@@ -5,6 +5,7 @@ import type { Research } from '../contract/policy.ts'
 export class LocalHealth {
   readonly #maxScore: number
   readonly #kind: Research['localHealth']
+  // Invariant: `#score` is from 0 to `#maxScore`.
   #score = 0
 
   /** The score stays below `maxMultiplier`, which is at least 1. */

@@ -11,6 +11,7 @@ export class LocalMember {
   /** Number of messages about this member that it has refuted since the start. Read-only outside this class. */
   refutations = 0
   readonly #context: Context
+  // Invariant: `#hasLeft` is true exactly while the local record is left.
   #hasLeft = false
   /**
    * Number of pings that have carried the latest alive or leave message. Initially infinite, because there is nothing

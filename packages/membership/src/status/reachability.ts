@@ -27,6 +27,7 @@ export class Reachability {
   #firstSignAt = 0
   #isConnectedTo = false
   #isListed = false
+  // Invariant: `#reach` is `reached` while there are no `#signs`.
   #reach: Reach = 'reached'
 
   constructor(out: Outbox, probeIntervalMs: number) {

@@ -30,6 +30,7 @@ export class Reaper {
   readonly tombstones = new OrderedMap<string, Tombstone>()
   readonly #context: Context
   readonly #beforeRemoval: (peer: PeerIndex) => void
+  // Invariant: every dead or left peer has a removal, the times ascend, and a tick is scheduled for them.
   /** Removal time of each dead or left record, in ascending order. Members that have rejoined by then are kept. */
   readonly #removals = new Map<PeerIndex, number>()
   #notBefore = Number.NEGATIVE_INFINITY

@@ -44,6 +44,7 @@ export class CatchUp {
   readonly #context: Context
   readonly #exchange: (to: string | undefined) => void
   #gapMs = FIRST_GAP_MS
+  // Invariant: `#isDue` is true exactly while the deadline is set.
   #isDue = false
   #to: string | undefined
   /** Number of push/pulls remaining if none of them discovers new members. */

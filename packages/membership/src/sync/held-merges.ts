@@ -9,6 +9,7 @@ export const MAX_HELD_MERGES = 8
 /** Holds received states until the application has approved or vetoed their members. */
 export class HeldMerges<Merge extends { readonly remote: PushPull; readonly from: string }> {
   readonly #out: Outbox
+  // Invariant: there are at most `MAX_HELD_MERGES`, with numbers below `#nextAsk`.
   readonly #held = new Map<number, Merge>()
   #nextAsk = 1
 

@@ -58,6 +58,7 @@ const reasons = Object.keys(deadlineOrder) as DeadlineReason[]
 export class Deadlines {
   readonly #times = reasons.map(() => NEVER)
   #isNextKnown = true
+  // Invariant: while `#isNextKnown`, `#next` is the earliest of `#times`.
   #next: Deadline | undefined
 
   /** Sets the deadline of one kind. Pass {@link NEVER} to clear it. */
@@ -96,6 +97,7 @@ export interface Timed {
 /** The entries of one kind of deadline, by time. Entries with equal times are removed in insertion order. */
 export class DeadlineHeap<Entry extends Timed> {
   readonly #heap = new Heap<Timed>()
+  // Invariant: the deadline of this kind is that of the first entry.
   readonly #deadlines: Deadlines | undefined
   readonly #kind: DeadlineKind
   #nextOrder = 0

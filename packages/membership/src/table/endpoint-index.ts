@@ -20,6 +20,7 @@ export class EndpointIndex {
   /** Doubly linked chain pointers, by record index. */
   #next = new Int32Array(0)
   #previous = new Int32Array(0)
+  // Invariant: `#count` is the number of chained entries, and at most the number of chains.
   #count = 0
 
   /** `hashOf` returns the hash of a record's current endpoint. */

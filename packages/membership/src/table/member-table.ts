@@ -46,7 +46,9 @@ export class PeerColumns implements PeerTable {
   readonly selfIndex: PeerIndex
   readonly #names: NameIndex
   readonly #addresses = new AddressColumn()
+  // Invariant: both indexes have exactly one entry for each record.
   readonly #byEndpoint = new EndpointIndex((index) => this.placeHash(index))
+  // Invariant: the pool counts one use for each record that has versions.
   readonly #pool = new VersionPool()
   readonly #free: PeerIndex[] = []
   readonly #metas = new MetaColumn()
@@ -58,7 +60,9 @@ export class PeerColumns implements PeerTable {
   #since: Float64Array = new Float64Array(0)
   #rtts: Float32Array = new Float32Array(0)
   readonly #parsed = new Map<string, NonNullable<ReturnType<typeof parseAddress>>>()
+  // Invariant: `#used` is the number of records plus `#free`, and no free index has a record.
   #used = 0
+  // Invariant: `#liveCount` is the number of alive and suspect records.
   #liveCount = 0
   #liveHash = 0
 

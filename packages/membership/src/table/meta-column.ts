@@ -13,6 +13,7 @@ export class MetaColumn {
   #offsets: Uint32Array<ArrayBuffer> = new Uint32Array(0)
   #lengths: Uint16Array<ArrayBuffer> = new Uint16Array(0)
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(INITIAL_BYTES)
+  // Invariant: `#end` is the sum of `#lengths` and `#garbage`, and lies within `#bytes`.
   #end = 0
   #garbage = 0
 

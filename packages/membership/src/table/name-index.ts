@@ -26,6 +26,7 @@ export class NameIndex {
   #heads = new Int32Array(INITIAL_CHAINS).fill(NONE)
   #shift = 32 - Math.log2(INITIAL_CHAINS)
   #reach = INITIAL_REACH
+  // Invariant: `#size` is the number of chained entries, and at most the number of chains.
   #size = 0
 
   /** `keys` must contain {@link NAME_KEYS} random 32-bit values. */

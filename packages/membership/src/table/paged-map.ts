@@ -11,6 +11,7 @@ const PAGE_MASK = PAGE_KEYS - 1
  */
 export class PagedMap<Value extends object> {
   readonly #pages: ((Value | undefined)[] | undefined)[] = []
+  // Invariant: each count is the number of values in its page, and no page is empty.
   /** Number of values on each page. */
   readonly #counts: number[] = []
 

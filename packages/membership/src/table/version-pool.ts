@@ -12,6 +12,7 @@ export class VersionPool {
   readonly #kinds: (Versions | null)[] = [null]
   /** Reference counts, by number. */
   readonly #counts: number[] = [0]
+  // Invariant: every number but 0 is either in `#numbers` with a count above 0, or in `#free`.
   readonly #free: number[] = []
   readonly #numbers = new Map<number, number>()
   #latest = 0

@@ -26,6 +26,7 @@ export interface AddressChange extends Timed {
 /** Tracks address changes that are waiting for an ack from the old address. */
 export class AddressChanges {
   readonly #context: Context
+  // Invariant: `#byName` and `#deadlines` hold the same changes, at most `MAX_ADDRESS_CHANGES`.
   readonly #byName = new Map<string, AddressChange>()
   readonly #deadlines: DeadlineHeap<AddressChange>
 

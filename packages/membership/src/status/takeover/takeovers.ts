@@ -43,6 +43,7 @@ export class Takeovers {
   readonly #context: Context
   readonly #localMember: LocalMember
   readonly #members: MemberActions
+  // Invariant: each claimed name has a record, and there are at most `MAX_NAME_CLAIMS`.
   /** The claimant's endpoint for each name whose holder is being probed. */
   readonly #claimants = new Map<string, string>()
   /** The latest ping to a claimant that is not newer than the holder. One is sent per probe timeout. */
