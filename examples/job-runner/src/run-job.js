@@ -1,5 +1,6 @@
 /** Asks the owner of a job to run it now: `node run-job.js JOB HOST:PORT`, with the address of any worker. */
 import { createNode } from '@hearsay/node'
+import { jobsRing } from './jobs-ring.js'
 
 const [, , job, worker] = process.argv
 const node = await createNode({
@@ -9,5 +10,5 @@ const node = await createNode({
   requireJoin: true,
   encryptionKeys: process.env.CLUSTER_KEY,
 })
-console.log(await node.ring('jobs').request(job, 'run', job))
+console.log(await node.ring(jobsRing).request(job, 'run', job))
 await node.leave()

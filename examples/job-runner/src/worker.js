@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util'
 import { createNode } from '@hearsay/node'
 import pg from 'pg'
 import { JobRunner } from './job-runner.js'
+import { jobsRing } from './jobs-ring.js'
 import { NightlyJob } from './nightly-job.js'
 
 const { values } = parseArgs({
@@ -34,8 +35,7 @@ const node = await createNode({
 })
 const log = (event, fields = {}) => console.log(JSON.stringify({ at: Date.now(), by: node.name, event, ...fields }))
 
-// After three seconds without a heartbeat, other processes own the jobs.
-const ring = node.ring('jobs', { heartbeatPeriodMs: 500, heartbeatTimeoutMs: 3000 })
+const ring = node.ring(jobsRing, { heartbeatPeriodMs: 500 })
 const jobs = Array.from({ length: Number(values.jobs) }, (_, index) => `job-${index}`)
 
 /** Logs the ring as this process knows it. Processes with the same ring agree on the owner of each job. */
