@@ -176,3 +176,39 @@ it.each(['leave', 'close'] as const)('memberlist.%s() saves and unlocks the data
   expect([await dataDir.open(), next.get('result', text)?.value]).toEqual([{ ok: true }, 'done'])
   await dataDir.close()
 })
+
+describe('memberlist.start({ join }) with a dataDir', () => {
+  async function directory() {
+    const path = await mkdtemp(join(tmpdir(), 'hearsay-'))
+    onTestFinished(() => rm(path, { recursive: true }))
+    return () => {
+      const member = compose({ name: 'a', transport: memoryNetwork() })
+      new DataDir({ path, name: 'a', store: member.store })
+      return member
+    }
+  }
+
+  it('restores the store, and rejects while another member has the directory', async () => {
+    const create = await directory()
+    const first = create()
+    await first.memberlist.start({ join: [] })
+    await write(first.store, 'result')
+    await expect(create().memberlist.start({ join: [] })).rejects.toMatchObject({ code: 'DATA_DIR_IN_USE' })
+    await first.memberlist.leave()
+    const { memberlist, store } = create()
+    await memberlist.start({ join: [] })
+    expect(store.get('result', text)?.value).toBe('done')
+    await memberlist.close()
+  })
+
+  it('leaves the directory unlocked if the member is closed meanwhile', async () => {
+    const create = await directory()
+    const { memberlist } = create()
+    const starting = memberlist.start({ join: [] })
+    await memberlist.close()
+    await expect(starting).rejects.toMatchObject({ code: expect.stringMatching(/^(CLOSED|STOPPED)$/) })
+    const next = create().memberlist
+    await expect(next.start({ join: [] })).resolves.toBeUndefined()
+    await next.close()
+  })
+})

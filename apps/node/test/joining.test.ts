@@ -2,6 +2,7 @@
 // Method: nodes on a memory network.
 
 import { SeedJoiner } from '@hearsay/discovery'
+import { Memberlist } from '@hearsay/membership'
 import { backoff } from '@hearsay/runtime/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
@@ -179,9 +180,13 @@ it('resolves the IP addresses of seeds from every kind of source before the firs
     'no port:x',
     () => Promise.reject(new Error('no')),
   ]
-  const joiner = new SeedJoiner({} as never, { join, logger: false })
+  const joiner = new SeedJoiner(new Memberlist({ transport: memoryNetwork() }), { join, logger: false })
   expect([...(await joiner.ips())].sort()).toEqual(['10.0.0.1', '10.0.0.2', 'fd00::1'])
   // A provider that never responds does not block startup.
-  const slow = new SeedJoiner({} as never, { join: [() => new Promise(() => {})], joinTimeoutMs: 10, logger: false })
+  const slow = new SeedJoiner(new Memberlist({ transport: memoryNetwork() }), {
+    join: [() => new Promise(() => {})],
+    joinTimeoutMs: 10,
+    logger: false,
+  })
   expect(await slow.ips()).toEqual([])
 })

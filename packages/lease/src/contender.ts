@@ -2,7 +2,7 @@
  * State machine for one attempt to acquire, renew and release a lease. It performs no I/O and reads no clock. Times are
  * milliseconds on this process's monotonic clock.
  */
-import type { DeadlineInput, StateMachine } from '@hearsay/runtime'
+import type { DeadlineInput, StateMachine } from '@hearsay/runtime/internal'
 import type { LeaseState } from './lease-store.ts'
 import { retryAfterMs } from './retry-after.ts'
 

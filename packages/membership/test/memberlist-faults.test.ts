@@ -138,7 +138,7 @@ describe('options', () => {
       }
       return []
     }
-    expect(wrong({ transport })).toContain('name')
+    expect(wrong({ name: 7, transport })).toContain('name')
     expect(wrong({ name: 'a' })).toContain('transport')
     expect(wrong({ name: 'a', transport, compression: 'gzip', labelMode: 'x' })).toEqual(['labelMode', 'compression'])
   })

@@ -39,7 +39,7 @@ const badTuning: readonly [path: string, values: readonly unknown[]][] = [
 
 const transport = { listen() {}, packetBudgetBytes: 1400 }
 const badOptions: readonly [option: string, values: readonly unknown[], path?: string][] = [
-  ['name', ['', 'a/b', 'half an emoji \ud83d', 'n'.repeat(256), 'ü'.repeat(128), undefined, null, 7, {}]],
+  ['name', ['', 'a/b', 'half an emoji \ud83d', 'n'.repeat(256), 'ü'.repeat(128), null, 7, {}]],
   ['label', ['l'.repeat(256), 'ü'.repeat(128), 7, null, {}]],
   ['meta', [new Uint8Array(513), 'zone', null, [1]]],
   ['transport', [undefined, null, {}, { listen: 1 }, 7]],
@@ -131,7 +131,7 @@ describe('an option', () => {
   it('object that is missing or of the wrong type is rejected with a code', () => {
     for (const options of [undefined, null, 7, [], 'name'])
       expect(problemsOf(options).map(({ path }) => path)).toEqual(['options'])
-    expect(problemsOf({}).map(({ path }) => path)).toEqual(['name', 'transport'])
+    expect(problemsOf({}).map(({ path }) => path)).toEqual(['transport'])
   })
 })
 

@@ -14,7 +14,7 @@ export { defineRequest, type HandlerOf, type RequestSchemas } from './calls/defi
 export { MessagingError, type MessagingErrorCode } from './errors.ts'
 export type { MessagingEvents } from './node/listeners.ts'
 export { Messaging } from './node/messaging.ts'
-export type { BroadcastOptions, GossipOptions, MessagingMethods } from './node/messaging-methods.ts'
+export type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } from './node/messaging-methods.ts'
 export type { MessagingOptions } from './node/messaging-options.ts'
 export type { Rpc } from './node/rpc.ts'
 export type {

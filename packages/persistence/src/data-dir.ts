@@ -104,6 +104,7 @@ export class DataDir {
   readonly #tokens = new Map<string, TokensFile>()
   #isAbandoned = false
   #isOpen = false
+  #opening: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
@@ -128,7 +129,7 @@ export class DataDir {
     this.#lock = new DataDirLock(path, { name, logger, system }, (file) =>
       this.#abandon('another node has taken over the dataDir lock', file),
     )
-    store.openFiles = () => this.#openAtStart()
+    store.openFiles = () => (this.#opening = this.#openAtStart())
     store.closeFiles = () => this.close()
   }
 
@@ -177,6 +178,8 @@ export class DataDir {
   }
 
   async #close(): Promise<void> {
+    // A start that is still opening the directory would otherwise take the lock after it was released.
+    if (this.#opening) await this.#opening.catch(() => {})
     await this.#storeFile.close()
     await this.#lock.release()
   }

@@ -1,7 +1,7 @@
 // Tests the state machine driver with a scripted machine and a manual clock.
 import { expect, it } from 'vitest'
+import type { DeadlineInput } from '../src/driver.ts'
 import { Driver } from '../src/driver.ts'
-import type { DeadlineInput } from '../src/index.ts'
 
 type Input = DeadlineInput | { readonly kind: 'ask'; readonly count: number }
 

@@ -41,9 +41,20 @@ beforeAll(async () => {
   const all = [...programs, ...outdated]
   mkdirSync(folder, { recursive: true })
   for (const { file, code } of all) writeFileSync(join(folder, file), sendingToSink(code))
-  const entryPoints = all.map(({ file }) => ({ in: join(folder, file), out: file }))
-  await build({ ...bundling, entryPoints, splitting: true, outdir: join(folder, 'bundle') })
+  await bundle(programs)
 })
+
+function bundle(samples: readonly { readonly file: string }[]): Promise<unknown> {
+  const entryPoints = samples.map(({ file }) => ({ in: join(folder, file), out: file }))
+  return build({
+    ...bundling,
+    entryPoints,
+    splitting: true,
+    outdir: join(folder, 'bundle'),
+    chunkNames: `${samples[0]!.file}-[hash]`,
+    logLevel: 'silent',
+  })
+}
 
 function run(file: string): Promise<string> {
   const options = { cwd: folder, timeout: 250_000, killSignal: 'SIGKILL' } as const
@@ -55,5 +66,6 @@ it.concurrent.each(programs)('$title runs', async ({ file }) => {
 })
 
 it.concurrent.each(outdated)('$title fails without the upgrade step of $changeset', async ({ file, error }) => {
-  expect(await run(file)).toMatch(error!)
+  // A sample that imports a removed name already fails to bundle.
+  expect(await bundle([{ file }]).then(() => run(file), String)).toMatch(error!)
 })

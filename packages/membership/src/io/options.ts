@@ -276,7 +276,7 @@ function expand(init: MemberlistInit): MemberlistOptions {
   const source = init?.transport as { transport?(): Transport; listen?: unknown } | undefined
   const isFactory = typeof source?.transport === 'function' && source.listen === undefined
   const withTransport = isFactory ? { ...init, transport: source.transport!() } : init
-  const hasNoName = init?.transport !== undefined && init.name === undefined
+  const hasNoName = typeof init === 'object' && init !== null && !Array.isArray(init) && init.name === undefined
   const options = hasNoName ? { ...withTransport, name: defaultName(init.system) } : withTransport
   return completeTuning(options as WithTuningOverrides<MemberlistOptions>, lan)
 }

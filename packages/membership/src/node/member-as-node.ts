@@ -64,8 +64,9 @@ export class MemberAsNode implements NodeView {
   get joined(): boolean {
     const memberlist = this.#memberlist
     if (this.#hasJoined) return true
-    if (memberlist.phase !== 'running' || memberlist.startup.isRunning || memberlist.isFetchingState) return false
+    if (memberlist.phase !== 'running' || memberlist.startup.isRunning) return false
     if (!memberlist.hasSeeds) return true
+    if (memberlist.isFetchingState) return false
     const seeds = this.seeds()
     const isJoined = ({ outcome }: SeedStatus): boolean => outcome === 'joined'
     this.#hasJoined = memberlist.hasJoined

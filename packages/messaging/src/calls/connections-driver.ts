@@ -1,6 +1,6 @@
 /** Passes inputs to the state machine of the connections in call order, and flushes it once per event loop turn. */
 
-import type { StateMachine } from '@hearsay/runtime'
+import type { StateMachine } from '@hearsay/runtime/internal'
 import { Driver } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'

@@ -1,4 +1,4 @@
-/** The messaging methods of a node, as applications see them. */
+/** The messaging methods of a node and of `Messaging`, as applications see them. */
 
 import type { Member } from '@hearsay/membership'
 import type { RequestDefinition } from '@hearsay/runtime/internal'
@@ -6,6 +6,11 @@ import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, Request
 import type { Presence } from '../presence/types.ts'
 import type { Topic, TopicDefinition } from '../topics/definition.ts'
 import type { Rpc } from './rpc.ts'
+
+export interface SendOptions extends Abortable {
+  /** With `false`, the message is sent as one packet, which may be lost. Default true. */
+  readonly reliable?: boolean | undefined
+}
 
 export interface BroadcastOptions extends Abortable {
   /** The recipients. Default `'all'`, which is the only value. */
@@ -30,11 +35,7 @@ export interface MessagingMethods {
    * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs accept only bytes, and
    * receive each message on a separate stream.
    */
-  send(
-    to: string | Pick<Member, 'name'>,
-    body: unknown,
-    options?: Abortable & { readonly reliable?: boolean | undefined },
-  ): Promise<void>
+  send(to: string | Pick<Member, 'name'>, body: unknown, options?: SendOptions): Promise<void>
   /**
    * Best-effort gossip that **may miss members**, without an error or a `gap` event. To reach every member, omit
    * `reliable: false`.
@@ -79,8 +80,8 @@ export interface MessagingMethods {
   /** Returns typed `handle`, `request` and `notify` methods for a request from `defineRequest`. */
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   /**
-   * Resolves once every live member knows this node, and this node knows every member that they know. `createNode` does
-   * this at the start, so call it only after joining two clusters, or to find out which members respond: `missed` lists
+   * Resolves once every live member knows this one, and this one knows every member that they know. The start does
+   * this, so call it only after joining two clusters, or to find out which members respond: `missed` lists
    * those that did not. It connects to every member, and waits up to 5 s for their presence entries.
    */
   announce(options?: Abortable): Promise<BroadcastResult>

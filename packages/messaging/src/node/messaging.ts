@@ -65,7 +65,7 @@ import { Continuity } from './continuity.ts'
 import { Goodbye } from './goodbye.ts'
 import { type MessagingEvents, MessagingListeners } from './listeners.ts'
 import { MessageReaders } from './message-readers.ts'
-import type { BroadcastOptions, GossipOptions, MessagingMethods } from './messaging-methods.ts'
+import type { BroadcastOptions, GossipOptions, MessagingMethods, SendOptions } from './messaging-methods.ts'
 import { assertValidArguments, type MessagingOptions, type NodeRole } from './messaging-options.ts'
 import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
@@ -76,11 +76,6 @@ import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
 import { Undelivered } from './undelivered.ts'
 import { Witness } from './witness.ts'
-
-interface SendOptions extends Abortable {
-  /** With `false`, the message is sent as one packet, which may be lost. Default true. */
-  readonly reliable?: boolean | undefined
-}
 
 const abortChecks: Checks<Abortable> = { signal: abortSignal }
 const sendChecks: Checks<SendOptions> = { signal: abortSignal, reliable: flag }

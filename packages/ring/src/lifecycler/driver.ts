@@ -1,6 +1,7 @@
 /** Runs lifecyclers by applying their edits to a store and scheduling their deadlines on a timer. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
-import type { DeadlineInput, Disarm } from '@hearsay/runtime'
+import type { Disarm } from '@hearsay/runtime'
+import type { DeadlineInput } from '@hearsay/runtime/internal'
 import { causeOf, codeOf, Driver, detached, isInstance } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { RingStore } from '../options/ring-options.ts'

@@ -15,10 +15,8 @@ export async function compose(name: string, seeds: readonly string[]): Promise<B
   const memberlist = new Memberlist({ name, transport: udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }) })
   const messaging = new Messaging(memberlist)
   const store = new KvStore()
-  const replication = replicate(store, { memberlist, messaging })
+  replicate(store, { memberlist, messaging })
   const rings = new MemberRings({ memberlist, store, messaging })
-  await memberlist.start()
-  await memberlist.join(seeds)
-  await replication.ready()
+  await memberlist.start({ join: seeds })
   return { address: memberlist.address, kv: store, members: () => memberlist.members(), ring: (key) => rings.get(key) }
 }
