@@ -83,8 +83,9 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'member-settings-that-cannot-work' },
   {
     changeset: 'messaging-takes-plain-data',
-    error: /(export named|exported member|matching export).*(decodeBody|encodeBody|Format)/,
+    error: /No matching export .* "decodeBody"/,
     edits: [
+      { file: 'docs/test/plain-data.test.ts', before: 'messaging/src/index.ts', after: 'messaging/src/wire/bodies.ts' },
       ...[
         ['decodeBody, encodeBody, Messaging', 'Messaging'],
         ['encodeBody({ hello: decodeBody(body) })', '({ hello: body })'],
