@@ -257,7 +257,9 @@ export class EntryTable {
         entry = new Entry({ ...before, state: kept, updatedAt: isSetBack ? wallNow : before.updatedAt })
       if (left && this.tombstones.has(key)) this.#countTombstones(key, left)
       if (entry !== before) {
-        this.#put(entry, now)
+        // The tombstone of an expired part can be larger than the part.
+        const isCounted = change !== undefined && before.sentBytes > 0
+        this.#put(entry, now, isCounted ? before.rules.encodeBorrowed(change).length : 0)
         swept.push({ kind: 'changed', entry, change, isSetBack })
       }
       this.#schedule(entry, left?.remainingCount ?? 0, wallNow)
