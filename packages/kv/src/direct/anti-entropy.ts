@@ -142,6 +142,9 @@ function deleteEntriesOf(member: string, table: Map<string, unknown>): void {
 }
 
 export class AntiEntropy {
+  // Invariants: while `#names` has a member, a round is running or `#nextAt` is set. `#urgentRounds` and
+  // `#disagreements` have only those members. `#attempts` and `#postponed` have at most MAX_DISAGREEMENTS entries, and
+  // `#requests` at most MAX_QUESTIONS.
   readonly #store: ComparedStore
   readonly #random: (() => number) | undefined
   #names: readonly string[] = []

@@ -9,6 +9,7 @@ export const MAX_MISSING_MEMBERS = 256
 const MISSING_MS = 600_000
 
 export class Departures {
+  // Invariant: `#failed` is in the order of the failures, and has at most MAX_MISSING_MEMBERS.
   /** Called when a member that was declared dead joins again. */
   onReturn: ((absence: Absence) => void) | undefined
   /** When each member failed. A member that joins afterwards counts as its replacement. */

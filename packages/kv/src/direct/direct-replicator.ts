@@ -102,6 +102,8 @@ export interface HandoverObserver extends Passes {
 }
 
 export class DirectReplicator {
+  // Invariants: `dissemination.isFlushing` is true exactly while `#whenSent` has a caller. Each member of `#behind` has
+  // a link, and no repair outlives `close`.
   readonly dissemination: Dissemination
   readonly departures: Departures
   readonly system: KvSystem

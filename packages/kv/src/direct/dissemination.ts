@@ -70,6 +70,9 @@ export interface DisseminationOptions {
 }
 
 export class Dissemination {
+  // Invariants: `#undelivered` is a subset of `#inFlight`, which ascends and stays below `#batchedCount`. `#outgoing`
+  // has `#localCount - #batchedCount` changes, and a flush is scheduled while it has any. `#localCount` is at most
+  // `editCount`.
   readonly #options: DisseminationOptions
   readonly #links: PeerLinks
   readonly #tree: BroadcastTree

@@ -31,6 +31,7 @@ export interface Span extends NameRange {
  * view.
  */
 export class Overlay {
+  // Invariant: `members` and `peers` have no duplicates, and each peer is a valid position.
   /** The other members in circular name order, starting with the first name after the local member's. */
   readonly members: readonly string[]
   /** Positions in {@link members} of the selected peers, ascending. */

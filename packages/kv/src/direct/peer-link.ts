@@ -47,6 +47,8 @@ export interface Pending {
 export type LinkStatus = 'new' | 'up' | 'down' | 'unsupported'
 
 export class PeerLink {
+  // Invariants: `#queuedBytes` and `#inFlightBytes` are the sizes of `#queue` and `#inFlight`. The queue is empty
+  // unless the window is full, and only a single delivery may exceed MAX_QUEUED_BYTES.
   readonly member: string
   status: LinkStatus = 'new'
   /** The time of the first acknowledgement. A Go member never sends one. */

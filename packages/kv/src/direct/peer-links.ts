@@ -55,6 +55,8 @@ export interface PeerLinksOptions {
 }
 
 export class PeerLinks {
+  // Invariants: until `close`, every selected peer has a link, and every link is to a member of `#overlay`. `#busy` and
+  // `#unsupportedCount` match the links.
   readonly #options: PeerLinksOptions
   readonly #system: KvSystem
   readonly #links = new Map<string, PeerLink>()

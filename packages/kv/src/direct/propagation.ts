@@ -109,6 +109,7 @@ interface StateRequest {
  * other member has. The number of exchanges therefore does not grow with the number of writes.
  */
 export class Propagations {
+  // Invariant: the next round is scheduled while there is a wait.
   readonly #system: KvSystem
   readonly #remedies: Remedies
   readonly #isOnlyForHearsay: (codecId: string) => boolean

@@ -21,6 +21,8 @@ interface Recent {
 }
 
 export class RecentChanges {
+  // Invariants: `#bytes` is the size of both queues, and at most MAX_RECENT_BYTES. `#byDigest` has only changes of
+  // `#indexed` that have not been taken.
   /**
    * Changes that have not been hashed yet. Hashing is deferred until gossip arrives, so that a healthy cluster avoids
    * the cost.

@@ -36,6 +36,7 @@ interface Repair {
 }
 
 export class Repairs {
+  // Invariant: between calls, every repair has a message in flight.
   readonly #options: Options
   readonly #repairs = new Map<string, Repair>()
   #needsReceipts = false

@@ -16,6 +16,8 @@ export interface Rejection {
 }
 
 export class UnappliedPairs {
+  // Invariants: `#wanted` and `#unanswered` are disjoint subsets of `#rejections`. It and `#expired` each have at most
+  // MAX_UNAPPLIED_KEYS.
   /** The latest rejection of each key, by key hash, oldest first. */
   readonly #rejections = new Map<number, Rejection>()
   /** The rejections whose cause has ended, until the value arrives or its member has been asked for it. */

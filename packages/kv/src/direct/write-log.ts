@@ -22,6 +22,8 @@ export const isOrdered = (key: string, codecId: string): boolean =>
   reserveOf(key, codecId) !== 'rings' && codecId !== 'propagationDelayTracker'
 
 export class WriteLog {
+  // Invariants: `#bytes` is the size of the deltas from `#start` on, and at most MAX_LOGGED_BYTES. At most half of
+  // `#deltas` is discarded, and no number in `#latest` exceeds `count`.
   /** The number of writes so far, which is also the number of the latest. */
   count = 0
   readonly #store: { readonly size: number; entry(key: string): unknown }

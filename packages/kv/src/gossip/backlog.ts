@@ -22,6 +22,8 @@ interface Waiting {
  * oldest, so that none starves. A change supersedes a queued change to the same parts of the same key.
  */
 export class Backlog {
+  // Invariants: `#bytes` is the size of the changes, and `#newBytes` that of the local ones of this generation. Only a
+  // single change may exceed MAX_WAITING_CHANGE_BYTES.
   readonly #byName = new OrderedMap<string, Waiting>()
   #bytes = 0
   #turn = 0

@@ -24,6 +24,8 @@ const EXCHANGE_RETRY_MS = 500
 
 /** Tracks this store's changes in the gossip queue and in its backlog. */
 export class SentChanges {
+  // Invariants: `#queued` and `queuedBytes` count the changes in the gossip queue and in the backlog. The backlog is
+  // empty unless the queue is saturated, and callers wait for a flush only while a local change is queued.
   readonly #counters: Counters
   /** Number of queued changes by broadcast class. */
   readonly #queued = { local: 0, relayed: 0 }

@@ -10,6 +10,7 @@ export const MAX_DECODED_KEYS = 8192
 const RECENT_STATES = 128
 
 export class DecodedStates {
+  // Invariants: `#readOrder` lists exactly `#readKeys`, at most MAX_DECODED_KEYS. `#recent` has at most RECENT_STATES.
   readonly #entries: ReadonlyMap<string, Entry>
   /** The entries that the store has decoded most recently, as a ring buffer. */
   readonly #recent: Entry[] = []

@@ -67,6 +67,9 @@ const upToAt = (bytes: Buffer, offset: number): number => bytes.readDoubleBE(off
 const idOf = (key: string, part: string): Buffer => hash('sha256', encodeText(`${key.length} ${key}${part}`), 'buffer')
 
 export class DeletionLog {
+  // Invariants: `size` counts the records, and exceeds neither `#maxSize` nor the filter's length. Each record is after
+  // `horizonMs`, not after `latestMs`, and has its bit in `#filter`. No bucket is empty, and a cached digest is
+  // current.
   readonly #buckets = new Map<number, Bucket>()
   readonly #maxSize: number
   /** A bitmap with a bit set for the place of each record. Its length is a power of two. */

@@ -73,6 +73,7 @@ const ENTRIES_PER_STEP = 256
 
 /** The per-bucket digests of a store. They are updated lazily, and only for the keys that have changed. */
 export class BucketDigests {
+  // Invariant: each stored entry is either counted in `#sums`, or in `#pending` at its `pendingIndex`.
   readonly #sums = new Map<string, BucketSums>()
   /**
    * The stored entries that are not counted in the sums. Each knows its index, so that it is replaced without a lookup

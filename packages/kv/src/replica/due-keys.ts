@@ -2,6 +2,7 @@ import { Heap, type HeapNode } from '@hearsay/runtime/internal'
 
 /** A priority queue of keys by time, in which a key is added, moved or removed in O(log n). */
 export class DueKeys {
+  // Invariant: `#byKey` has exactly the nodes of `#heap`.
   readonly #heap = new Heap<string>()
   readonly #byKey = new Map<string, HeapNode<string>>()
 

@@ -62,6 +62,9 @@ const FIRST_RETRY_MS = 1000
  * not recreate the key.
  */
 export class EntryTable {
+  // Invariants: `totalBytes` is the sum of the entries' `sentBytes`, and `digests` and `reserved` cover exactly the
+  // stored entries. Every other table has only stored keys. A key with an expiry is scheduled for a sweep, an evictable
+  // key has expired, and `purgeAt` is set while `#deletedKeys` has a key.
   readonly byKey = new Map<string, Entry>()
   /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()

@@ -20,6 +20,7 @@ export interface ChangeNote {
 
 /** A queue of undelivered changes, coalesced into one per key and ordered by each key's first change. */
 export class PendingChanges {
+  // Invariant: `#keys` lists exactly the keys of `#notes`, in the same order.
   readonly #keys = new Fifo<string>()
   readonly #notes = new Map<string, ChangeNote>()
 

@@ -4,6 +4,7 @@
 const CHUNK_KEYS = 256
 
 export class PrefixIndex {
+  // Invariant: the keys ascend across all chunks, and each chunk has at least one and fewer than CHUNK_KEYS.
   /** The sorted keys, in non-empty chunks. */
   readonly #chunks: string[][] = []
 

@@ -29,6 +29,7 @@ export const DEFAULT_MAX_KEYS = 262_144
 export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 
 export class Replica {
+  // Invariant: the type of every entry is in `types`, and `notifyAt` is set while changes are pending.
   /** The rules of the declared types, by codec id. */
   readonly types = new Map<string, TypeRules>()
   readonly clock: StoreClock = new StoreClock()

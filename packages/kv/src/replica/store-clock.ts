@@ -33,6 +33,7 @@ export interface ClockStep {
 }
 
 export class StoreClock {
+  // Invariant: after the first reading, `#latestMs` is not before `times.orderNow`.
   /** The current clock readings. */
   times: Times = timesAt(asUnixMs(0))
   /** Monotonic time of {@link times}. */

@@ -38,6 +38,7 @@ const DETECTION_MS = 60_000
  * recreates the key. Here such a copy is deleted on arrival.
  */
 export class Deletions {
+  // Invariant: `#deletedAt` is smaller than `#trimAtSize`, which is at most MAX_DELETIONS.
   readonly #timeoutMs: number
   /** Deletion times by key, in arrival order. */
   readonly #deletedAt = new Map<string, UnixMs>()

@@ -21,6 +21,7 @@ export interface UndeclaredPair {
 
 /** The latest pair of each key whose type is not declared. The least recently received pairs are evicted first. */
 export class UndeclaredPairs {
+  // Invariant: `bytes` is the size of the pairs in `byKey`, and at most MAX_UNDECLARED_BYTES.
   readonly byKey = new Map<string, UndeclaredPair>()
   /** Bytes of all pairs, with {@link PAIR_OVERHEAD_BYTES} for each. */
   bytes = 0
@@ -82,6 +83,7 @@ export type SavedPair = KvPair & { readonly savedAtMs: UnixMs }
  * starting without a type loses no data.
  */
 export class SnapshotPairs {
+  // Invariant: `useAt` is set exactly while there are hints, and no key has an empty list of them.
   /** Hints by key. Values of several types may have been saved for one key. */
   readonly #hints = new Map<string, readonly SavedPair[]>()
   /** Pairs that cannot be merged, possibly several of one key and type. */

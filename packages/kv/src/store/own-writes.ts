@@ -10,6 +10,8 @@ const isApplicationData = (key: string, codecId: string): boolean =>
   reserveOf(key, codecId) === undefined && codecId !== 'propagationDelayTracker'
 
 export class OwnWrites {
+  // Invariants: `#unconfirmed` and `#confirmed` are disjoint, and have at most MAX_TRACKED_KEYS + 1 keys together.
+  // `#lacking` and `#failed` are disjoint, and `#failed` has at most MAX_MISSING_MEMBERS.
   /** The number of writes so far. */
   count = 0
   /** The number of local changes that dissemination had seen after the latest write. */

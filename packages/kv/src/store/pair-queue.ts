@@ -39,6 +39,8 @@ export interface QueuedPair extends RemotePair {
  * dequeued pair must be released after its merge; until then, no other pair of its key is dequeued.
  */
 export class PairQueue {
+  // Invariants: `#size` and `#bytes` count the unreleased pairs, and `#bytes` is at most `#maxBytes`. Between merges,
+  // each key of `#byKey` is either once in `#turns` or in `#held`.
   readonly #maxPairsPerKey: number
   readonly #maxBytes: number
   /** The first pair of each key, in round-robin order. */

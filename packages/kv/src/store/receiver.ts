@@ -87,6 +87,9 @@ interface LargeValue {
 }
 
 export class Receiver {
+  // Invariants: `#stateBytes` is the size of `#states`. `#recentOrder` lists exactly `#recent`, at most
+  // MAX_RECENT_CHANGES. Until `close`, the groups of arrivals together count the queued pairs and states, and a slice
+  // is scheduled while there are any.
   readonly #options: ReceiverOptions
   readonly #counters: Counters
   readonly #pairs: PairQueue

@@ -108,6 +108,7 @@ export type ChangeFilter = (change: Pick<ChangeNote, 'key' | 'type'>) => boolean
 
 /** The watchers and listeners of a store. */
 export class Subscribers {
+  // Invariant: `#filters` has only registered `change` listeners.
   readonly #machine: Pick<KvMachine, 'entry' | 'read' | 'size'>
   readonly #system: Pick<KvSystem, 'wallNow'>
   readonly #watchers = new WatcherIndex<EventStream<KvChange, ChangeNote>>()

@@ -1,5 +1,6 @@
 /** Finds the watchers of a key without visiting those of other keys. */
 export class WatcherIndex<Watcher> {
+  // Invariant: each watcher of `all` is in one set of `#byLength`, which has no empty map or set.
   readonly all = new Set<Watcher>()
   /** Watchers by prefix length and then by name. Watchers of a single key have the length `Infinity`. */
   readonly #byLength = new Map<number, Map<string, Set<Watcher>>>()

@@ -36,6 +36,7 @@ interface KeptMessages {
 
 /** A history of messages, with a byte limit per direction. The oldest are dropped first. */
 export class MessageHistory {
+  // Invariant: in each direction, `bytes` is the size of the messages and at most `maxBytes`, and the ids ascend.
   /** The byte limit per direction; 0 disables the history. */
   readonly maxBytes: number
   readonly isOn: boolean

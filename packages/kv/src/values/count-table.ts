@@ -31,6 +31,7 @@ const amountOf = ({ added, subtracted }: Count): bigint => BigInt(added - subtra
 
 /** Immutable. Live counts and tombstones are kept apart, so that the version for readers needs no filtering. */
 export class CountTable {
+  // Invariant: no name is in both `#live` and `#tombstones`, and `#sum` is the total of `#live`.
   static readonly empty: CountTable = new CountTable(noRows, noRows, 0n)
 
   readonly #live: ChunkedMap<Row>
