@@ -16,7 +16,7 @@ const layers = {
   'packages/wire': { encoding: 'any' },
   'packages/transport': {},
   'packages/membership': { wire: 'any', transport: 'type' },
-  'packages/kv': { encoding: 'any' },
+  'packages/kv': { encoding: 'any', membership: 'type', messaging: 'type' },
   'packages/ring': { encoding: 'any', kv: 'type' },
   'packages/messaging': { encoding: 'any', wire: 'any', transport: 'type', membership: 'any' },
   'packages/discovery': { wire: 'any', transport: 'any', membership: 'any' },

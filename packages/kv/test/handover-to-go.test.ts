@@ -1,4 +1,5 @@
 // The handover to a Go member, which confirms only by push/pull. The store and the members are stand-ins.
+import type { Memberlist } from '@hearsay/membership'
 import type { TimeLimit } from '@hearsay/runtime/internal'
 import { expect, it, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
@@ -52,7 +53,7 @@ it.each([
     stateTransfers: none,
     exchangeWith: before,
     exchangeAfterLeave: after,
-    member: () => ({ status: 'alive', incarnation }),
+    member: () => ({ status: 'alive', incarnation }) as ReturnType<Memberlist['member']>,
   }
   const limit = { timers, atMost: (ms: number) => ms, allows: done } as unknown as TimeLimit
   const handover = new StoreHandover(store, replicator as unknown as DirectReplicator, members, limit)

@@ -2,6 +2,7 @@
  * Delays a leave, as long as there is progress, until a remaining member has confirmed that it has the store. A member
  * with a direct connection confirms through anti-entropy, and any other by answering a push/pull.
  */
+import type { Memberlist } from '@hearsay/membership'
 import { pause, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
 import type { DirectReplicator } from '../direct/direct-replicator.ts'
 import type { KvStore } from '../store/kv-store.ts'
@@ -18,21 +19,8 @@ const ATTEMPTS = 2
 /** The pauses before further push/pulls with a member that lacks a written key, which it may still be merging. */
 const KEY_CHECK_PAUSES_MS = [0, 250, 1000, 2000]
 
-/** A push/pull with a large state. Matches the type in `@hearsay/membership`, on which this package does not depend. */
-interface Transfer {
-  readonly startedAtMs: number
-  readonly progressAtMs: number
-  readonly isStalled: boolean
-}
-
-/** The parts of a memberlist that the handover uses. */
-export interface HandoverMembers {
-  readonly mayBeJoined: boolean
-  stateTransfers(): readonly Transfer[]
-  exchangeWith(name: string): Promise<boolean>
-  exchangeAfterLeave(name: string): Promise<boolean>
-  member(name: string): { readonly status: string; readonly incarnation: number } | undefined
-}
+type Members = Pick<Memberlist, 'mayBeJoined' | 'stateTransfers' | 'exchangeWith' | 'exchangeAfterLeave' | 'member'>
+type Transfer = ReturnType<Memberlist['stateTransfers']>[number]
 
 interface Exchange {
   readonly member: string
@@ -71,7 +59,7 @@ export class StoreHandover {
   readonly #store: KvStore
   readonly #replicator: DirectReplicator
   readonly #confirmations: Confirmations
-  readonly #members: HandoverMembers
+  readonly #members: Members
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
   /** The types of the values and deletions in the store. */
@@ -91,7 +79,7 @@ export class StoreHandover {
   #earlierKeeper: string | undefined
 
   /** Starts the handover at the beginning of a leave, and sends the leave notice. `limit` holds the user's timeouts. */
-  constructor(store: KvStore, replicator: DirectReplicator, members: HandoverMembers, limit: TimeLimit) {
+  constructor(store: KvStore, replicator: DirectReplicator, members: Members, limit: TimeLimit) {
     this.#store = store
     this.#replicator = replicator
     this.#members = members

@@ -1,11 +1,12 @@
 /** The methods with which a member shares values that last as long as it does, and their link to its life cycle. */
+import type { Memberlist } from '@hearsay/membership'
+import type { Messaging } from '@hearsay/messaging'
 import { argumentChecks, isIteration } from '@hearsay/runtime/internal'
 import { PublishedState } from '../clients/published-state.ts'
 import { KvError } from '../contract/errors.ts'
 import { PUBLISHED_PREFIX } from '../replica/reserves.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { PlainArgument, PlainValue } from '../values/msgpack.ts'
-import type { MembershipPort, StoreConnections } from './ports.ts'
 
 /** Values that describe a member, and that others can read while it is in the cluster. */
 export interface Publishing {
@@ -36,11 +37,11 @@ export interface Publishing {
 
 const { invalidCall, assertKnownOptions } = argumentChecks((message) => new KvError('OPTION_INVALID', message))
 
-/** @param receiver The name of the object that the application calls, for error messages. */
+/** @internal `receiver` is the name of the object that the application calls, for error messages. */
 export function startPublishing(
   kv: KvStore,
-  memberlist: MembershipPort,
-  clocks: StoreConnections['clocks'] | undefined,
+  memberlist: Memberlist,
+  clocks: ReturnType<Messaging['connectStore']>['clocks'] | undefined,
   receiver: 'node' | 'replication',
 ): Publishing {
   const { name, asNode } = memberlist

@@ -1,4 +1,6 @@
 /** `replicate`, the public call that attaches a store to a memberlist: its types, and the validation of its input. */
+import type { Memberlist } from '@hearsay/membership'
+import type { Messaging } from '@hearsay/messaging'
 import {
   assertOptions,
   type Checks,
@@ -13,7 +15,6 @@ import type { KvDelegate } from '../contract/delegate.ts'
 import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
 import type { KvStore } from '../store/kv-store.ts'
-import type { MembershipPort, MessagingPort } from './ports.ts'
 import { type NodeRole, type Replication, StoreReplication } from './store-replication.ts'
 
 /** Options of {@link replicate}. */
@@ -57,17 +58,17 @@ export function replicate(store: KvStore, options: ReplicateOptions): Replicatio
     throw new KvError('OPTION_INVALID', 'the first argument must be a KvStore: call replicate(store, { memberlist })')
   assertOptions(options, checks, invalidOptions)
   store.closing.throwIfAborted()
-  // The published types omit internal members. `ports.types.ts` in tests/simulations/scripted checks both casts.
-  const memberlist = options.memberlist as MembershipPort
-  const messaging = options.messaging as MessagingPort | undefined
-  const problem = orderProblem(store, memberlist) ?? messaging?.storeProblem?.(memberlist)
+  // The published option types cannot name these classes, because their packages may not be installed.
+  const memberlist = options.memberlist as Memberlist
+  const messaging = options.messaging as Messaging | undefined
+  const problem = orderProblem(store, memberlist) ?? messaging?.storeProblem(memberlist)
   if (problem) throw new KvError('OPTION_INVALID', problem)
   const replication = new StoreReplication(store, { ...options, memberlist, messaging })
   replicated.add(store)
   return replication
 }
 
-function orderProblem(store: KvStore, { phase }: MembershipPort): string | undefined {
+function orderProblem(store: KvStore, { phase }: Memberlist): string | undefined {
   if (phase === 'closed') return 'the memberlist is closed. Create a new one, and call replicate() before its start().'
   if (phase !== 'new') return 'the memberlist has already been started. Call replicate() before memberlist.start().'
   if (replicated.has(store) || store.isAttached)

@@ -1,4 +1,6 @@
 /** The life cycle of a replicated store: attaching it, waiting for the seeds' state, and leaving the cluster. */
+import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import type { Messaging } from '@hearsay/messaging'
 import {
   abortSignal,
   assertOptions,
@@ -16,7 +18,6 @@ import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
 import { StoreHandover, type Unconfirmed } from '../handover/store-handover.ts'
 import type { KvStore } from '../store/kv-store.ts'
-import type { MemberEvent, MembershipPort, MessagingPort, StoreConnections } from './ports.ts'
 import { ProbedMembers } from './probed-members.ts'
 import { type Publishing, startPublishing } from './publishing.ts'
 import { isStorePair } from './shared-channel.ts'
@@ -62,8 +63,8 @@ export interface NodeRole {
 }
 
 interface Settings {
-  readonly memberlist: MembershipPort
-  readonly messaging: MessagingPort | undefined
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging | undefined
   readonly flushTimeoutMs?: number | undefined
   readonly node?: NodeRole | undefined
 }
@@ -74,6 +75,7 @@ const noConnections: KvPeers = {
   send: () => Promise.reject(Object.assign(new Error('this member has no messaging'), { code: 'NOT_SUPPORTED' })),
 }
 
+/** @internal Kept out of the declarations, because this package does not depend on membership and messaging. */
 export class StoreReplication implements Replication {
   readonly publish: Publishing['publish']
   readonly unpublish: Publishing['unpublish']
@@ -81,8 +83,8 @@ export class StoreReplication implements Replication {
   readonly watchPublished: Publishing['watchPublished']
   readonly #store: KvStore
   readonly #settings: Settings
-  readonly #connections: StoreConnections | undefined
-  readonly #support: ReturnType<MembershipPort['storeSupport']>
+  readonly #connections: ReturnType<Messaging['connectStore']> | undefined
+  readonly #support: ReturnType<Memberlist['storeSupport']>
   readonly #probed = new ProbedMembers()
   /** The other live members according to the events so far, which lag behind the member list, with their kind. */
   readonly #isHearsayByPeer = new Map<string, boolean>()

@@ -8,8 +8,7 @@ import type { HearsayNode } from '@hearsay/node'
 import type { MemberRingsOptions, RingStore } from '@hearsay/ring'
 import type { MultiRingStore } from '@hearsay/ring-stores'
 import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '../../../../packages/admin/src/admin-node.ts'
-import type { KvHost, KvPeers } from '../../../../packages/kv/src/contract/delegate.ts'
-import type { MembershipPort, MessagingPort, StoreConnections } from '../../../../packages/kv/src/member/ports.ts'
+import type { KvDelegate, KvHost, KvPeers } from '../../../../packages/kv/src/contract/delegate.ts'
 import type { MessagingHost } from '../../../../packages/messaging/src/sessions/host.ts'
 
 /** Compiles if `Provider` is assignable to `Port`, and also declares each of its optional members. */
@@ -17,15 +16,11 @@ declare function provides<Port, Provider extends Port>(
   ...missing: keyof Port extends keyof Provider ? [] : [Exclude<keyof Port, keyof Provider>]
 ): void
 
-type Connections = ReturnType<Messaging['connectStore']>
-provides<MembershipPort, Memberlist>()
-provides<MessagingPort, Messaging>()
-provides<StoreConnections['clocks'], Connections['clocks']>()
-provides<KvPeers, Connections['peers']>()
+provides<KvPeers, ReturnType<Messaging['connectStore']>['peers']>()
 // `replicate` adds the omitted members.
 provides<Omit<KvHost, 'peers' | 'isGossipOnly'>, DelegateHost>()
 // Membership must know every hook of the store, except those that `replicate` calls itself.
-type StoreHook = Exclude<keyof Parameters<MembershipPort['use']>[0], 'onPeerMessage' | 'peersChanged'>
+type StoreHook = Exclude<keyof KvDelegate, 'onPeerMessage' | 'peersChanged'>
 provides<Partial<Record<StoreHook, unknown>>, Delegate>()
 
 provides<MessagingHost, Memberlist>()
