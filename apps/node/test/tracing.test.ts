@@ -50,7 +50,7 @@ it.each(['quorum', 'batch', 'all'] as const)('continues a trace from %s() into e
   const seen: unknown[] = []
   for (const node of [a, b]) {
     node.rpc(push).handle((_, { instance }) => void seen.push([instance, active().traceId, active().user]))
-    await node.ring('ingesters', { instanceId: `on-${node.name}` }).join({ tokens: 1 })
+    await node.ring('ingesters', { replicationFactor: 3, instanceId: `on-${node.name}` }).join({ tokens: 1 })
   }
   await soon(() => expect(a.ring('ingesters').working()).toHaveLength(2))
   const rpc = a.ring('ingesters').rpc(push)

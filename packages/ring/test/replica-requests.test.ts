@@ -50,6 +50,15 @@ const twoPerMember = [
   ['c1', 'c2'],
 ]
 
+it('refuses requests to the replicas of a ring that has not asked for any', async () => {
+  const { caller, calls, failure } = await start()
+  const ring = caller.rings.get('ingesters', { heartbeatTimeoutMs: 60_000 })
+  for (const rpc of [ring.rpc(push), ring.shard('tenant', 3).rpc(push)])
+    for (const call of [() => rpc.quorum('k', ['k']), () => rpc.batch(['k'], { key: String }), () => rpc.all([])])
+      expect(await failure(call())).toMatchObject({ code: 'OPTION_INVALID' })
+  expect(calls).toEqual([])
+})
+
 describe('quorum', () => {
   it("sends to the key's replicas with the headers, and resolves with a majority of the responses", async () => {
     const { members, ring, rpc, calls, called } = await start(twoPerMember)

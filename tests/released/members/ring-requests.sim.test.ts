@@ -83,7 +83,7 @@ it('members of the release answer as replicas, and can forward the headers that 
     await cluster.finish(node.ring('ingesters', { instanceId: `ingester-${name}`, address: 'ingester:9095' }).join())
   }
   await cluster.wait(1000)
-  const rpc = gateway.ring('ingesters').rpc(push)
+  const rpc = gateway.ring('ingesters', { replicationFactor: 3 }).rpc(push)
   expect(await cluster.finish(rpc.quorum('key', ['one']))).toEqual(['none', 'none'])
   await cluster.finish(rpc.batch(['two'], { key: String }))
   expect(await cluster.finish(rpc.all([]))).toEqual(['none', 'none'])
