@@ -1,9 +1,12 @@
 /** Tracks store changes for the live page, with field-level differences and propagation delays. */
-import type { KvChange } from '@hearsay/kv'
+import type { KvChange, KvEntry } from '@hearsay/kv'
+import { OrderedMap } from '@hearsay/runtime/internal'
 import type { AdminKv } from '../admin-node.ts'
 
 /** Largest value that the overview reads at startup. Larger values are tracked only through their changes. */
 const MAX_READ_BYTES = 64 * 1024
+/** Maximum number of entries in a change that the overview compares field by field. It only counts a larger one. */
+export const MAX_COMPARED_ENTRIES = 1000
 /** Maximum number of fields shown for one change in the overview. */
 export const MAX_SHOWN_FIELDS = 20
 /** Maximum number of changes in the overview. */
@@ -41,7 +44,7 @@ export interface ChangeJson {
   /** Whether only timestamps changed, as in a heartbeat. */
   readonly routine: boolean
   readonly fields: readonly FieldJson[]
-  /** Number of changed fields that are omitted from `fields`. */
+  /** Number of changed fields that are omitted from `fields`, or of entries if there were too many to compare. */
   readonly more: number
 }
 
@@ -56,31 +59,33 @@ export class Changes {
     return this.#latest
   }
 
-  /** Caches the current values as the baseline for later changes. */
-  begin(kv: AdminKv): void {
-    for (const { key, sizeBytes } of kv.entries()) {
-      const entry = sizeBytes <= MAX_READ_BYTES && this.#memory.hasRoom ? kv.entry(key) : undefined
-      if (entry) this.#memory.learn(key, entry.type.toJson(entry.state))
-      else this.#memory.skip(key)
-    }
+  /** Caches a key's value as the baseline for later changes. */
+  begin({ key, deleted, sizeBytes, type, state }: KvEntry): void {
+    if (deleted) return
+    if (sizeBytes <= MAX_READ_BYTES && this.#memory.hasRoom) this.#memory.learn(key, type.toJson(state))
+    else this.#memory.skip(key)
   }
 
   /** Records a change. Returns `undefined` if it changed no field and is not a deletion. */
   add(kv: AdminKv, { key, codecId, change, origin, deleted }: KvChange, at: number): ChangeJson | undefined {
     const type = kv.type(codecId)
-    const changed = type ? this.#memory.learn(key, type.toJson(change)) : []
+    const entryCount = type?.names(change).length ?? 0
+    const uncompared = entryCount > MAX_COMPARED_ENTRIES ? entryCount : 0
+    if (uncompared > 0) this.#memory.skip(key)
+    const changed = type && uncompared === 0 ? this.#memory.learn(key, type.toJson(change)) : []
     const fields = codecId === 'ringDesc' ? changed.filter(({ path }) => !isVersion(path)) : changed
     if (kv.get(key) === undefined) this.#memory.delete(key)
-    if (fields.length === 0 && !deleted) return undefined
+    if (fields.length + uncompared === 0 && !deleted) return undefined
     const added: ChangeJson = {
       id: String(++this.#count),
       key,
       at: new Date(at).toISOString(),
       origin,
       deleted,
-      routine: !deleted && fields.every(({ path, before }) => before !== undefined && isTimestamp(path)),
+      routine:
+        !deleted && uncompared === 0 && fields.every(({ path, before }) => before !== undefined && isTimestamp(path)),
       fields: fields.slice(0, MAX_SHOWN_FIELDS),
-      more: Math.max(0, fields.length - MAX_SHOWN_FIELDS),
+      more: uncompared + Math.max(0, fields.length - MAX_SHOWN_FIELDS),
     }
     const others = added.routine ? this.#latest.filter((each) => !(each.routine && each.key === key)) : this.#latest
     this.#latest = [...others.slice(1 - MAX_SHOWN_CHANGES), added]
@@ -101,7 +106,9 @@ interface KnownKey {
 
 /** Caches the last known fields of each key, so that a change can show their previous values. */
 export class FieldMemory {
-  readonly #keys = new Map<string, KnownKey>()
+  // Invariant: a key is in at most one of these, and each is ordered from the least to the most recently changed.
+  readonly #cached = new OrderedMap<string, KnownKey>()
+  readonly #skipped = new OrderedMap<string, true>()
   #size = 0
 
   /** Whether the cache is below its field limit. */
@@ -114,22 +121,24 @@ export class FieldMemory {
    * may be old.
    */
   skip(key: string): void {
-    this.#keys.set(key, { fields: new Map(), entries: new Set() })
+    this.delete(key)
+    this.#skipped.set(key, true)
+    this.#forget()
   }
 
   /** Forgets a key that no longer exists. */
   delete(key: string): void {
-    this.#size -= this.#keys.get(key)?.fields.size ?? 0
-    this.#keys.delete(key)
+    this.#size -= this.#cached.get(key)?.fields.size ?? 0
+    this.#cached.delete(key)
+    this.#skipped.delete(key)
   }
 
   /** Caches a full or partial value. Returns the fields that are new or changed. */
   learn(key: string, json: unknown): readonly FieldJson[] {
-    const known = this.#keys.get(key) ?? { fields: new Map(), entries: undefined }
+    const wasSkipped = this.#skipped.delete(key)
+    const known = this.#cached.get(key) ?? { fields: new Map(), entries: wasSkipped ? new Set<string>() : undefined }
     const { fields, entries } = known
-    // Reinsert the key, to keep the map ordered from least to most recently changed.
-    this.#keys.delete(key)
-    this.#keys.set(key, known)
+    this.#cached.set(key, known)
     const different: FieldJson[] = []
     const seen = new Set<string>()
     eachField(json, (path, after) => {
@@ -148,16 +157,13 @@ export class FieldMemory {
   }
 
   #forget(): void {
-    for (const key of this.#keys.keys()) {
-      if (this.#keys.size <= MAX_REMEMBERED_KEYS) break
+    while (this.#size > MAX_REMEMBERED_FIELDS) {
+      const [key] = this.#cached.oldest!
       this.delete(key)
+      this.#skipped.set(key, true)
     }
-    if (this.#size <= MAX_REMEMBERED_FIELDS) return
-    for (const key of [...this.#keys.keys()]) {
-      if (this.#size <= MAX_REMEMBERED_FIELDS) return
-      this.delete(key)
-      this.skip(key)
-    }
+    while (this.#cached.size + this.#skipped.size > MAX_REMEMBERED_KEYS)
+      this.delete((this.#skipped.oldest ?? this.#cached.oldest!)[0])
   }
 }
 

@@ -78,6 +78,8 @@ export class EntryTable {
   readonly unencoded = new Map<string, number>()
   /** Upper bound of the size of a full state. It is exact except for the {@link unencoded} keys. */
   totalBytes = 0
+  /** Number of entries that are neither deleted nor empty. */
+  listedCount = 0
   /** A counter that increases whenever an entry is stored or purged. */
   revision = 0
   /** The highest version of any removed key. New keys start above it, so that no key has the same version twice. */
@@ -120,6 +122,20 @@ export class EntryTable {
       for (const key of this.byKey.keys()) this.#byPrefix.add(key)
     }
     return this.#byPrefix.find(prefix)
+  }
+
+  /** Returns the `limit` most recently changed keys that are listed, oldest first. It does not sort the whole table. */
+  latestKeys(limit: number): string[] {
+    const latestOf = (entries: Entry[]): Entry[] => entries.sort((a, b) => a.updatedAt - b.updatedAt).slice(-limit)
+    let found: Entry[] = []
+    let oldestMs = Number.NEGATIVE_INFINITY
+    // Backwards, because newer keys tend to have newer changes, so that most entries fail the first comparison.
+    for (const entry of Array.from(this.byKey.values()).reverse()) {
+      if (entry.updatedAt <= oldestMs || !entry.isListed || found.push(entry) < 2 * limit) continue
+      found = latestOf(found)
+      oldestMs = found[0]!.updatedAt
+    }
+    return latestOf(found).map(({ key }) => key)
   }
 
   /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
@@ -308,6 +324,7 @@ export class EntryTable {
     const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
+    this.listedCount += Number(entry.isListed) - Number(before?.isListed ?? false)
     if (before === undefined) this.#byPrefix?.add(key)
     else entry.succeed(before)
     entry.trackDecoding(this.decoded.onDecoded)
@@ -337,6 +354,7 @@ export class EntryTable {
     this.revision++
     this.retiredVersion = Math.max(this.retiredVersion, entry.highestVersion)
     this.byKey.delete(key)
+    this.listedCount -= Number(entry.isListed)
     this.#byPrefix?.delete(key)
     for (const listener of this.keyListeners) listener(key)
     this.digests.removed(entry)

@@ -125,6 +125,11 @@ export class Entry implements EntryFields {
     return this.isExpired || (this.deleted && !this.#rules.isDeletionSticky)
   }
 
+  /** Whether `keys()` lists the key. */
+  get isListed(): boolean {
+    return !this.isEmpty && !this.deleted
+  }
+
   /**
    * Returns the entry with expiry applied as of `wallNow`, because the expiry timer may be late or the wall clock may
    * have jumped.

@@ -189,6 +189,16 @@ export class KvMachine {
     return entries.keysWith(prefix).map((key) => entries.byKey.get(key)!)
   }
 
+  /** See {@link EntryTable.latestKeys}. */
+  latestKeys(limit: number): string[] {
+    return this.#replica.entries.latestKeys(limit)
+  }
+
+  /** See {@link EntryTable.listedCount}. */
+  get listedCount(): number {
+    return this.#replica.entries.listedCount
+  }
+
   /** The keys that hold rings, deleted ones included. */
   get ringKeys(): ReadonlySet<string> {
     return this.#replica.entries.reserved.rings
