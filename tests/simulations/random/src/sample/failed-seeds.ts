@@ -185,6 +185,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [873375646],
     reason: 'gossip skipped a member that was not yet listed at its new address',
   },
+  { command: composed, seeds: [61], reason: 'a name that returned at a new address caused false conflict events' },
   { command: composed, seeds: [97], reason: 'invariant: no-warning ignored that a seed had started after the attempt' },
   {
     command: outages('one-fault'),
