@@ -489,6 +489,33 @@ importers:
         specifier: 'catalog:'
         version: 8.5.1(postcss@8.5.33)(typescript@7.0.2)(yaml@2.9.1)
 
+  examples/ingesters:
+    dependencies:
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../../packages/membership
+      '@hearsay/messaging':
+        specifier: workspace:^
+        version: link:../../packages/messaging
+      '@hearsay/persistence':
+        specifier: workspace:^
+        version: link:../../packages/persistence
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../../packages/ring
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      '@hearsay/wire':
+        specifier: workspace:^
+        version: link:../../packages/wire
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+
   examples/job-runner:
     dependencies:
       '@hearsay/lease':

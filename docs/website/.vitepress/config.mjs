@@ -33,6 +33,7 @@ const builtOnCore = [
   page('Topics', 'topics'),
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
+  page('Replicated writes', 'replicated-writes'),
   page('Sharded state', 'sharding'),
   page('Write your own save', 'custom-storage'),
   page('Rings in etcd or Consul', 'ring-stores'),

@@ -1,0 +1,26 @@
+import { Limits, limits, push, query, Samples } from './contracts.js'
+import { HttpError, serve } from './http.js'
+import { memberlist, ring, store } from './member.js'
+
+const server = await serve(Number(process.env.HTTP_PORT ?? 8080), {
+  async 'PUT /limits'({ tenant, body }) {
+    await store.key(limits.for(tenant)).set(Limits.parse(body))
+  },
+
+  async 'POST /samples'({ tenant, body }) {
+    const samples = Samples.parse(body)
+    const { shardSize, maxSamplesPerPush } = store.key(limits.for(tenant)).get() ?? Limits.parse({})
+    if (samples.length > maxSamplesPerPush) throw new HttpError(429, `at most ${maxSamplesPerPush} samples per push`)
+    const shard = ring.shard(tenant, shardSize)
+    await shard.rpc(push).batch(samples, { key: ({ series }) => `${tenant}/${series}`, headers: { tenant } })
+  },
+
+  async 'GET /samples'({ tenant, series }) {
+    const responses = await ring.rpc(query).all(series, { headers: { tenant } })
+    const byTime = new Map(responses.flat().map((sample) => [sample.time, sample]))
+    return [...byTime.values()].sort((a, b) => a.time - b.time)
+  },
+})
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => server.close(() => memberlist.leave()))
+console.log(`${memberlist.name} is ready at http://127.0.0.1:${server.address().port}`)
