@@ -17,6 +17,8 @@ const BULK_VALUE_BYTES = 500
 const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
 /** The time allowed for a call that has no documented reason to wait. */
 const CALL_MS = 1000
+/** How long the peers check a name's old address. A start waits for that (docs/reference/membership.md). */
+const ADDRESS_CHECK_MS = 1000
 /**
  * The time allowed for `leave()`, of the 30 s that docs/deployment.md states. Gossiping the leave to the last of ten
  * members takes 1.4 s, and under `gossip` the store's handover follows it (docs/reference/store.md).
@@ -94,7 +96,9 @@ export class Application extends Workload {
     const logger = warningLogger(warn)
     ledger.trace(`${label} starts at ${this.host.address}`)
     if (this.#kind !== 'node') ledger.trace(`${label} is ${this.#kind}`)
-    const node = await this.#timed('start', this.#createMember(options, logger), CALL_MS + seedWaitMs)
+    const hasMoved = this.#environment.named(options.name ?? '').some(({ host }) => host !== this.host)
+    const limitMs = CALL_MS + seedWaitMs + (hasMoved ? ADDRESS_CHECK_MS : 0)
+    const node = await this.#timed('start', this.#createMember(options, logger), limitMs)
     this.node = node
     this.#firstIncarnation = node.member(node.name)!.incarnation
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
