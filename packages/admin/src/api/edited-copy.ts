@@ -111,15 +111,28 @@ export interface Write {
   readonly writer: string
 }
 
+/**
+ * Returns a function that reduces a state to the entries of `sent`, so that the checks of a write do not grow with the
+ * stored value. It returns the same object if there are no other entries, or if the type cannot select them.
+ */
+export function entriesIn(type: AnyValueType, sent: unknown): (state: unknown) => unknown {
+  if (!type.only || !collections.has(type.codecId)) return (state) => state
+  const names = type.names(sent)
+  return (state) => type.only!(state, names)
+}
+
 /** Returns a copy of `body` in which each edited entry has timestamps that let it replace the stored entry. */
 export function rebased(body: unknown, state: unknown, write: Write): unknown {
   const { type, isReplacement, nowMs } = write
-  if (type.codecId === 'hearsay.orSet') return rebasedSet(body as Json, write)
+  const sentOf = entriesIn(type, state)
+  if (type.codecId === 'hearsay.orSet') return rebasedSet(body as Json, { ...write, visible: sentOf(write.visible) })
   if (type.codecId === 'hearsay.counter') return rebasedCounter(body as Json, write)
   const rebasing = collections.get(type.codecId)?.filter(({ rebase }) => rebase) ?? []
   if (rebasing.length === 0) return body
   const result = structuredClone(body)
-  const [sentJson, storedJson] = [state, isReplacement ? write.stored : write.visible].map((each) => type.toJson(each))
+  const [sentJson, storedJson] = [state, isReplacement ? write.stored : write.visible].map((each) =>
+    type.toJson(sentOf(each)),
+  )
   for (const collection of rebasing) {
     const [stored, edits] = [entriesOf(storedJson, collection), entriesOf(result, collection)]
     for (const [path, sent] of entriesOf(sentJson, collection)) {
@@ -188,7 +201,8 @@ export function assertWholeEffect(state: unknown, write: Write): void {
   const all = collections.get(type.codecId)
   const trial = (!all && isReplacement ? type.replace : undefined) ?? type.merge
   const merged = trial.call(type, write.stored, state, now, '~trial', context).state
-  const [sentJson, visibleJson, mergedJson] = [state, write.visible, merged].map((each) => type.toJson(each))
+  const sentOf = entriesIn(type, state)
+  const [sentJson, visibleJson, mergedJson] = [state, write.visible, merged].map((each) => type.toJson(sentOf(each)))
   const precedence = `the stored value takes precedence; ${remedyFor(write)}`
   if (!all) {
     // The entries of a custom type are opaque, so this recognizes only a write without effect, and entries that stay.
@@ -216,8 +230,14 @@ export function assertWholeEffect(state: unknown, write: Write): void {
     for (const path of visible!.keys()) if (!sent!.has(path)) omitted.push(path)
   }
   if (superseded.length > 0) throw notStored(superseded, precedence)
-  if (isCopy && !isReplacement && omitted.length > 0)
-    throw notStored(omitted, `missing from this copy of the value, but a merge removes nothing; ${REPLACE}`)
+  if (!isCopy || isReplacement) return
+  const missing = `missing from this copy of the value, but a merge removes nothing; ${REPLACE}`
+  if (omitted.length > 0) throw notStored(omitted, missing)
+  if (sentOf(write.visible) === write.visible) return
+  const sent = new Set(type.names(state))
+  const others = type.names(write.visible).filter((name) => !sent.has(name))
+  const first = type.only!(write.visible, others.slice(0, 1))
+  throw notStored([...entriesOf(type.toJson(first), all[0]!).keys()], missing, others.length)
 }
 
 const REPLACE = 'to replace the whole value, send If-Match with its ETag or *'
@@ -228,7 +248,8 @@ function remedyFor({ type, isReplacement }: Write): string {
   return isReplacement ? `a ${type.codecId} cannot be changed in this way` : REPLACE
 }
 
-function notStored([path, ...others]: readonly string[], problem: string): ProblemError {
-  const paths = others.length === 0 ? path : `${path} and ${others.length} more`
-  return new ProblemError('value-superseded', `nothing was written: ${paths}: ${problem}`, { path })
+function notStored(paths: readonly string[], problem: string, count = paths.length): ProblemError {
+  const [path] = paths
+  const shown = count === 1 ? path : `${path} and ${count - 1} more`
+  return new ProblemError('value-superseded', `nothing was written: ${shown}: ${problem}`, { path })
 }
