@@ -1,13 +1,38 @@
 /** A member in the shape of a node, for the packages that take either. Its parts add their own methods. */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { type NodeView, startedAtMs, uuid } from '@hearsay/runtime/internal'
-import type { Keyring } from '@hearsay/wire'
+import type { Encryption, Keyring } from '@hearsay/wire'
 import type { MemberProblem } from '../contract/problems.ts'
 import type { TaggedMember, TaggedMemberEvent } from '../io/member-tags.ts'
 import type { MemberlistMetrics } from '../io/metrics.ts'
 import type { MemberlistSettings } from '../io/options.ts'
 import type { JoinedSeed } from '../seeds/join-seeds.ts'
-import type { Memberlist, SignalOption } from './memberlist.ts'
+
+interface SignalOption {
+  readonly signal?: AbortSignal | undefined
+}
+
+/** What this file reads of a `Memberlist`. */
+interface Memberlist {
+  readonly name: string
+  readonly address: string
+  readonly phase: string
+  readonly self: TaggedMember
+  readonly keyring: Keyring
+  readonly encryption: Encryption
+  readonly startup: { readonly isRunning: boolean }
+  readonly shutdown: { readonly isLeaving: boolean }
+  readonly hasSeeds: boolean
+  readonly hasOnlyOtherSeeds: boolean
+  readonly hasJoined: boolean
+  readonly isFetchingState: boolean
+  hasJoinedSeed(seed: string): boolean
+  members(): readonly TaggedMember[]
+  member(name: string): TaggedMember | undefined
+  events(options: SignalOption): AsyncIterableIterator<TaggedMemberEvent>
+  problems(): readonly MemberProblem[]
+  metrics(): MemberlistMetrics
+}
 
 interface SeedStatus {
   readonly seed: string

@@ -71,7 +71,7 @@ import { afterMessages, deliverToListeners, isBehind } from './node-message.ts'
 import { Replacements } from './replacements.ts'
 import { Reports } from './reports.ts'
 import { assertStillOwner, type OwnsTarget, type RequestOwner, ringRequests, withRingKey } from './ring-requests.ts'
-import { bindRpc, type Rpc } from './rpc.ts'
+import { bindRpc, nameOf, type Rpc } from './rpc.ts'
 import { leaveSteps } from './shutdown.ts'
 import { type StoreConnections, storeConnections } from './store-peers.ts'
 import { Undelivered } from './undelivered.ts'
@@ -718,12 +718,6 @@ function invalidRecipient(to: unknown): MessagingError {
     remedy = " without a name. For a ring instance, pass instance.id if it is the member's name, or use ring.request()."
   return invalidArgument(`the recipient must be a member or a member name, not ${shown(to)}${remedy}`)
 }
-
-/**
- * Returns the name of a member that is given as an object or as a name. Anything else is left for the call to reject.
- */
-export const nameOf = (member: string | Pick<Member, 'name'>): string =>
-  typeof member === 'object' && member !== null ? (member.name ?? member) : member
 
 /** Maps messaging error codes to those of `Memberlist.send`. All other codes become SEND_FAILED. */
 const sendCodes: Partial<Readonly<Record<MessagingErrorCode, MemberlistErrorCode>>> = {

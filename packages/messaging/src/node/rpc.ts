@@ -8,12 +8,12 @@ import {
   type RequestArguments,
   type RequestDefinition,
   type RequestTypes,
+  type StandardSchema,
   shown,
 } from '@hearsay/runtime/internal'
 import type { NotifyOptions, RequestHandler, RequestOptions } from '../calls/call-types.ts'
 import type { HandlerOf } from '../calls/define-request.ts'
 import { invalidArgument } from '../errors.ts'
-import { type Messaging, nameOf } from './messaging.ts'
 
 /**
  * The methods for one request from `defineRequest`. They behave like the untyped methods of the same names.
@@ -35,8 +35,27 @@ export interface Rpc<Definition extends RequestDefinition> {
   notify(to: string | Pick<Member, 'name'>, ...rest: RequestArguments<Definition, NotifyOptions>): Promise<void>
 }
 
+/**
+ * Returns the name of a member that is given as an object or as a name. Anything else is left for the call to reject.
+ */
+export const nameOf = (member: string | Pick<Member, 'name'>): string =>
+  typeof member === 'object' && member !== null ? (member.name ?? member) : member
+
+/** The untyped calls of `Messaging`. */
+interface Calls {
+  serve(name: string, handler: RequestHandler, schema: StandardSchema | undefined): () => void
+  call<Answer>(
+    to: string,
+    name: string,
+    body: unknown,
+    options?: RequestOptions,
+    definition?: RequestDefinition,
+  ): Promise<Answer>
+  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
+}
+
 export function bindRpc<Definition extends RequestDefinition>(
-  messages: Messaging,
+  messages: Calls,
   definition: Definition,
 ): Rpc<Definition> {
   if (!isRequestDefinition(definition))
