@@ -33,7 +33,7 @@ import { type HeldLease, Hold } from './hold.ts'
 import { HolderWatch, type LeaseHolder } from './holder-watch.ts'
 import { Leadership } from './leadership.ts'
 import type { LeaseStore } from './lease-store.ts'
-import { runAsHolder, Wait } from './nesting.ts'
+import { enclosingHolds, runAsHolder, Wait } from './nesting.ts'
 import { type LeaseSystem, processName, uniqueText, wallNowOf } from './system.ts'
 import { type RunOnceOptions, type RunOnceResult, runOnceChecks, type TickLease } from './ticks/options.ts'
 import { tickOf } from './ticks/schedule.ts'
@@ -132,7 +132,7 @@ export class Leases implements AsyncDisposable {
   readonly #closing = new AbortController()
   readonly #holds = new Set<Hold>()
   /** The callbacks that are currently running under a lease. */
-  readonly #running = new Set<Promise<unknown>>()
+  readonly #running = new Map<Hold, Promise<unknown>>()
   readonly #turns = new Turns()
   /** For each job with calls of `runOnce` in flight: their number, and the tick of the latest call. */
   readonly #jobs = new Map<string, { calls: number; tick: number }>()
@@ -214,8 +214,8 @@ export class Leases implements AsyncDisposable {
     signal: AbortSignal | undefined,
   ): Promise<Result> {
     const ended = this.#work(hold, work, signal)
-    this.#running.add(ended)
-    return ended.finally(() => this.#running.delete(ended))
+    this.#running.set(hold, ended)
+    return ended.finally(() => this.#running.delete(hold))
   }
 
   async #work<Result>(
@@ -290,13 +290,15 @@ export class Leases implements AsyncDisposable {
 
   /**
    * Releases all leases. Aborts the `signal` of each one and waits for work started by `run` to finish. Calls that are
-   * still waiting for a lease reject with `CLOSED`.
+   * still waiting for a lease reject with `CLOSED`. Work that calls `close()` is not waited for, and keeps its lease
+   * until it ends.
    */
   async close(): Promise<void> {
+    const own = enclosingHolds()
     this.#closing.abort()
     for (const hold of this.#holds) hold.interrupt(new LeaseError('CLOSED', 'the leases were closed'))
-    await Promise.allSettled(this.#running)
-    await Promise.all([...this.#holds].map((hold) => hold.release()))
+    await Promise.allSettled([...this.#running].flatMap(([hold, ended]) => (own.includes(hold) ? [] : [ended])))
+    await Promise.all([...this.#holds].filter((hold) => !own.includes(hold)).map((hold) => hold.release()))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -17,6 +17,9 @@ const running = new Map<string, Work>()
 
 const enclosingWork = (): readonly Work[] => (enclosing.getStore() ?? []).filter(({ hold }) => running.has(hold.holder))
 
+/** Returns the leases under which the calling code runs. */
+export const enclosingHolds = (): readonly Hold[] => enclosingWork().map(({ hold }) => hold)
+
 export async function runAsHolder<Result>(hold: Hold, callback: () => Promise<Result> | Result): Promise<Result> {
   const work: Work = { hold, waits: new Set() }
   running.set(hold.holder, work)

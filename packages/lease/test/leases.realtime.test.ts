@@ -496,3 +496,19 @@ async function all<Item>(items: AsyncIterable<Item>) {
   for await (const item of items) read.push(item)
   return read
 }
+
+it.each(['run', 'runOnce'] as const)(
+  'lets the work of %s await close(), and keeps its lease until it ends',
+  async (method) => {
+    const store = memoryLeases()
+    const leases = createLeases({ store })
+    await using rival = createLeases({ store })
+    const work = async () => {
+      await Promise.resolve()
+      await leases.close()
+      await expect(rival.hold('job', { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+    }
+    await (method === 'run' ? leases.run('job', work) : leases.runOnce('job', work, { everyMs: 60_000 }))
+    await rival.hold('job', { waitMs: 1000 })
+  },
+)

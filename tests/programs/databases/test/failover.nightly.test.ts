@@ -1,6 +1,7 @@
 // Goal: what a failover that loses the last writes does to leases. Method: the network between a primary and its
 // replica is cut, a process takes a lease, the primary dies, and the replica is promoted. Clients reach both through
 // one address.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, fencedTransaction, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
 import { Redis } from 'ioredis'
 import { afterAll, expect, it, vi } from 'vitest'
@@ -109,12 +110,12 @@ it.concurrent('after a PostgreSQL failover, the next holder has a greater fencin
 })
 
 it.concurrent('after a Redis failover, the next holder has a greater fencing token', async () => {
-  // Denies INFO, so that the store cannot detect that the servers have just started and delay its first lease.
-  const user = ['--user', 'default', 'on', 'nopass', '~*', '&*', '+@all', '-info']
-  const primary = await startRedis(...user)
+  const primary = await startRedis()
   const replication = await startNetwork(primary.port)
-  const replica = await startRedis(...user, '--replicaof', `${HOST} ${replication.port}`)
+  const replica = await startRedis('--replicaof', `${HOST} ${replication.port}`)
   const durationMs = 15_000
+  // A server that has just started grants no lease for one duration.
+  await sleep(durationMs + 2000)
   const connect = (port: number) => {
     const client = new Redis(port, HOST, { enableReadyCheck: false }).on('error', () => {})
     ends.push(() => client.disconnect())

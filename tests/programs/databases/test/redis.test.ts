@@ -6,7 +6,7 @@ import { Cluster, Redis } from 'ioredis'
 import { createClient, createCluster } from 'redis'
 import { createClient as createClient4, createCluster as createCluster4 } from 'redis-4'
 import { createClient as createClient5, createCluster as createCluster5 } from 'redis-5'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../../scripts/free-port.mjs'
 import { HOST } from '../../../kit/processes/programs.ts'
 import { startRedis, untilItGivesLeases } from '../../../kit/servers/redis.ts'
@@ -170,8 +170,7 @@ describe('Redis', () => {
   })
 
   it('does not notify watchers of a change that was rejected for lack of memory', async ({ onTestFinished }) => {
-    const full = await startRedis('--maxmemory-policy', 'noeviction', '--rename-command', 'INFO', '')
-    // Without INFO, the store does not wait for holders from before the start.
+    const full = await startRedis('--maxmemory-policy', 'noeviction')
     const client = new Redis(`redis://${HOST}:${full.port}`, { enableReadyCheck: false })
     const stop = new AbortController()
     onTestFinished(async () => {
@@ -180,7 +179,9 @@ describe('Redis', () => {
       await full.stop()
     })
     const store = redisLeases(client)
-    const own = { ...request, lease: 'full', durationMs: 600_000 }
+    const own = { ...request, lease: 'full', durationMs: 1000 }
+    // A server that has just started grants no lease for one duration.
+    await vi.waitUntil(async () => (await store.acquire({ ...own, lease: 'started' })).holder === own.holder, 10_000)
     const holders: (string | undefined)[] = []
     void store.watch!(own.lease, ({ holder }) => holders.push(holder), stop.signal)
     await expect.poll(() => holders).toHaveLength(1)

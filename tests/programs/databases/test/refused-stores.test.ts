@@ -12,7 +12,7 @@ const refusal = (remedy: RegExp) => ({ code: 'STORE_UNUSABLE', message: expect.s
 describe('Redis', () => {
   async function connect(...options: string[]): Promise<Redis> {
     const server = await startRedis(...options)
-    const client = new Redis(server.port, HOST)
+    const client = new Redis(server.port, HOST, { enableReadyCheck: false })
     onTestFinished(async () => {
       client.disconnect()
       await server.stop()
@@ -26,6 +26,14 @@ describe('Redis', () => {
     const expected = refusal(/allkeys-lru.*`noeviction`/)
     await expect(leases.run('job', () => {})).rejects.toMatchObject(expected)
     await expect(leases.runOnce('job', () => {}, { everyMs: 60_000 })).rejects.toMatchObject(expected)
+  })
+
+  it.each([
+    ['--user', 'default', 'on', 'nopass', '~*', '&*', '+@all', '-@dangerous'],
+    ['--rename-command', 'INFO', ''],
+  ])('is refused if its policy cannot be read: %s', async (...flags) => {
+    const store = redisLeases(await connect(...flags))
+    await expect(store.acquire(ask('job', 'a'))).rejects.toMatchObject(refusal(/`\+info`/))
   })
 
   it('is refused for as long as a later policy can evict leases, but still releases them', async () => {
