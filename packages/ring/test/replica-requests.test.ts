@@ -59,6 +59,21 @@ it('refuses requests to the replicas of a ring that has not asked for any', asyn
   expect(calls).toEqual([])
 })
 
+it('sends the body as it was when the call was made, also if the request has to wait for an owner', async () => {
+  const { members, hosts, caller, calls } = await start([[]])
+  const [body, key] = [['first'], 'key']
+  const bytes = Uint8Array.of(1)
+  const echo = defineRequest<Uint8Array, number>('echo')
+  hosts[0]!.messaging.rpc(echo).handle((received) => received[0]!)
+  const ring = caller.rings.get('late')
+  const answers = Promise.all([ring.rpc(push).request(key, body), ring.rpc(echo).request(key, bytes)])
+  body[0] = 'second'
+  bytes[0] = 2
+  await members.finish(hosts[0]!.rings.get('late').join())
+  expect((await members.finish(answers))[1]).toBe(1)
+  expect(calls.map((call) => call.body)).toEqual([['first']])
+})
+
 describe('quorum', () => {
   it("sends to the key's replicas with the headers, and resolves with a majority of the responses", async () => {
     const { members, ring, rpc, calls, called } = await start(twoPerMember)

@@ -53,7 +53,7 @@ import type { MessagingMetrics } from '../telemetry/metrics.ts'
 import type { OpenSpan } from '../telemetry/opentelemetry.ts'
 import type { Topic, TopicDefinition } from '../topics/definition.ts'
 import { Topics } from '../topics/topics.ts'
-import { type Body, decodeBody, encodePooledBody, isBytes } from '../wire/bodies.ts'
+import { type Body, CapturedBody, decodeBody, encodePooledBody, isBytes } from '../wire/bodies.ts'
 import { Format, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { serveActivity } from './activity.ts'
@@ -261,6 +261,11 @@ export class Messaging implements MessagingMethods {
     )
   }
 
+  /** @internal Returns a stand-in for a body, which the requests of rings can send several times. */
+  captureBody(body: unknown): unknown {
+    return new CapturedBody(body)
+  }
+
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   rpc<Definition extends RequestDefinition>(definition: Definition, extra?: unknown): Rpc<Definition> {
     this.#assertOneArgument('rpc', extra, 'call handle() or request() on its result')
@@ -428,7 +433,7 @@ export class Messaging implements MessagingMethods {
     try {
       this.#assertValidCall(to, options, requestChecks)
       assertValidRequestName(name)
-      const encoded = encodePooledBody(body)
+      const encoded = body instanceof CapturedBody ? body.encoded : encodePooledBody(body)
       const asking = new PendingRequest<Answer>(to, this.#failed, definition)
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.#core)
       asking.span = outgoing?.span

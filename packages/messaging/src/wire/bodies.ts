@@ -48,6 +48,15 @@ export function encodePooledBody(value: unknown, what = 'body'): Body {
   return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
 }
 
+/** A body that was encoded when its call was made, so that retries do not see later changes to the value. */
+export class CapturedBody {
+  readonly encoded: Body
+
+  constructor(value: unknown) {
+    this.encoded = encodePooledBody(isBytes(value) ? Uint8Array.from(value) : value)
+  }
+}
+
 /** Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
 export function decodeBody({ format, bytes }: Body): unknown {
   if (format === Format.nothing) return undefined

@@ -32,7 +32,7 @@ import {
   optionsOfDefinition,
   type RingDefinition,
 } from '../options/ring-definition.ts'
-import type { NodeRingOptions, RingStore } from '../options/ring-options.ts'
+import type { NodeRingOptions, RingOptions, RingStore } from '../options/ring-options.ts'
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
 import type { TokenStore } from '../tokens/tokens.ts'
@@ -84,6 +84,8 @@ export interface MemberRingsOptions extends Pick<WatchDeathsOptions, 'store' | '
         send(member: string, body: never): Promise<void>
         /** @internal */
         connectRings(ownsKey: (key: RequestKey) => boolean): RequestOwner
+        /** @internal */
+        captureBody(body: unknown): unknown
       }
     | undefined
   /** Returns where an instance saves its tokens, such as `dataDir.tokenStore(key, id)`. Default: they are not saved. */
@@ -128,6 +130,7 @@ export class MemberRings {
   readonly #writesMarks: boolean
   readonly #deaths: MemberDeathWatch
   readonly #ownedKeys: OwnedKeys
+  readonly #captureBody: RingOptions['captureBody']
   readonly #requestOwner: RequestOwner | undefined
   readonly #rings = new RingCache()
   readonly #partitionRings = new Map<string, PartitionRing>()
@@ -161,6 +164,7 @@ export class MemberRings {
       createReader: (key) =>
         new Ring({ ...reading, key, instance: { id: memberlist.name, address: memberlist.address } }),
     })
+    this.#captureBody = messaging?.captureBody
     this.#requestOwner = messaging?.connectRings((key) => this.#ownedKeys.owns(key))
     memberlist.shutdown.add({ leaveRings: ({ limit }) => this.#leave(limit), closeClients: () => this.close() })
     memberlist.asNode.provide({
@@ -194,7 +198,7 @@ export class MemberRings {
           if (member === undefined) return Promise.reject(unreachable(instance))
           return request(member, name, body, time, this.#ownedKeys.instanceKey(ring, instance))
         })
-      const full = { ...this.#withDefaults(key, options), ask }
+      const full = { ...this.#withDefaults(key, options), ask, captureBody: this.#captureBody }
       const ring: Ring = new Ring(full, { hasDefaultId: omitsId(options), slots: this.#rings.slotsOf(key) })
       return this.#ownedKeys.add(ring, full)
     })

@@ -142,6 +142,8 @@ export interface RingOptions extends RingViewOptions {
   readonly isPartOfNode?: boolean | undefined
   /** @internal Limits `autoForgetAfterMs` to entries that are not kept and whose program has not asked for replicas. */
   readonly autoForgetSparesData?: boolean | undefined
+  /** @internal Returns what `ask` is given in place of a body, so that a retry does not see later changes to it. */
+  readonly captureBody?: ((body: unknown) => unknown) | undefined
   /** @internal Set if the instance has a default id. Returns whether other programs may have entries in the ring. */
   readonly sharesRing?: (() => boolean) | undefined
   /** @internal Whether the id is the member's random name. The instance then replaces its predecessors' entries. */
@@ -165,6 +167,7 @@ const ringChecks: Checks<RingOptions> = {
   deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
   autoForgetOnlyHearsay: flag,
   autoForgetSparesData: internal(flag),
+  captureBody: internal(callable),
   isPartOfNode: internal(flag),
   hasRandomId: internal(flag),
   isNamedAfterHost: internal(flag),

@@ -81,6 +81,7 @@ export interface ReplicaSource {
   /** Returns the current view, including dead instances: leaving them out would move keys to other replicas. */
   view(): RingView
   readonly ask: AskInstance
+  readonly captureBody: ((body: unknown) => unknown) | undefined
   /** Whether an instance's entry may have arrived before the news of its member. */
   mayBeNew(instance: InstanceView): boolean
   readonly system: Timers
@@ -180,18 +181,20 @@ class FanOut {
   }
 
   untilQuorum(replicas: ReplicationSet, body: unknown): Promise<unknown[]> {
-    return doUntilQuorum({ replicas, call: (instance) => this.#ask(instance, body), signal: this.#requests.signal })
+    const captured = this.#capture(body)
+    return doUntilQuorum({ replicas, call: (instance) => this.#ask(instance, captured), signal: this.#requests.signal })
   }
 
   batch(items: readonly unknown[], keys: readonly RingKey[]): Promise<void> {
     const send = (instance: InstanceView, indexes: readonly number[]) =>
-      this.#ask(
-        instance,
-        indexes.map((index) => items[index]),
-      )
+      this.#ask(instance, this.#capture(indexes.map((index) => items[index])))
     const { view: ring, operation } = this
     // Instances of one member may have the same address, and each needs its own items.
     return sendBatch({ ring, keys, operation, send, signal: this.#requests.signal }, ({ id }) => id)
+  }
+
+  #capture(body: unknown): unknown {
+    return this.#source.captureBody ? this.#source.captureBody(body) : body
   }
 
   async #ask(instance: InstanceView, body: unknown): Promise<unknown> {
