@@ -1,9 +1,11 @@
 /** An ingester's samples: in memory for queries, and in an append-only file for the next process. */
 import { appendFileSync } from 'node:fs'
-import { open } from 'node:fs/promises'
+import { mkdir, open } from 'node:fs/promises'
+import { dirname } from 'node:path'
 
 /** Opens or creates the file, and loads its samples. */
 export async function openSampleLog(path) {
+  await mkdir(dirname(path), { recursive: true })
   const file = await open(path, 'a+')
   const bySeries = new Map()
 
