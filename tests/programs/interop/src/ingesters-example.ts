@@ -36,6 +36,9 @@ export class Deployment {
       outdir: this.folder,
       outExtension: { '.js': '.mjs' },
       bundle: true,
+      // Most of the test's CPU time is spent on starting processes.
+      minifyWhitespace: true,
+      minifySyntax: true,
       platform: 'node',
       format: 'esm',
       conditions: ['@hearsay/source'],
@@ -155,7 +158,7 @@ export class Ledger {
         .catch(() => undefined) // The distributor is restarting.
       if (response?.status === 200) this.acknowledged.push(...samples.map((sample) => ({ tenant, ...sample })))
       else this.rejected++
-      await sleep(10)
+      await sleep(20)
     }
   }
 }

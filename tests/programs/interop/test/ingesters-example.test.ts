@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { nightlyOnly } from '../../../../vitest.runs.ts'
 import { DskitPeer } from '../../../kit/go/dskit-peer.ts'
 import { waitFor } from '../../../kit/processes/wait-for.ts'
 import { Deployment, Ledger } from '../src/ingesters-example.ts'
@@ -41,7 +42,7 @@ it('reads every acknowledged write beside dskit, through a scale-up, a deploy, a
   const logOf = (name: string): string => join(deployment.folder, 'data', name, 'samples.jsonl')
   await waitFor('the new ingesters receive writes', () => added.every((name) => readFileSync(logOf(name)).length > 0))
 
-  for (const names of [zone('a'), zone('b'), [...zone('c'), 'distributor-1']]) {
+  for (const names of [zone('a'), [...zone('b'), 'distributor-1'], ...nightlyOnly(zone('c'))]) {
     expect(await deployment.stop(names, 'SIGTERM')).toEqual(names.map(() => 0))
     await ledger.progress()
     await deployment.start(names)
