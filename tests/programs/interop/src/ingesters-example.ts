@@ -36,9 +36,6 @@ export class Deployment {
       outdir: this.folder,
       outExtension: { '.js': '.mjs' },
       bundle: true,
-      // Most of the test's CPU time is spent on starting processes.
-      minifyWhitespace: true,
-      minifySyntax: true,
       platform: 'node',
       format: 'esm',
       conditions: ['@hearsay/source'],
