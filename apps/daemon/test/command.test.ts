@@ -314,9 +314,9 @@ describe('hearsay kv', () => {
     expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ out: '{"a":1}\n' })
   })
 
-  it('watch refuses an event that never ends', async () => {
-    answers['GET /api/v1/kv/k/watch'] = { body: `data: ${'x'.repeat(1000)}\n`.repeat(9000) }
-    expect((await run(['kv', 'watch', 'k', '--http', url])).err).toContain('sent an event that is larger than')
+  it('watch --changes-only asks for changes without the value', async () => {
+    answers['GET /api/v1/kv/k/watch?changes-only=true'] = { body: 'event: change\ndata: {"a":1}\n\n' }
+    expect(await run(['kv', 'watch', 'k', '--changes-only', '--http', url])).toMatchObject({ out: '{"a":1}\n' })
   })
 })
 

@@ -12,7 +12,7 @@ import { type ForgetLog, forget, ringJson, ringsJson } from './api/rings.ts'
 import { memberlistAction, memberlistJson, memberlistPage, memberlistView } from './dskit/memberlist.ts'
 import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
-import { assertKnownInForm, ignoredParameter, readForm } from './http/parameters.ts'
+import { assertKnownInForm, booleanOf, ignoredParameter, readForm } from './http/parameters.ts'
 import {
   DEFAULT_MAX_BODY_BYTES,
   type Handlers,
@@ -153,8 +153,9 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/api/v1/kv/:key/watch': {
       GET: ({ req }) => {
         const node = started()
-        const key = keyOf(req.url)
-        return streams.respond(req.raw, (signal) => watchValue(node, key, lastEventId(req.raw), signal))
+        const isChangesOnly = booleanOf(new URL(req.url).searchParams, 'changes-only') ?? false
+        const watch = { key: keyOf(req.url), lastEventId: lastEventId(req.raw), isChangesOnly }
+        return streams.respond(req.raw, (signal) => watchValue(node, watch, signal))
       },
     },
     '/api/v1/backup': { GET: () => backup(started(), system.wallNowMs()) },

@@ -2,7 +2,9 @@
 import { type AnyValueType, orSet } from '@hearsay/kv'
 import { ringDesc } from '@hearsay/ring'
 import { describe, expect, it } from 'vitest'
+import { MAX_STEPS_PER_TURN } from '../src/pace.ts'
 import { lastWriterMap, nowSeconds, setUp } from './fake-node.ts'
+import { data, reader } from './stream-reader.ts'
 import { conversions, keyOf } from './work.ts'
 
 const ENTRIES = 2000
@@ -41,6 +43,39 @@ describe.each(collections)('a large $type.codecId', ({ type, field, entry }) => 
     expect(Object.keys(await read())).toHaveLength(Math.max(ENTRIES, index + 1))
   })
 
+  it('is watched with changes-only in events whose size does not depend on the value', async () => {
+    const { call, node, put } = await filled()
+    const events = reader(await call('/api/v1/kv/large/watch?changes-only=true'))
+    await events.next()
+    expect(Object.keys(Object(data(await events.next())).value[field])).toHaveLength(ENTRIES)
+    await put({ added: entry(ENTRIES) })
+    const work = conversions(node, type)
+    const text = await events.next()
+    expect(text!.length).toBeLessThan(600)
+    expect(Object.keys(Object(data(text)).change[field])).toEqual(['added'])
+    expect(data(text)).not.toHaveProperty('value')
+    expect(work.total).toBeLessThan(10)
+    await events.cancel()
+  })
+
+  it('is converted over many turns for a read, a view and a watch, with the same result', async () => {
+    const { call, node, put } = await filled()
+    const events = reader(await call('/api/v1/kv/large/watch'))
+    await events.next()
+    await events.next()
+    const work = conversions(node, type)
+    await put({ added: entry(ENTRIES) })
+    const { value } = Object(data(await events.next()))
+    const read = await (await call('/api/v1/kv/large')).text()
+    const viewed = await (await call('/memberlist?viewKey=large&format=json-pretty')).text()
+    expect(work.mostInOneTurn).toBeLessThan(3 * MAX_STEPS_PER_TURN)
+    const whole = type.toJson(node.kv.get('large'))
+    expect(value).toEqual(whole)
+    expect(read).toBe(JSON.stringify(whole))
+    expect(viewed).toBe(`${JSON.stringify(whole, undefined, 4)}\n`)
+    await events.cancel()
+  })
+
   it('refuses a partial copy without converting the entries that it lacks', async () => {
     const { node, put, read } = await filled()
     const { [keyOf(0)]: first } = await read()
@@ -52,4 +87,9 @@ describe.each(collections)('a large $type.codecId', ({ type, field, entry }) => 
     })
     expect(work.total).toBeLessThan(10)
   })
+})
+
+it('refuses a changes-only that is neither true nor false', async () => {
+  const response = await setUp().call('/api/v1/kv/key/watch?changes-only=yes')
+  expect(await response.json()).toMatchObject({ status: 400, detail: 'changes-only must be true or false' })
 })

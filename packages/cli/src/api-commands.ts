@@ -152,14 +152,15 @@ export async function kvDelete(client: Client, key: string, view: View): Promise
   return view.json ? jsonLine({ key, deleted: true }) : `${printable(key)}: deleted\n`
 }
 
-/** Writes each change of a key on a line, until `signal` aborts. */
+/** Writes the value of a key and then each change on a line, until `signal` aborts. */
 export async function kvWatch(
   client: Client,
-  key: string,
+  { key, changesOnly }: { readonly key: string; readonly changesOnly?: boolean | undefined },
   write: (text: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  for await (const { data } of client.events(`${keyPath(key)}/watch`, signal)) write(`${data}\n`)
+  const path = `${keyPath(key)}/watch${changesOnly ? '?changes-only=true' : ''}`
+  for await (const { data } of client.events(path, signal)) write(`${data}\n`)
 }
 
 export async function ringList(client: Client, view: View): Promise<string> {

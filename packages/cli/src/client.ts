@@ -1,11 +1,9 @@
 /** The client of a daemon's HTTP API. */
 import { savedTokens, TOKEN_ID_HEADER, tokenId } from '@hearsay/admin/internal'
-import { createParser, type EventSourceMessage } from 'eventsource-parser'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
+import { type ServerEvent, serverEvents } from './server-events.ts'
 
-/** Maximum size of one event in a stream from the daemon. */
-const MAX_EVENT_BYTES = 8 * 1024 * 1024
 /** Timeout for a request to the daemon. For an event stream, it ends when the headers arrive. */
 const RESPONSE_TIMEOUT_MS = 10_000
 
@@ -106,35 +104,10 @@ export class Client {
   }
 
   /** Yields server-sent events, from now on or after `lastId`, until `signal` aborts. Throws if the stream ends. */
-  async *events(
-    path: string,
-    signal: AbortSignal,
-    lastId?: string,
-  ): AsyncGenerator<{ readonly event: string; readonly data: string }> {
-    const decoder = new TextDecoder()
-    // The parser buffers an unfinished event without a limit.
-    let pendingBytes = 0
-    const parsed: EventSourceMessage[] = []
-    const parser = createParser({
-      onEvent: (message) => {
-        parsed.push(message)
-        pendingBytes = 0
-      },
-      // Keep-alive comments must not add up to the limit on a quiet stream.
-      onComment: () => {
-        pendingBytes = 0
-      },
-    })
+  async *events(path: string, signal: AbortSignal, lastId?: string): AsyncGenerator<ServerEvent> {
     try {
       const response = await this.#openStream(path, signal, lastId)
-      for await (const chunk of response.body ?? []) {
-        const bytes = chunk as Uint8Array
-        pendingBytes += bytes.length
-        parser.feed(decoder.decode(bytes, { stream: true }))
-        if (pendingBytes > MAX_EVENT_BYTES)
-          throw new CommandError(`${this.#base} sent an event that is larger than ${MAX_EVENT_BYTES} bytes`)
-        for (const { event = 'message', data } of parsed.splice(0)) yield { event, data }
-      }
+      yield* serverEvents(response.body ?? [], this.#base)
     } catch (error) {
       if (error instanceof CommandError && !signal.aborted) throw error
     }

@@ -111,12 +111,16 @@ export interface Write {
   readonly writer: string
 }
 
+/** Returns the one field in which a type's JSON form has its entries, if the type can select some of them. */
+export const entriesField = (type: AnyValueType): string | undefined =>
+  type.only && collections.get(type.codecId)?.[0]?.field
+
 /**
  * Returns a function that reduces a state to the entries of `sent`, so that the checks of a write do not grow with the
  * stored value. It returns the same object if there are no other entries, or if the type cannot select them.
  */
 export function entriesIn(type: AnyValueType, sent: unknown): (state: unknown) => unknown {
-  if (!type.only || !collections.has(type.codecId)) return (state) => state
+  if (entriesField(type) === undefined) return (state) => state
   const names = type.names(sent)
   return (state) => type.only!(state, names)
 }

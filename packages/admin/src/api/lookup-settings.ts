@@ -5,6 +5,7 @@ import type { ServerFacts } from '../checks/facts.ts'
 import { evaluateNodeRings } from '../checks/node-evidence.ts'
 import { usesPartitions } from '../checks/partition-checks.ts'
 import { DEFAULT_TIMEOUT_MS } from '../checks/ring-health.ts'
+import { booleanOf, wholeNumber } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 
 /** Settings from a Mimir, Loki or Tempo configuration file that determine where distributors send a write. */
@@ -65,19 +66,4 @@ export function lookupSettings(
     shard: hash === 'mimir' ? { tenant: query.get('tenant') ?? '', size } : undefined,
     assumed: query.has('key') ? [] : assumed,
   }
-}
-
-function wholeNumber(query: URLSearchParams, name: string, min: number, max: number): number | undefined {
-  const given = query.get(name)
-  if (given === null) return undefined
-  if (!/^(0|[1-9]\d*)$/.test(given) || Number(given) < min || Number(given) > max)
-    throw new ProblemError('query-invalid', `${name} must be a whole number from ${min} to ${max}: ${given}`)
-  return Number(given)
-}
-
-function booleanOf(query: URLSearchParams, name: string): boolean | undefined {
-  const given = query.get(name)
-  if (given !== null && given !== 'true' && given !== 'false')
-    throw new ProblemError('query-invalid', `${name} must be true or false`)
-  return given === null ? undefined : given === 'true'
 }

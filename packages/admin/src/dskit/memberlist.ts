@@ -5,6 +5,8 @@ import type { AnyValueType, KvMessage } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
 import type { AdminNode } from '../admin-node.ts'
 import { sortedByName, splitAddress } from '../api/members.ts'
+import { valueText } from '../api/value-text.ts'
+import { jsonResponse } from '../http/json-text.ts'
 import { ProblemError } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 import { UNKNOWN_TIME } from './rings.ts'
@@ -156,7 +158,7 @@ const links = (parameter: 'viewKey' | 'viewMsg', value: string): Html =>
  * Handles a request for a single value or message. As in dskit, the parameters take precedence in the order
  * `downloadKey`, `viewKey`, `viewMsg`, `deleteMessages`. Returns `undefined` if the request is for the page itself.
  */
-export function memberlistView(node: AdminNode, parameters: URLSearchParams): Response | undefined {
+export function memberlistView(node: AdminNode, parameters: URLSearchParams): Response | Promise<Response> | undefined {
   const format = parameters.get('format') ?? ''
   const [downloadKey, viewKey, viewMsg] = ['downloadKey', 'viewKey', 'viewMsg'].map(
     (name) => parameters.get(name) ?? '',
@@ -201,24 +203,27 @@ function download(node: AdminNode, key: string): Response {
   })
 }
 
-function message(node: AdminNode, id: string, format: string): Response {
+async function message(node: AdminNode, id: string, format: string): Promise<Response> {
   if (!/^-?\d+$/.test(id)) return refusal(400, 'invalid id')
   const { sent, received } = node.kv.history.messages
   const found = [...sent, ...received].find((each) => each.id === Number(id))
   const type = found && node.kv.type(found.pair.codecId)
   if (found === undefined || type === undefined) return refusal(404, found ? 'codec not found' : 'message not found')
   try {
-    return shown(type, type.decode(found.pair.value), format)
+    return await shown(type, type.decode(found.pair.value), format)
   } catch {
     return refusal(500, 'the value cannot be decoded')
   }
 }
 
 /** Responds with a value as JSON, including the tombstones that normal reads hide. */
-const shown = (type: AnyValueType, state: unknown, format: string): Response =>
-  new Response(`${JSON.stringify(type.toJson(state), undefined, format === 'json' ? undefined : 4)}\n`, {
-    headers: { 'content-type': 'application/json' },
-  })
+function shown(type: AnyValueType, state: unknown, format: string): Promise<Response> {
+  function* text(): Generator<string> {
+    yield* valueText(type, state, format === 'json' ? '' : '    ')
+    yield '\n'
+  }
+  return jsonResponse(text())
+}
 
 const refusal = (status: number, why: string): Response =>
   new Response(`${why}\n`, { status, headers: { 'content-type': 'text/plain; charset=utf-8' } })

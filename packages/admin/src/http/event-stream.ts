@@ -3,6 +3,7 @@
  */
 import { whenAborted } from '@hearsay/runtime/internal'
 import type { AdminSystem } from '../system.ts'
+import { EncodedJson } from './json-text.ts'
 import { ProblemError } from './requests.ts'
 
 /** Maximum number of open event streams, across all routes. */
@@ -22,6 +23,7 @@ export const MAX_MISSED_HEARTBEATS = 4
 export interface ServerEvent {
   readonly event: string
   readonly id?: string
+  /** A plain value, or an {@link EncodedJson} without line breaks. */
   readonly data: unknown
 }
 
@@ -108,6 +110,8 @@ const encodings = new WeakMap<ServerEvent, Uint8Array>()
 function encoded(event: ServerEvent): Uint8Array {
   const { event: name, id, data } = event
   const idLine = id === undefined ? '' : `id: ${id}\n`
+  if (data instanceof EncodedJson)
+    return Buffer.concat([bytes(`event: ${name}\n${idLine}data: `), ...data.chunks, bytes('\n\n')])
   // `JSON.stringify` emits no line breaks, so one `data` line is enough.
   const made = encodings.get(event) ?? bytes(`event: ${name}\n${idLine}data: ${JSON.stringify(data)}\n\n`)
   encodings.set(event, made)

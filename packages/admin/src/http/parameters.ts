@@ -16,6 +16,23 @@ export function ignoredParameter(given: URLSearchParams, known: readonly string[
   return undefined
 }
 
+/** Reads a numeric parameter. Throws a {@link ProblemError} if it is invalid or out of range. */
+export function wholeNumber(query: URLSearchParams, name: string, min: number, max: number): number | undefined {
+  const given = query.get(name)
+  if (given === null) return undefined
+  if (!/^(0|[1-9]\d*)$/.test(given) || Number(given) < min || Number(given) > max)
+    throw new ProblemError('query-invalid', `${name} must be a whole number from ${min} to ${max}: ${given}`)
+  return Number(given)
+}
+
+/** Reads a boolean parameter. Throws a {@link ProblemError} if it is invalid. */
+export function booleanOf(query: URLSearchParams, name: string): boolean | undefined {
+  const given = query.get(name)
+  if (given !== null && given !== 'true' && given !== 'false')
+    throw new ProblemError('query-invalid', `${name} must be true or false`)
+  return given === null ? undefined : given === 'true'
+}
+
 /** Reads a submitted form, without the CSRF placeholder of dskit's pages. Throws a {@link ProblemError}. */
 export async function readForm(request: Request, maxBytes: number): Promise<URLSearchParams> {
   const form = new URLSearchParams(await readText(request, maxBytes))

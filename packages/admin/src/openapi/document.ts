@@ -234,10 +234,10 @@ const operations: Readonly<Record<string, OperationParts>> = {
     id: 'watchValue',
     key: 'A key of the store, which need not exist yet',
     summary: 'Streams a value and its changes',
-    parameters: [lastEventId],
+    parameters: [query('changes-only', flag, 'Omit the value from `change` events. Default false'), lastEventId],
     answers: {
       200: textual(
-        '`value`, unless Last-Event-ID is its version; then `change`, with the change and the value',
+        '`value`, unless Last-Event-ID is its version; then `change`, with the change and, unless changes-only is true, the value',
         stream,
       ),
     },
