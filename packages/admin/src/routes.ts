@@ -1,6 +1,6 @@
 /** The route table: every path that the handler serves, and the function that handles it. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { Hono, type MiddlewareHandler } from 'hono'
+import { Hono, type HonoRequest, type MiddlewareHandler } from 'hono'
 import type { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { backup, MAX_BACKUP_BYTES, restore } from './api/backup.ts'
@@ -27,6 +27,7 @@ import type { AdminOptions } from './options.ts'
 import type { Overview } from './overview/overview.ts'
 import { pageScript, pageStyle } from './page/generated/assets.ts'
 import { livePage, pageIcon } from './page/live-page.ts'
+import { problemPage } from './page/problem-page.ts'
 import type { AdminSystem } from './system.ts'
 
 /** The logger that the routes use. `info` and `warn` are optional, because an application's logger may lack them. */
@@ -53,20 +54,26 @@ export function router(parts: Parts): Hono {
   for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, checked(path, handlers))
   app.notFound(({ req }) => {
     const hint = /^(\/api\/v1)?\/(kv|rings)\/.+\/./.test(req.path) ? '; write a slash in a key as %2F' : ''
-    return problemResponse(new ProblemError('not-found', `no resource at ${req.path}${hint}`))
+    return refusal(new ProblemError('not-found', `no resource at ${req.path}${hint}`), req)
   })
   app.onError((error, { req }) => {
-    if (error instanceof ProblemError) return problemResponse(error)
+    if (error instanceof ProblemError) return refusal(error, req)
     parts.logger().error('a request failed', {
       method: req.method,
       path: req.path,
       error,
       code: 'HEARSAY_HTTP_REQUEST_FAILED',
     })
-    return problemResponse(new ProblemError('internal', "see the node's log for details"))
+    return refusal(new ProblemError('internal', "see the node's log for details"), req)
   })
   return app
 }
+
+/** Responds with a page if a browser has navigated outside the API, and otherwise with JSON. */
+const refusal = (problem: ProblemError, { path, raw }: HonoRequest): Response =>
+  !path.startsWith('/api/') && accepts(raw, 'text/html') && !wantsJson(raw)
+    ? problemPage(problem, raw)
+    : problemResponse(problem)
 
 /** The query parameters that the pages' forms are submitted with. dskit's ring pages keep `tokens` in their URL. */
 const formParameters: Readonly<Record<string, readonly string[]>> = {

@@ -1,7 +1,7 @@
 // Tests the dskit-compatible ring page, the ring metrics and forgetting instances, with a real store and ring.
 import { ringDesc } from '@hearsay/ring'
 import { describe, expect, it } from 'vitest'
-import { nowSeconds, problemType, setUp } from './fake-node.ts'
+import { halves, nowSeconds, problemType, setUp } from './fake-node.ts'
 
 const entry = (fields: object) => ({
   addr: '10.0.0.1:9095',
@@ -163,4 +163,22 @@ describe('POST /api/v1/rings/{key}/forget', () => {
     }
     expect(await ids()).toEqual(['alive', 'reading'])
   })
+})
+
+it('a refused request of a browser gets a page with the reason as text, except in the API', async () => {
+  const { call } = setUp()
+  await call('/api/v1/kv/ring?codec=ringDesc', { method: 'PUT', body: halves() })
+  const accept = 'text/html,*/*;q=0.8'
+  for (const [path, body, status, reason] of [
+    ['/rings/ring', 'forget=i-1&force=false', 409, 'i-1 has a recent heartbeat'],
+    ['/rings/ring', 'forget=<b>', 404, '&#60;b&#62;'],
+    ['/rings/none', 'forget=i-1', 404, 'there is no ring'],
+    ['/memberlist', '', 400, 'deleteMessages'],
+  ] as const) {
+    const response = await call(path, { method: 'POST', body, headers: { accept } })
+    expect([response.status, response.headers.get('content-type')]).toEqual([status, 'text/html; charset=utf-8'])
+    expect(await response.text()).toContain(reason)
+  }
+  const api = await call('/api/v1/rings/none', { headers: { accept } })
+  expect(api.headers.get('content-type')).toBe('application/problem+json')
 })

@@ -160,6 +160,7 @@ export async function forgetInstance(
   id: string,
   force: boolean,
   log: ForgetLog,
+  howToForce = 'force the removal (--force)',
 ): Promise<void> {
   const ring = ringOf(node, key)
   const instance = ring.view.instances.find((each) => each.id === id)
@@ -169,7 +170,7 @@ export async function forgetInstance(
   if (instance && !force) {
     const refusal = whyNotForgettable(ring, instance, others) ?? whyClockSeemsAhead(ring, others)
     if (refusal !== undefined)
-      throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
+      throw new ProblemError('instance-healthy', `${refusal}, or ${howToForce}`, { instance: id })
   }
   try {
     await node.ring(key).forget(id, { evenIfHealthy: force })

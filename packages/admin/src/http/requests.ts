@@ -178,6 +178,8 @@ export function asProblem(
 
 export const problemStatus = (kind: ProblemKind): number => kinds[kind].status
 
+export const problemTitle = (kind: ProblemKind): string => kinds[kind].title
+
 /** Converts a problem to an `application/problem+json` response. */
 export function problemResponse(problem: ProblemError): Response {
   const { status, title } = kinds[problem.kind]

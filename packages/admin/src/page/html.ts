@@ -37,6 +37,9 @@ interface PageParts {
   readonly className?: string
 }
 
+/** Returns the relative path from the page at `url` to the handler's mount point. */
+export const rootOf = (url: string): string => '../'.repeat(new URL(url).pathname.split('/').length - 2) || './'
+
 /** Renders a complete HTML page as a response. */
 export function page({ title, body, root = '', script, className = 'plain' }: PageParts): Response {
   const isPlain = script === undefined

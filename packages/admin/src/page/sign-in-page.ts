@@ -1,13 +1,13 @@
 /** The page for a browser that has not signed in. It loads no assets, because those need the token too. */
 import { createHash } from 'node:crypto'
-import { Html, html } from './html.ts'
+import { Html, html, rootOf } from './html.ts'
 
 const style =
   ':root{color-scheme:light dark;font:1rem/1.5 system-ui,sans-serif}main{max-width:32rem;margin:15vh auto;padding:1rem}input,button{font:inherit;padding:.25rem .5rem}'
 
 /** Renders the sign-in form, with status 401, in place of the page at `url`. */
 export function signInPage(url: string, problem?: string): Response {
-  const root = '../'.repeat(new URL(url).pathname.split('/').length - 2) || './'
+  const root = rootOf(url)
   const { text } = html`<!doctype html>
 <html lang="en">
 <head>
