@@ -117,7 +117,7 @@ export interface TransportHandler {
   readonly admit?: Admit
 }
 
-/** @internal What the options of a socket-based transport expose to the network. */
+/** What the options of a socket-based transport expose to the network. */
 export interface Exposure {
   /** The configured bind addresses. Empty if the transport chooses one. */
   readonly bindIps: readonly string[]
@@ -126,7 +126,7 @@ export interface Exposure {
   readonly isMutualTls: boolean
 }
 
-/** @internal Decides where a transport listens by default, and whose traffic it accepts. */
+/** Decides where a transport listens by default, and whose traffic it accepts. */
 export type Admit = (exposure: Exposure) => {
   readonly isLoopbackOnly: boolean
   readonly allows: ((ip: string) => boolean) | undefined

@@ -18,7 +18,7 @@ interface SeedWarningHost {
   warn(message: string, fields: ProblemFields & { readonly seed: string }): void
 }
 
-type FailedSeed = Pick<Extract<JoinedSeed, { ok: false }>, 'seed' | 'reason' | 'isRejected'>
+type FailedSeed = Pick<Extract<JoinedSeed, { ok: false }>, 'seed' | 'reason'> & { readonly isRejected?: true }
 
 /**
  * Reports a seed at once if it is invalid or its reply rules out a join, and otherwise after {@link SEED_START_MS}.
