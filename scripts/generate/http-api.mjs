@@ -42,6 +42,9 @@ A counter's \`value\` cannot be edited: \`{"add": N}\` adds N, and with \`If-Mat
 An ETag belongs to one value of a key in one process. It matches nothing on another member or after a restart, so send a read and its conditional write to the same member.
 A watch that resumes after its key has expired or was purged begins with a \`value\` event whose \`deleted\` is true.
 
+\`GET /api/v1/kv\` lists every key unless it has a \`limit\`. A response with \`next\` has further keys: repeat the request with that value as \`after\`.
+The member keeps working while it lists, so a key that is created or purged meanwhile may or may not appear. Every other key appears once.
+
 Each \`change\` event of a watch carries the change and the whole value. To follow a large map, set or ring, add \`?changes-only=true\`: the stream
 still begins with the value, and each later event holds only the changed entries, with removed ones as tombstones.
 

@@ -11,7 +11,7 @@ let http: string
 beforeAll(async () => {
   server = createServer(({ url }, response) => {
     const names = [{ key: 'workers' }, { key: 'a\u001b[2J' }, { key: 'collectors/ring' }, { key: 'two words' }]
-    response.end(JSON.stringify(url === '/api/v1/kv' ? { keys: names } : { rings: names.slice(0, 1) }))
+    response.end(JSON.stringify(url?.startsWith('/api/v1/kv') ? { keys: names } : { rings: names.slice(0, 1) }))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   http = `http://127.0.0.1:${(server.address() as AddressInfo).port}`

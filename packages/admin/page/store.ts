@@ -1,5 +1,5 @@
 /** The cards that list the store's keys and their recent changes. */
-import type { KeyJson } from '../src/api/kv.ts'
+import type { KeyJson } from '../src/api/key-list.ts'
 import type { ChangeJson, FieldJson } from '../src/overview/changes.ts'
 import { byId, element, keeper, mark, say } from './dom.ts'
 import { bytes, clock, count, counted } from './format.ts'

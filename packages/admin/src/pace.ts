@@ -1,5 +1,6 @@
 /** Spreads work that grows with the store over turns of the event loop, so that the member keeps answering probes. */
-import { nodeClock, TurnBudget } from '@hearsay/runtime/internal'
+import { TurnBudget } from '@hearsay/runtime/internal'
+import { eventLoop } from './system.ts'
 
 /** Maximum number of keys or changes that all requests and pages together handle in one turn of the event loop. */
 export const MAX_STEPS_PER_TURN = 500
@@ -7,10 +8,7 @@ export const MAX_STEPS_PER_TURN = 500
 const TURN_MS = 10
 
 /** All handlers of a process share one budget, as they share the event loop. */
-const budget = new TurnBudget(
-  { now: nodeClock.now, afterIo: (callback) => void setImmediate(callback) },
-  { maxMs: TURN_MS, maxSteps: MAX_STEPS_PER_TURN },
-)
+const budget = new TurnBudget(eventLoop, { maxMs: TURN_MS, maxSteps: MAX_STEPS_PER_TURN })
 
 /** Counts one step of work. Await the result, which is a promise if the step must wait for the next turn. */
 export const pace = (): Promise<void> | undefined => budget.step()
@@ -32,7 +30,7 @@ export async function inSteps<T>(job: Iterator<unknown, T>): Promise<T> {
 const SORTED_PER_STEP = 256
 
 /** Sorts by a distinct name, as a merge sort that yields an empty string after each step. */
-export function* sortInSteps<T>(items: readonly T[], nameOf: (item: T) => string): Generator<string, T[]> {
+export function* sortInSteps<T>(items: readonly T[], nameOf: (item: T) => string): Generator<'', T[]> {
   if (items.length <= SORTED_PER_STEP) {
     yield ''
     return items.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))

@@ -5,7 +5,8 @@ import type { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { backup, MAX_BACKUP_BYTES, restore } from './api/backup.ts'
 import { changeKeys, encryptionKeysJson } from './api/encryption-keys.ts'
-import { DELETE_SCOPE, deleteValue, getValue, keysJson, putValue, watchValue } from './api/kv.ts'
+import { listKeys } from './api/key-list.ts'
+import { DELETE_SCOPE, deleteValue, getValue, putValue, watchValue } from './api/kv.ts'
 import { lookup } from './api/lookup.ts'
 import { membersJson, readiness } from './api/members.ts'
 import { type ForgetLog, forget, ringJson, ringsJson } from './api/rings.ts'
@@ -20,6 +21,7 @@ import {
   ProblemError,
   problemResponse,
   readJson,
+  readText,
   route,
 } from './http/requests.ts'
 import { openapi, queryParametersOf } from './openapi/document.ts'
@@ -150,7 +152,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       },
     },
 
-    '/api/v1/kv': { GET: () => Response.json(keysJson(started())) },
+    '/api/v1/kv': { GET: ({ req }) => listKeys(started(), new URL(req.url).searchParams) },
     '/api/v1/kv/:key': {
       GET: ({ req }) => getValue(started(), keyOf(req.url), req.raw),
       PUT: async ({ req }) =>
@@ -168,7 +170,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/api/v1/backup': { GET: () => backup(started(), system.wallNowMs()) },
     '/api/v1/restore': {
       POST: async ({ req }) => {
-        const result = await restore(started(), await readJson(req.raw, MAX_BACKUP_BYTES), () => system.wallNowMs())
+        const result = await restore(started(), await readText(req.raw, MAX_BACKUP_BYTES), () => system.wallNowMs())
         parts.logger().info?.('restored a backup on request', { ...result })
         return Response.json(result)
       },
@@ -213,11 +215,12 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/memberlist': {
       GET: ({ req }) => {
         const node = started()
-        const view = memberlistView(node, new URL(req.url).searchParams)
+        const query = new URL(req.url).searchParams
+        const view = memberlistView(node, query)
         if (view) return view
         return wantsJson(req.raw)
-          ? Response.json(memberlistJson(node, system.wallNowMs()))
-          : memberlistPage(node, system.wallNowMs())
+          ? memberlistJson(node, system.wallNowMs())
+          : memberlistPage(node, system.wallNowMs(), query.get('after') ?? '')
       },
       POST: async ({ req }) => {
         assertKnownInForm(await readForm(req.raw, maxBodyBytes), ['deleteMessages'])

@@ -17,3 +17,9 @@ export const hostSystem: AdminSystem = {
     return () => clearInterval(timer)
   },
 }
+
+/** The process's event loop, which long jobs must share with the member's probes. */
+export const eventLoop = {
+  now: nodeClock.now,
+  afterIo: (callback: () => void): void => void setImmediate(callback),
+}

@@ -241,7 +241,7 @@ it('errors explain an unencoded slash and an unquoted ETag', async () => {
 it.each([
   ['/api/v1/rings/k/lookup?key=a&rf=1&zoneAware=true', 'did you mean zone-aware?'],
   ['/api/v1/rings/k/lookup?key=a&rf=1&key=b', 'send it once'],
-  ['/api/v1/kv?prefix=a', 'has no parameters'],
+  ['/api/v1/members?prefix=a', 'has no parameters'],
   ['/api/v1/kv/k?name=a', 'has no parameters'],
   ['/api/v1/events?type=join', 'has no parameters'],
 ])('the read %s is refused', async (path, advice) => {

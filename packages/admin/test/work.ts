@@ -58,6 +58,8 @@ export function reads({ kv }: FakeNode): Work {
     }
   }
   kv.entry = (key) => [...counted([entry(key)])][0]
+  const info = kv.info.bind(kv)
+  kv.info = (key) => [...counted([info(key)])][0]
   kv.entries = () => [...counted(entries())]
   kv.scan = (...given) => counted(scan(...given))
   return work

@@ -61,7 +61,8 @@ async function commandCandidates(
   const argument = place.command.registeredArguments[place.argumentCount]
   if (argument?.argChoices) return argument.argChoices.map((word) => ({ word }))
   const path = argument && namesAt[argument.name()]
-  return path === undefined ? [] : namesFrom(() => clientFor(place.options), path)
+  const query = argument?.name() === 'key' && current !== '' ? `?${new URLSearchParams({ prefix: current })}` : ''
+  return path === undefined ? [] : namesFrom(() => clientFor(place.options), path + query)
 }
 
 interface Place {

@@ -1,7 +1,10 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { KvStore, register } from '../src/index.ts'
+import { asUnixMs, KvStore, register } from '../src/index.ts'
+import { EntryTable } from '../src/replica/entries.ts'
+import { Entry } from '../src/replica/entry.ts'
 import { PrefixIndex } from '../src/replica/prefix-index.ts'
+import { StoreClock } from '../src/replica/store-clock.ts'
 
 it('the prefix index finds the same keys, sorted, as a scan of a Set', () => {
   const prefixes = ['', 'a', 'a/', 'a/1', 'a/12', 'b', 'b/999', 'c', '\uffff']
@@ -48,4 +51,35 @@ it('keys(prefix) lists the keys from before and after its first call, sorted', a
   await write('a/1')
   expect(store.keys('a/')).toEqual(['a/1', 'a/2', 'a/3'])
   store.close()
+})
+
+it('the prefix index returns the keys after a given one, up to a limit', () => {
+  const keys = Array.from({ length: 900 }, (_, at) => `${'abc'[at % 3]}/${at}`)
+  const index = new PrefixIndex()
+  for (const key of keys) index.add(key)
+  const after = fc.constantFrom('', 'a', 'b/', 'd', ...keys)
+  fc.assert(
+    fc.property(fc.constantFrom('', 'b/', 'b/1'), after, fc.nat(400), (prefix, last, limit) => {
+      const expected = keys.filter((key) => key.startsWith(prefix) && key > last).sort()
+      expect(index.find(prefix, last, limit)).toEqual(expected.slice(0, limit))
+    }),
+  )
+})
+
+it('an index that is built in steps follows the keys that are created and removed meanwhile', () => {
+  const step = fc.tuple(fc.constantFrom('set', 'remove', 'index'), fc.constantFrom(...'abcdefgh'))
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
+      const table = new EntryTable(0, () => 0, new StoreClock())
+      const time = asUnixMs(0)
+      for (const [action, key] of steps) {
+        const fields = { key, type: register, state: register.empty(), version: 1, deleted: false }
+        if (action === 'set')
+          table.set(new Entry({ ...fields, deletedAt: time, updatedAt: time }), undefined, 0, 0, time)
+        else if (action === 'index') table.indexKeys(1)
+        else if (table.byKey.has(key)) table.remove(key)
+      }
+      expect(table.keysWith('')).toEqual([...table.byKey.keys()].sort())
+    }),
+  )
 })

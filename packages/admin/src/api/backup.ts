@@ -2,9 +2,13 @@
 import type { AnyValueType, KvEntry, UnixMs } from '@hearsay/kv'
 import { codeOf } from '@hearsay/runtime/internal'
 import type { AdminNode } from '../admin-node.ts'
+import { EncodedJson, type JsonText, membersText, objectText } from '../http/json-text.ts'
+import { type LargeJson, parseInSteps } from '../http/large-json.ts'
 import { noSuchName } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
+import { inSteps, pace, sortInSteps } from '../pace.ts'
 import { parse, prepare, translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
+import { valueText } from './value-text.ts'
 
 /** Maximum size of a backup of the store. */
 export const MAX_BACKUP_BYTES = 256 * 1024 * 1024
@@ -40,24 +44,31 @@ const dskitCodecs: ReadonlySet<string> = new Set([
 const isLiveState = (key: string, codecId: string): boolean =>
   dskitCodecs.has(codecId) || key.startsWith('hearsay/published/')
 
-/** Responds with a backup. It is taken in one turn of the event loop, so no write falls between two keys. */
-export function backup({ kv }: AdminNode, nowMs: number): Response {
-  const keys = kv.entries().flatMap(({ key, codecId, deleted }) => {
-    const entry = deleted || isLiveState(key, codecId) ? undefined : kv.entry(key)
-    return entry ? [[key, { codec: codecId, value: entry.type.toJson(visibleOf(entry)) }] as const] : []
-  })
-  const json: BackupJson = {
+/** Responds with a backup. It shows the store at one moment, although it is encoded over many turns. */
+export async function backup({ kv }: AdminNode, nowMs: number): Promise<Response> {
+  const header: Omit<BackupJson, 'keys'> = {
     format: BACKUP_FORMAT,
     takenAt: new Date(nowMs).toISOString(),
     unreadable: kv
       .undeclared()
       .flatMap(({ key, codecId, deleted }) => (deleted || isLiveState(key, codecId) ? [] : key)),
-    keys: Object.fromEntries(keys.sort(([a], [b]) => (a < b ? -1 : 1))),
   }
-  const text = JSON.stringify(json)
-  if (Buffer.byteLength(text) > MAX_BACKUP_BYTES)
+  const json = await EncodedJson.of(objectText(header, { keys: keysText(kv.scan()) }), MAX_BACKUP_BYTES)
+  if (json.sizeBytes > MAX_BACKUP_BYTES)
     throw new ProblemError('store-full', `the backup would exceed ${MAX_BACKUP_BYTES} bytes, and could not be restored`)
-  return new Response(text, { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } })
+  return json.response()
+}
+
+function* keysText(entries: Iterable<KvEntry>): JsonText {
+  const saved: KvEntry[] = []
+  for (const entry of entries) {
+    if (!entry.deleted && !isLiveState(entry.key, entry.codecId)) saved.push(entry)
+    yield ''
+  }
+  yield* membersText(yield* sortInSteps(saved, ({ key }) => key), (entry) => [
+    entry.key,
+    objectText({ codec: entry.codecId }, { value: valueText(entry.type, visibleOf(entry)) }),
+  ])
 }
 
 /** One key of a backup, without the entries that have expired. */
@@ -68,31 +79,36 @@ interface Saved {
 }
 
 /** Replaces the value of each key in a backup. Every key is checked before the first is written. */
-export async function restore(node: AdminNode, body: unknown, now: () => number): Promise<RestoreJson> {
-  const all = keysOf(body).map(([key, saved]) => {
+export async function restore(node: AdminNode, text: string, now: () => number): Promise<RestoreJson> {
+  const all = keysOf(await inSteps(parseInSteps(text, 'keys')))
+  const live: Saved[] = []
+  for (const [key, saved] of all) {
     try {
-      return check(node, key, saved, now())
+      const checked = check(node, key, saved, now())
+      if (checked) live.push(checked)
     } catch (error) {
       throw inKey(error, key, 'nothing was restored')
     }
-  })
-  const live = all.filter((saved) => saved !== undefined)
-  for (const [index, saved] of live.entries())
+    await pace()
+  }
+  for (const [index, saved] of live.entries()) {
     await write(node, saved, now).catch((error: unknown) => {
       throw inKey(error, saved.key, `only ${index} of ${live.length} keys were restored; repeat the restore`)
     })
+    await pace()
+  }
   return { restored: live.length, expired: all.length - live.length }
 }
 
-function keysOf(body: unknown): [string, unknown][] {
-  const { format, keys } = Object(body) as Partial<BackupJson>
+function keysOf({ json, members }: LargeJson): LargeJson['members'] {
+  const { format, keys } = Object(json) as Partial<BackupJson>
   if (format !== BACKUP_FORMAT || Object(keys) !== keys || Array.isArray(keys))
     throw new ProblemError(
       'request-invalid',
       `this is not a backup in the format ${BACKUP_FORMAT}; hearsay kv backup makes one`,
     )
-  assertFields(body, ['format', 'takenAt', 'unreadable', 'keys'])
-  return Object.entries(keys!)
+  assertFields(json, ['format', 'takenAt', 'unreadable', 'keys'])
+  return members.concat(Object.entries(keys!))
 }
 
 function assertFields(json: unknown, known: readonly string[]): void {

@@ -1,15 +1,20 @@
 /**
  * The dskit-compatible `/memberlist` route: JSON with dskit's field names, an HTML page, and views of single values.
  */
-import type { AnyValueType, KvMessage } from '@hearsay/kv'
+import type { AnyValueType, KvEntryInfo, KvMessage } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
 import type { AdminNode } from '../admin-node.ts'
+import { ALL_KEYS, entriesInSteps, type KeyRange } from '../api/key-list.ts'
 import { sortedByName, splitAddress } from '../api/members.ts'
 import { valueText } from '../api/value-text.ts'
-import { jsonResponse } from '../http/json-text.ts'
+import { type JsonText, jsonResponse, membersText, objectText } from '../http/json-text.ts'
 import { ProblemError } from '../http/requests.ts'
+import { inSteps } from '../pace.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 import { UNKNOWN_TIME } from './rings.ts'
+
+/** Maximum number of keys on one HTML page of `/memberlist`. */
+export const MAX_KEYS_ON_PAGE = 500
 
 /**
  * memberlist's numeric member states. dskit reports 0 for every member, whereas this route reports the actual state.
@@ -19,33 +24,49 @@ const stateNumbers = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
 /**
  * Returns the alive and suspect members, and the store's keys without values. Sizes are those of the cached encodings.
  */
-export function memberlistJson(node: AdminNode, wallNowMs: number) {
-  const entries = [...node.kv.entries(), ...node.kv.tombstones()].sort((left, right) => (left.key < right.key ? -1 : 1))
-  return {
+export function memberlistJson(node: AdminNode, wallNowMs: number): Promise<Response> {
+  return jsonResponse(memberlistText(node, wallNowMs))
+}
+
+function* memberlistText(node: AdminNode, wallNowMs: number): JsonText {
+  const entries = yield* firstEntries(node, ALL_KEYS, Number.POSITIVE_INFINITY)
+  const fields = {
     Now: new Date(wallNowMs).toISOString(),
     Memberlist: {},
     SortedMembers: sortedByName(node.members())
       .filter(({ status }) => status === 'alive' || status === 'suspect')
       .map(memberJson),
-    Store: Object.fromEntries(
-      entries.map(({ key, version, codecId, deleted, deletedAt }) => [
-        key,
-        {
-          Version: version,
-          CodecID: codecId,
-          Deleted: deleted,
-          UpdateTime: deletedAt === undefined ? UNKNOWN_TIME : new Date(deletedAt).toISOString(),
-        },
-      ]),
-    ),
-    StoreSizes: Object.fromEntries(entries.map(({ key, sizeBytes }) => [key, sizeBytes])),
+  }
+  const closing = {
     TotalStoreSize: entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
     MessageHistoryBufferBytes: node.kv.history.maxBytes,
     SentMessages: node.kv.history.messages.sent.map(messageJson),
     ReceivedMessages: node.kv.history.messages.received.map(messageJson),
     ZoneAwareRouting: zoneJson(node),
   }
+  yield* objectText(fields, {
+    Store: membersText(entries, (entry) => [entry.key, [JSON.stringify(storeJson(entry))]]),
+    StoreSizes: membersText(entries, ({ key, sizeBytes }) => [key, [String(sizeBytes)]]),
+    // The fields are in dskit's order.
+    ...Object.fromEntries(Object.entries(closing).map(([name, value]) => [name, [JSON.stringify(value)]])),
+  })
 }
+
+function* firstEntries({ kv }: AdminNode, range: KeyRange, limit: number): Generator<string, KvEntryInfo[]> {
+  const entries: KvEntryInfo[] = []
+  for (const entry of entriesInSteps(kv, range)) {
+    if (entry && entries.push(entry) >= limit) break
+    yield ''
+  }
+  return entries
+}
+
+const storeJson = ({ version, codecId, deleted, deletedAt }: KvEntryInfo) => ({
+  Version: version,
+  CodecID: codecId,
+  Deleted: deleted,
+  UpdateTime: deletedAt === undefined ? UNKNOWN_TIME : new Date(deletedAt).toISOString(),
+})
 
 function zoneJson(node: AdminNode) {
   const { zoneRouting } = node.metrics()
@@ -88,10 +109,11 @@ function memberJson(member: Member) {
   }
 }
 
-/** Renders the page with the store's keys and all members, including dead and left ones. */
-export function memberlistPage(node: AdminNode, wallNowMs: number): Response {
+/** Renders the page with the first keys after `after`, and all members, including dead and left ones. */
+export async function memberlistPage(node: AdminNode, wallNowMs: number, after: string): Promise<Response> {
+  const entries = await inSteps(firstEntries(node, { prefix: '', after }, MAX_KEYS_ON_PAGE + 1))
+  const last = entries.splice(MAX_KEYS_ON_PAGE).length > 0 ? entries.at(-1)!.key : undefined
   const members = sortedByName(node.members())
-  const entries = [...node.kv.entries(), ...node.kv.tombstones()].sort((left, right) => (left.key < right.key ? -1 : 1))
   const { membership } = node.metrics()
   return page({
     title: `memberlist: ${node.name}`,
@@ -115,6 +137,7 @@ ${table(
   ]),
   [2, 5],
 )}
+${last === undefined ? '' : html`<p><a href="?after=${encodeURIComponent(last)}" rel="next">Next keys</a></p>`}
 ${table(
   'Members',
   ['Name', 'Address', 'State', 'Incarnation'],

@@ -12,10 +12,21 @@ interface Level {
 /** Maximum length of a number that a message repeats. */
 const MAX_SHOWN_DIGITS = 40
 
+/** Number of tokens that are checked in one step. */
+const TOKENS_PER_STEP = 256
+
+/** A place in a document that would not be stored as written. */
+export interface Inexact {
+  readonly path: string
+  readonly problem: string
+}
+
 /** Finds the first rounded number, repeated field or lone surrogate. `json` must be well-formed. */
-export function findInexact(json: string): { readonly path: string; readonly problem: string } | undefined {
+export function* inexactInSteps(json: string): Generator<void, Inexact | undefined> {
+  let count = 0
   const levels: Level[] = []
   for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{},]/g)) {
+    if (++count % TOKENS_PER_STEP === 0) yield
     const level = levels.at(-1)
     let problem: string | undefined
     if (token === '[' || token === '{') levels.push({ place: token === '[' ? 0 : undefined })

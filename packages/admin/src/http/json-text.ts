@@ -19,6 +19,19 @@ export function* objectText(fields: object, large: Readonly<Record<string, JsonT
   yield '}'
 }
 
+/** Returns the text of an object with a member for each item. `memberOf` returns its name and its value. */
+export function* membersText<T>(items: Iterable<T>, memberOf: (item: T) => readonly [string, JsonText]): JsonText {
+  let separator = ''
+  yield '{'
+  for (const item of items) {
+    const [name, text] = memberOf(item)
+    yield `${separator}${JSON.stringify(name)}:`
+    yield* text
+    separator = ','
+  }
+  yield '}'
+}
+
 /** A JSON document as UTF-8. */
 export class EncodedJson {
   readonly chunks: Uint8Array[] = []

@@ -1,7 +1,8 @@
 /** HTTP helpers: routing by method, keys in paths, request bodies, ETags and JSON problem responses. */
 import { brandError } from '@hearsay/runtime/internal'
 import type { Context, Hono } from 'hono'
-import { findInexact } from './inexact-json.ts'
+import { inSteps } from '../pace.ts'
+import { type Inexact, inexactInSteps } from './inexact-json.ts'
 
 type Handler = (context: Context) => Response | Promise<Response>
 
@@ -38,17 +39,25 @@ export const DEFAULT_MAX_BODY_BYTES = 1024 * 1024
 /** Reads and parses a JSON request body. Throws a {@link ProblemError} if it is too large or not valid JSON. */
 export async function readJson(request: Request, maxBytes: number): Promise<unknown> {
   const text = await readText(request, maxBytes)
-  let value: unknown
+  const value = parseJson(text)
+  refuseInexact(await inSteps(inexactInSteps(text)))
+  return value
+}
+
+/** Parses JSON. Throws a {@link ProblemError} if it is malformed. */
+export function parseJson(text: string): unknown {
   try {
-    value = JSON.parse(text)
+    return JSON.parse(text)
   } catch (error) {
     throw new ProblemError('json-malformed', text === '' ? 'the body is empty' : (error as Error).message, {
       path: '$',
     })
   }
-  const inexact = findInexact(text)
-  if (inexact === undefined) return value
-  throw new ProblemError('value-invalid', `${inexact.path}: ${inexact.problem}`, { path: inexact.path })
+}
+
+/** Throws a {@link ProblemError} if a part of a body would not be stored as written. */
+export function refuseInexact(inexact: Inexact | undefined): void {
+  if (inexact) throw new ProblemError('value-invalid', `${inexact.path}: ${inexact.problem}`, { path: inexact.path })
 }
 
 /** Reads a request body as text. Throws a {@link ProblemError} if it is too large or not valid UTF-8. */
@@ -57,18 +66,22 @@ export async function readText(request: Request, maxBytes: number): Promise<stri
     new ProblemError('body-too-large', `the request body exceeds the limit of ${maxBytes} bytes`, { maxBytes })
   if (Number(request.headers.get('content-length') ?? 0) > maxBytes) throw tooLarge()
   if (!request.body) return ''
-  const chunks: Uint8Array[] = []
+  const decoder = new TextDecoder('utf-8', { fatal: true })
+  const decode = (chunk?: Uint8Array): string => {
+    try {
+      return decoder.decode(chunk, { stream: chunk !== undefined })
+    } catch {
+      throw new ProblemError('json-malformed', 'the body is not UTF-8', { path: '$' })
+    }
+  }
+  let text = ''
   let sizeBytes = 0
   for await (const chunk of request.body) {
     sizeBytes += chunk.byteLength
     if (sizeBytes > maxBytes) throw tooLarge()
-    chunks.push(chunk)
+    text += decode(chunk)
   }
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(chunks))
-  } catch {
-    throw new ProblemError('json-malformed', 'the body is not UTF-8', { path: '$' })
-  }
+  return text + decode()
 }
 
 /**

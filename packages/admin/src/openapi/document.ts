@@ -1,5 +1,6 @@
 /** `GET /api/v1/openapi.json`: the OpenAPI document. This package's tests validate every response against it. */
 
+import { MAX_PAGE_KEYS } from '../api/key-list.ts'
 import { groupBy } from '../checks/findings.ts'
 import { type ProblemKind, problemStatus } from '../http/requests.ts'
 import { count, flag, listOf, meaning, object, oneOf, ref, type Schema, schemas, text } from './components.ts'
@@ -165,7 +166,17 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'GET /api/v1/kv': {
     id: 'listKeys',
     summary: 'Keys of the store, including deleted ones',
-    answers: { 200: jsonOf('Keys by name', { keys: listOf(ref('Key')) }) },
+    parameters: [
+      query('prefix', text, 'Only keys that start with this text'),
+      query('limit', { type: 'integer', minimum: 1, maximum: MAX_PAGE_KEYS }, 'Keys in one page. Default: all'),
+      query('after', text, 'Only keys that sort after this one; pass the `next` of the previous page'),
+    ],
+    answers: {
+      200: jsonOf('Keys by name', {
+        keys: listOf(ref('Key')),
+        'next?': meaning(text, 'Present if more keys follow: the `after` of the next page'),
+      }),
+    },
   },
   'GET /api/v1/kv/{key}': {
     id: 'getValue',

@@ -1,7 +1,7 @@
 /** The most recently changed keys of the live page. They follow the changes, so that a tick does not list the store. */
 import { OrderedMap } from '@hearsay/runtime/internal'
 import type { AdminKv } from '../admin-node.ts'
-import { entryJson, foreignJson, type KeyJson } from '../api/kv.ts'
+import { entryJson, foreignJson, type KeyJson } from '../api/key-list.ts'
 
 /** Maximum number of keys in the overview. The most recently changed keys are shown. */
 export const MAX_SHOWN_KEYS = 100

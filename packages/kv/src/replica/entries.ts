@@ -96,6 +96,8 @@ export class EntryTable {
   /** Monotonic time at which sweeping resumes after a sweep has reached its key limit. */
   #resumeAt = Number.NEGATIVE_INFINITY
   #byPrefix: PrefixIndex | undefined
+  /** The keys that `#byPrefix` lacks while it is being built. The iterator also reaches keys that are created later. */
+  #unindexed: Iterator<string, undefined> | undefined
   readonly #deletedKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
@@ -112,16 +114,27 @@ export class EntryTable {
     this.#retentionOf = retentionOf
   }
 
+  /** Returns sorted keys; see {@link PrefixIndex.find}. It completes the index first. */
+  keysWith(prefix: string, after?: string, limit?: number): string[] {
+    this.indexKeys(Number.POSITIVE_INFINITY)
+    return this.#byPrefix!.find(prefix, after, limit)
+  }
+
   /**
-   * Returns the sorted keys with a prefix. The first call builds the index, so that other stores do not pay to maintain
-   * it.
+   * Adds up to `limit` keys to the sorted index, and returns whether it is complete. The index is built on demand, so
+   * that other stores do not pay to maintain it.
    */
-  keysWith(prefix: string): string[] {
+  indexKeys(limit: number): boolean {
     if (this.#byPrefix === undefined) {
       this.#byPrefix = new PrefixIndex()
-      for (const key of this.byKey.keys()) this.#byPrefix.add(key)
+      this.#unindexed = this.byKey.keys()
     }
-    return this.#byPrefix.find(prefix)
+    for (let count = 0; this.#unindexed && count < limit; count++) {
+      const { done, value } = this.#unindexed.next()
+      if (done) this.#unindexed = undefined
+      else this.#byPrefix.add(value)
+    }
+    return this.#unindexed === undefined
   }
 
   /** Returns the `limit` most recently changed keys that are listed, oldest first. It does not sort the whole table. */
@@ -325,8 +338,8 @@ export class EntryTable {
     this.revision++
     this.byKey.set(key, entry)
     this.listedCount += Number(entry.isListed) - Number(before?.isListed ?? false)
-    if (before === undefined) this.#byPrefix?.add(key)
-    else entry.succeed(before)
+    if (before !== undefined) entry.succeed(before)
+    else if (this.#unindexed === undefined) this.#byPrefix?.add(key)
     entry.trackDecoding(this.decoded.onDecoded)
     for (const listener of this.keyListeners) listener(key)
     this.digests.changed(entry, before)

@@ -189,6 +189,16 @@ export class KvMachine {
     return entries.keysWith(prefix).map((key) => entries.byKey.get(key)!)
   }
 
+  /** See {@link EntryTable.keysWith}. */
+  keysWith(prefix: string, after: string, limit: number): string[] {
+    return this.#replica.entries.keysWith(prefix, after, limit)
+  }
+
+  /** See {@link EntryTable.indexKeys}. */
+  indexKeys(limit: number): boolean {
+    return this.#replica.entries.indexKeys(limit)
+  }
+
   /** See {@link EntryTable.latestKeys}. */
   latestKeys(limit: number): string[] {
     return this.#replica.entries.latestKeys(limit)

@@ -17,21 +17,25 @@ export class PrefixIndex {
     if (keys.length >= CHUNK_KEYS) this.#chunks.splice(index + 1, 0, keys.splice(CHUNK_KEYS / 2))
   }
 
-  /** Removes a key that is in the index. */
+  /** Removes a key, if it is in the index. */
   delete(key: string): void {
     const index = this.#chunkIndexOf(key)
-    const keys = this.#chunks[index]!
-    keys.splice(countBefore(keys, key), 1)
+    const keys = this.#chunks[index] ?? []
+    const at = countBefore(keys, key)
+    if (keys[at] !== key) return
+    keys.splice(at, 1)
     if (keys.length === 0) this.#chunks.splice(index, 1)
   }
 
-  /** Returns the keys that start with `prefix`, sorted. */
-  find(prefix: string): string[] {
+  /** Returns the first `limit` keys that start with `prefix` and sort after `after`, sorted. */
+  find(prefix: string, after?: string, limit: number = Number.POSITIVE_INFINITY): string[] {
     const found: string[] = []
-    for (let index = this.#chunkIndexOf(prefix); index < this.#chunks.length; index++) {
+    // No string lies between `after` and this one.
+    const first = after === undefined || after < prefix ? prefix : `${after}\0`
+    for (let index = this.#chunkIndexOf(first); index < this.#chunks.length; index++) {
       const keys = this.#chunks[index]!
-      let at = countBefore(keys, prefix)
-      for (; keys[at]?.startsWith(prefix); at++) found.push(keys[at]!)
+      let at = countBefore(keys, first)
+      for (; found.length < limit && keys[at]?.startsWith(prefix); at++) found.push(keys[at]!)
       if (at < keys.length) break
     }
     return found
