@@ -28,6 +28,8 @@ export interface Looking {
   readonly faults: readonly string[]
   /** Saves a full-page screenshot. */
   picture(name: string, view?: keyof typeof views): Promise<void>
+  /** Stops serving, as a killed member does. */
+  kill(): void
   close(): Promise<void>
 }
 
@@ -44,6 +46,7 @@ export async function look(browser: Browser, node: AdminNode, system?: AdminSyst
   page.on('console', (message) => message.type() === 'error' && faults.push(message.text()))
   page.on('request', (request) => request.url().startsWith(origin) || faults.push(`asked ${request.url()}`))
   await page.goto(admin.signInLink(origin))
+  const kill = () => server.close().closeAllConnections()
   return {
     page,
     faults,
@@ -54,11 +57,11 @@ export async function look(browser: Browser, node: AdminNode, system?: AdminSyst
       mkdirSync(pictures, { recursive: true })
       await page.screenshot({ path: join(pictures, `${name}-${view}.png`), fullPage: true, animations: 'disabled' })
     },
+    kill,
     async close() {
       await context.close()
       admin.close()
-      server.closeAllConnections()
-      server.close()
+      kill()
     },
   }
 }

@@ -4,6 +4,7 @@ import { nodeSystem } from '@hearsay/membership'
 import { createNode, ringDesc } from '@hearsay/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ManualSystem } from '../test/manual-system.ts'
 import { accessibilityProblems } from './accessible.ts'
 import { type Cluster, cluster } from './cluster.ts'
 import { CROWD, CrowdedNode } from './crowd.ts'
@@ -75,6 +76,37 @@ it('the live page names a member with a skewed clock until the clock is correcte
   } finally {
     await looking.close()
     await fast.close()
+    await all.close()
+  }
+})
+
+it('the live page reports lost contact and marks its data as old while its member is paused, and after it is killed', async () => {
+  const all = await cluster(1)
+  // The member sends updates only while this clock advances.
+  const system = new ManualSystem()
+  const { page, kill, picture, close } = await look(browser, all.nodes[0]!, system)
+  const cardsFilter = () => page.locator('.cards').evaluate((cards) => getComputedStyle(cards).filter)
+  try {
+    await page.clock.install()
+    await page.clock.pauseAt(Date.now() + 60_000)
+    await page.reload()
+    await headline(page, 'Healthy, with no peers')
+    await page.clock.runFor(5000)
+    await headline(page, 'Contact lost')
+    expect(await page.title()).toBe('⚠ api-1: Contact lost')
+    expect(await page.locator('#verdict-detail').textContent()).toMatch(/has not answered since .*\d\d:\d\d:\d\d/)
+    expect([await page.locator('#connection').textContent(), await cardsFilter()]).toEqual([
+      'disconnected; reconnecting',
+      'grayscale(1)',
+    ])
+    system.pass(1000)
+    await headline(page, 'Healthy, with no peers')
+    expect([await page.locator('#connection').textContent(), await cardsFilter()]).toEqual(['live', 'none'])
+    kill()
+    await headline(page, 'Contact lost')
+    await picture('contact-lost')
+  } finally {
+    await close()
     await all.close()
   }
 })

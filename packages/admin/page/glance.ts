@@ -4,7 +4,7 @@ import { duration } from '../src/text.ts'
 import { byId, mark, say } from './dom.ts'
 import { bytes, count } from './format.ts'
 import type { State } from './state.ts'
-import { verdict } from './verdict.ts'
+import { type Verdict, verdict } from './verdict.ts'
 
 /** Returns a function that renders the cluster status and the headline figures. */
 export function glanceView(state: State): () => void {
@@ -12,17 +12,21 @@ export function glanceView(state: State): () => void {
     const { node } = state
     if (!node) return
     const members = [...state.rows.members.values()]
-    const { tone, headline, detail } = verdict(node, members, [...state.rows.events.values()])
-    mark(document.documentElement, 'data-tone', tone)
-    document.title = `${tone === 'good' || tone === 'calm' ? '' : '⚠ '}${node.name}: ${headline}`
     say(byId('node-name'), node.name)
     say(byId('node-address'), node.address)
-    say(byId('verdict-headline'), headline)
-    say(byId('verdict-detail'), detail)
+    showVerdict(verdict(node, members, [...state.rows.events.values()]))
     roundTrips(members.flatMap(({ rttMs }) => rttMs ?? []))
     traffic([...state.rows.traffic.values()])
     spread(node.spread)
   }
+}
+
+/** Shows a status in the headline and in the title of the tab. */
+export function showVerdict({ tone, headline, detail }: Verdict): void {
+  mark(document.documentElement, 'data-tone', tone)
+  document.title = `${tone === 'good' || tone === 'calm' ? '' : '⚠ '}${byId('node-name').textContent}: ${headline}`
+  say(byId('verdict-headline'), headline)
+  say(byId('verdict-detail'), detail)
 }
 
 function roundTrips(times: readonly number[]): void {

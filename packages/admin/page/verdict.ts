@@ -2,7 +2,7 @@
 import type { MemberJson } from '../src/api/members.ts'
 import type { NodeJson, TimelineJson } from '../src/overview/overview.ts'
 import { names } from '../src/text.ts'
-import { count } from './format.ts'
+import { clock, count } from './format.ts'
 import { reasonFor } from './sentence.ts'
 
 /** The cluster status that the page displays. */
@@ -16,6 +16,13 @@ export interface Verdict {
 const MISSED_MS = 3_600_000
 /** How long a crash may go unnoticed, so that its replacement joins first. */
 const UNNOTICED_MS = 10_000
+
+/** Returns the status of a page whose member has sent nothing since `receivedAtMs`. */
+export const contactLost = (receivedAtMs: number): Verdict => ({
+  tone: 'bad',
+  headline: 'Contact lost',
+  detail: `This member has not answered since ${clock(receivedAtMs)}. The data below is from that time, and may be out of date.`,
+})
 
 /** Determines the cluster status from this node's view. */
 export function verdict(
