@@ -30,7 +30,7 @@ async function drawnPercents(page: Page): Promise<number[]> {
   })
 }
 
-it('the live page opens the ring that has an unhealthy instance, names the instance, and shows no ownership for it', async () => {
+it('the live page opens the ring that has an unhealthy instance, names the instance, and agrees with the ring page that it serves no keys', async () => {
   const all = await cluster(1)
   const node = all.nodes[0]!
   const entry = (port: number, ageS: number) => ({
@@ -54,6 +54,16 @@ it('the live page opens the ring that has an unhealthy instance, names the insta
     expect(shares.map((text) => Math.round(Number.parseFloat(text)))).toEqual([82, 18, Number.NaN])
     expect(shares[2]).toBe('none')
     expect(await drawnPercents(looking.page)).toEqual([82, 18])
+    expect(await looking.page.locator('#rings thead th').last().textContent()).toBe('Serves')
+
+    await looking.page.locator('#ring-link').click()
+    await headline(looking.page, 'Ring ingesters')
+    const column = async (name: string) => {
+      const index = (await looking.page.locator('thead th').allTextContents()).indexOf(name)
+      return looking.page.locator(`tbody td:nth-child(${index + 1})`).allTextContents()
+    }
+    expect(await column('Serves')).toEqual(['81.7%', '18.3%', 'none'])
+    expect(await column('Ownership')).toEqual(['63.4%', '18.3%', '18.3%'])
   } finally {
     await looking.close()
     await all.close()

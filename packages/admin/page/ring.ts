@@ -102,7 +102,7 @@ function updateRow(
   // A dead instance keeps its tokens, but serves none of their keys.
   const isServing = tone !== 'dead'
   say(share!.firstElementChild!, isServing ? percent(ownership) : 'none')
-  mark(share!, 'title', isServing ? '' : `Its tokens cover ${percent(covered)} until it is forgotten`)
+  mark(share!, 'title', isServing ? '' : `Its tokens own ${percent(covered)}, which other instances serve`)
   const bar = share!.lastElementChild!.firstElementChild as HTMLElement
   bar.style.width = `${isServing ? (100 * ownership) / largest : 0}%`
 }
