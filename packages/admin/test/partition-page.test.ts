@@ -62,3 +62,16 @@ it('the partition ring page changes and locks partition states', async () => {
   await post('action=state_change_lock&partition_id=1&locked=false')
   expect(await partitions()).toMatchObject([{ id: 1, state_change_locked: false }, {}, {}])
 })
+
+it('the partition ring page counts stored and derived tokens, and names an unknown scheme', async () => {
+  const { call } = await withPartitions()
+  const entry = { state: 'PartitionActive', stateTimestamp: 1_700_000_000 }
+  const partitions = { 3: { ...entry, tokenScheme: 1 }, 4: { ...entry, tokenScheme: 9 } }
+  await call('/api/v1/kv/parts', { method: 'PUT', body: { partitions } })
+  const text = await (await call('/rings/parts')).text()
+  const counts = Array.from(
+    text.matchAll(/<td class="number">([^<]*)<\/td><td>(?:<form|<\/td><\/tr>)/g),
+    ([, count]) => count,
+  )
+  expect(counts).toEqual(['2', '2', '512 (derived)', 'unknown (scheme 9)', '0'])
+})
