@@ -103,3 +103,15 @@ export function joinRoom(room, author, onEvent) {
     },
   }
 }
+
+/**
+ * Resolves with the page of posts that ends just before a position, or with `undefined` if the request fails.
+ * @param {string} room
+ * @param {number} before
+ * @returns {Promise<import('../src/rooms.js').Post[] | undefined>}
+ */
+export function readEarlier(room, before) {
+  return fetch(`/rooms/${room}/posts?before=${before}`, { signal: AbortSignal.timeout(SILENCE_TIMEOUT_MS) })
+    .then((response) => (response.ok ? response.json() : undefined))
+    .catch(() => undefined)
+}

@@ -1,5 +1,5 @@
 /** Renders a room. Names and posts are always inserted as text. */
-import { joinRoom } from './client.js'
+import { joinRoom, readEarlier } from './client.js'
 
 const MAX_SHOWN_POSTS = 2000
 
@@ -9,7 +9,8 @@ const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id))
 const input = (id) => /** @type {HTMLInputElement} */ (byId(id))
 
 const query = new URLSearchParams(location.search)
-const room = query.get('room') ?? 'lobby'
+// "My Room" and "my-room" are the same room.
+const room = (query.get('room') ?? 'lobby').trim().toLowerCase().replaceAll(/\s+/g, '-')
 const author = query.get('author') ?? sessionStorage.author ?? `guest-${Math.floor(Math.random() * 10_000)}`
 input('room').value = room
 input('author').value = author
@@ -19,13 +20,16 @@ else byId('status').textContent = 'Choose another room or name.'
 function showRoom() {
   sessionStorage.author = author
   document.title = byId('title').textContent = `#${room}`
+  input('text').disabled = input('send').disabled = false
 
+  const list = byId('posts')
+  let maxShown = MAX_SHOWN_POSTS
+  const firstPosition = () => Number(list.querySelector('li')?.value ?? 0)
   let lastingNotice = ''
   const client = joinRoom(room, author, (event) => {
     if (event.type === 'posts') {
-      const list = byId('posts')
-      list.append(...event.posts.map((post) => item(post.author, `#${post.position}`, post.text)))
-      while (list.childElementCount > MAX_SHOWN_POSTS) list.firstElementChild?.remove()
+      list.append(...event.posts.map(postItem))
+      while (list.childElementCount > maxShown) list.firstElementChild?.remove()
     } else if (event.type === 'people') {
       const people = event.people.toSorted((a, b) => a.name.localeCompare(b.name))
       byId('count').textContent = `${event.count} here`
@@ -37,12 +41,25 @@ function showRoom() {
       byId('notice').textContent = event.message
       if (event.code === 'NO_SUCH_POST') {
         lastingNotice = event.message
-        byId('posts').replaceChildren()
+        list.replaceChildren()
       }
     } else if (event.type === 'disconnected') {
       showStatus('offline', 'Reconnecting…')
     }
+    byId('earlier').hidden = firstPosition() === 0
     showOutbox()
+  })
+
+  byId('earlier').addEventListener('click', async () => {
+    const before = firstPosition()
+    // Raised first, so that a new post does not displace the first one during the request.
+    maxShown = Number.POSITIVE_INFINITY
+    const posts = await readEarlier(room, before)
+    if (!posts) byId('notice').textContent = 'The earlier posts could not be loaded. Try again.'
+    // The list has changed if an earlier click was answered meanwhile.
+    else if (firstPosition() === before) list.prepend(...posts.map(postItem))
+    maxShown = list.childElementCount + MAX_SHOWN_POSTS
+    byId('earlier').hidden = firstPosition() === 0
   })
 
   function showOutbox() {
@@ -67,6 +84,11 @@ function showStatus(state, text) {
   byId('status').className = state
   // A screen reader would announce an unchanged status again.
   if (byId('status').textContent !== text) byId('status').textContent = text
+}
+
+/** @param {import('../src/rooms.js').Post} post */
+function postItem({ author, position, text }) {
+  return Object.assign(item(author, `#${position}`, text), { value: position })
 }
 
 /** @type {(name: string, detail: string, text?: string) => HTMLElement} */

@@ -8,7 +8,7 @@ import { serveConnection } from './connection.js'
 import { reportError } from './errors.js'
 import { MAX_TEXT_BYTES } from './rooms.js'
 
-/** @typedef {{ author: string, from?: number, previousId?: string }} Query */
+/** @typedef {{ author: string, from?: number, previousId?: string, before: number }} Query */
 /** @typedef {{ Params: { room: string }, Querystring: Query }} RoomRoute */
 /** @typedef {import('fastify').FastifyRequest<RoomRoute>} Request */
 
@@ -25,6 +25,7 @@ const PAGE_FILES = {
 const querySchema = z.object({
   author: z.string().regex(AUTHOR_PATTERN).default('anonymous'),
   from: z.coerce.number().int().min(0).optional(),
+  before: z.coerce.number().int().min(0).default(0),
   previousId: z.string().max(MAX_ID_LENGTH).optional(),
 })
 
@@ -69,6 +70,11 @@ export function addRoomRoutes(app, rooms, replica) {
   app.get(`${ROOM_PATH}/socket`, { preHandler, websocket: true }, (socket, request) => {
     const { query, params } = /** @type {Request} */ (request)
     return serveConnection(socket, rooms, { ...query, room: params.room, replica })
+  })
+
+  app.get(`${ROOM_PATH}/posts`, { preHandler }, (request) => {
+    const { query, params } = /** @type {Request} */ (request)
+    return rooms.readEarlier(params.room, query.before)
   })
 
   app.all(ROOM_PATH, { preHandler }, async (request, reply) => {

@@ -111,6 +111,13 @@ export async function openRooms(node, database, rateLimit) {
     },
 
     /**
+     * Returns the page of posts that ends just before a position. Readers only know the positions of saved posts.
+     * @param {string} name
+     * @param {number} before
+     */
+    readEarlier: (name, before) => database.read(name, Math.max(0, before - PAGE_SIZE), Math.min(before, PAGE_SIZE)),
+
+    /**
      * Returns a page of consecutive posts, and in `end` the position of the room's next post.
      * @param {string} name
      * @param {number} [from] The first position. Default: that of the oldest post in memory.

@@ -63,6 +63,15 @@ it('keeps 100 posts in memory, and catches up on older ones from the database', 
   expect((await connect('long', 'from=251')).errors()).toEqual(['NO_SUCH_POST'])
 })
 
+it('returns the 100 posts before a position', async () => {
+  await fill('earlier', 130)
+  const before = async (position) =>
+    (await two.app.inject(`/rooms/earlier/posts?before=${position}`)).json().map(({ text }) => text)
+  expect(await before(115)).toEqual(numbers(115).slice(15))
+  expect(await before(15)).toEqual(numbers(15))
+  expect(await before(0)).toEqual([])
+})
+
 it('shows a post that was committed after its room was loaded', async () => {
   await fill('late-commit', 1)
   await database.insert('late-commit', [{ ...draft('late'), position: 1 }])
@@ -211,6 +220,7 @@ it('reports invalid drafts, and closes a socket that sends an oversized message'
 it.each([
   [200, '/rooms/http', { method: 'POST', body: '{', headers: { 'content-type': 'application/json' } }],
   [400, `/rooms/http?author=${'x'.repeat(33)}`, {}],
+  [400, '/rooms/http/posts?before=-1', {}],
   [403, '/rooms/http/socket', { headers: { origin: 'null' } }],
   [404, '/rooms/Upper', {}],
   [405, '/rooms/http', { method: 'DELETE' }],

@@ -96,6 +96,46 @@ describe.each(['PostgreSQL', 'SQLite'])('rooms on %s', (kind) => {
     expect(await pages[1].locator('#log').evaluate((log) => log.scrollWidth)).toBe(PHONE.viewport.width)
   })
 
+  it('reaches every post of a long history with the button for earlier posts', async () => {
+    const texts = Array.from({ length: 215 }, (_, position) => `post ${position}`)
+    await database.insert(
+      'long',
+      texts.map((text, position) => ({ id: `id-${position}`, author: 'a', text, position })),
+    )
+    const page = await browser.newPage(PHONE)
+    await page.goto(`${rooms.url}/?room=long`)
+    const earlier = page.getByRole('button', { name: 'Show earlier posts' })
+    await expect.poll(() => confirmed(page)).toEqual(texts.slice(115))
+    await page.route(/posts\?before/, (route) => route.abort(), { times: 1 })
+    await earlier.click()
+    await page.getByRole('alert').getByText('could not be loaded').waitFor()
+    for (const first of [15, 0]) {
+      await earlier.click()
+      await expect.poll(() => confirmed(page)).toEqual(texts.slice(first))
+    }
+    expect(await earlier.isVisible()).toBe(false)
+    await page.close()
+  })
+
+  it('opens "My Room" from a link and from the form, and disables Send while the room is invalid', async () => {
+    const page = await browser.newPage()
+    const send = page.getByRole('button', { name: 'Send' })
+    await page.goto(`${rooms.url}/?room=My Room`)
+    await page.getByLabel('Message').fill('hello')
+    await send.click()
+    await expect.poll(() => confirmed(page)).toEqual(['hello'])
+
+    await page.goto(`${rooms.url}/?room=a/b`)
+    expect([await status(page), await send.isDisabled()]).toEqual(['Choose another room or name.', true])
+    await page.getByLabel('Room').fill('My Room')
+    await page.getByLabel('Your name').fill('guest-5')
+    await page.getByRole('button', { name: 'Join' }).click()
+    await expect.poll(() => confirmed(page).catch(() => [])).toEqual(['hello'])
+    await expect.poll(() => people(page)).toContain('guest-5')
+    expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe('#my-room')
+    await page.close()
+  })
+
   it('shows every post once and in order through a rolling deploy', async () => {
     await expectToSurvive(async () => {
       rooms.deploy()
