@@ -5,10 +5,10 @@
 import { fastDecode } from './plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
-import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue } from './plain-data/values.ts'
+import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue, type SizeLimit } from './plain-data/values.ts'
 
 export type { PlainArgument, PlainData } from './plain-data/types.ts'
-export type { InvalidData, PlainValue } from './plain-data/values.ts'
+export type { InvalidData, PlainValue, SizeLimit } from './plain-data/values.ts'
 
 /**
  * Maximum size of a value on the fast path, which does not count objects and fields. A value this small cannot exceed
@@ -29,13 +29,13 @@ let isEncoding = false
 
 /**
  * Encodes plain data as standard MessagePack in a new buffer. For any other value, the error gives the location of the
- * problem, starting with `path`.
+ * problem, starting with `path`. A part that occurs several times is encoded, and counts toward the limits, each time.
  */
-export function encodeData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
-  if (isEncoding) return referenceEncode(value, path, invalid)
+export function encodeData(value: unknown, path: string, invalid: InvalidData, limit?: SizeLimit): Uint8Array {
+  if (isEncoding) return referenceEncode(value, path, invalid, limit)
   scratch ??= new Uint8Array(MAX_FAST_BYTES)
   const end = encodeExclusively(value, scratch, 0)
-  return end < 0 ? referenceEncode(value, path, invalid) : scratch.slice(0, end)
+  return end < 0 ? referenceEncode(value, path, invalid, limit) : scratch.slice(0, end)
 }
 
 /** The size of the buffers that {@link encodePooledData} shares between values. */
@@ -52,8 +52,8 @@ let slabOffset = 0
  * encoding. The result retains that buffer and exposes other values through its `buffer` property. Use it only for
  * bytes that are copied soon, never for bytes that are stored or passed to an application.
  */
-export function encodePooledData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
-  if (isEncoding) return referenceEncode(value, path, invalid)
+export function encodePooledData(value: unknown, path: string, invalid: InvalidData, limit?: SizeLimit): Uint8Array {
+  if (isEncoding) return referenceEncode(value, path, invalid, limit)
   if (slab.length - slabOffset < MIN_SLAB_FREE_BYTES) {
     slab = new Uint8Array(SLAB_BYTES)
     slabBuffer = slab.buffer
@@ -61,7 +61,8 @@ export function encodePooledData(value: unknown, path: string, invalid: InvalidD
   }
   const start = slabOffset
   const end = encodeExclusively(value, slab, start)
-  if (end < 0) return end === BUFFER_FULL ? encodeData(value, path, invalid) : referenceEncode(value, path, invalid)
+  if (end < 0)
+    return end === BUFFER_FULL ? encodeData(value, path, invalid, limit) : referenceEncode(value, path, invalid, limit)
   slabOffset = end
   return new Uint8Array(slabBuffer, start, end - start)
 }

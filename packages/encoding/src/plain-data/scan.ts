@@ -1,7 +1,15 @@
 /** Validates encoded plain data without decoding it. */
 
 import { isUtf8 } from 'node:buffer'
-import { type InvalidData, MAX_VALUE_DEPTH, MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS, TIMESTAMP_TYPE } from './values.ts'
+import {
+  type InvalidData,
+  MAX_VALUE_DEPTH,
+  MAX_VALUE_FIELDS,
+  MAX_VALUE_OBJECTS,
+  TIMESTAMP_TYPE,
+  TOO_MANY_FIELDS,
+  TOO_MANY_OBJECTS,
+} from './values.ts'
 
 /** msgpackr passes longer strings to a `TextDecoder`, which drops a leading byte order mark. */
 const BOM_SAFE_TEXT_BYTES = 64
@@ -53,7 +61,7 @@ export class Scan {
   /** Scans one value of any type. The cases follow the order of the MessagePack specification. */
   value(depth: number) {
     const at = this.offset
-    if (--this.#fieldsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_FIELDS} properties and array elements`)
+    if (--this.#fieldsLeft < 0) throw this.#invalid(TOO_MANY_FIELDS)
     const token = this.#uint(1)
     if (token <= 0x7f || token >= 0xe0) return
     if (token <= 0x8f) return this.#map(token & 0x0f, depth)
@@ -149,7 +157,7 @@ export class Scan {
   }
 
   #countObject(): void {
-    if (--this.#objectsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_OBJECTS} objects, arrays, dates and byte arrays`)
+    if (--this.#objectsLeft < 0) throw this.#invalid(TOO_MANY_OBJECTS)
   }
 
   #extension(length: number): void {
@@ -177,12 +185,6 @@ export class Scan {
   #skip(length: number): void {
     if (length > this.#bytes.length - this.offset) throw this.#malformed(this.offset, 'unexpected end of input')
     this.offset += length
-  }
-
-  #tooLarge(limit: string): Error {
-    return this.#invalid(
-      `the value is too large: it has more than ${limit}. Split it, or pass it as a string or bytes.`,
-    )
   }
 
   #malformed(offset: number, why: string): Error {

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util'
 import { messageOf, type StandardSchema, shown, validate } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
-import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
+import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 
 /** Returns the schema's output. Throws VALUE_INVALID, with a message that begins with `subject`. */
 export function parse(schema: StandardSchema, value: unknown, subject: string): unknown {
@@ -31,7 +31,7 @@ function* leavesOf(value: unknown, path = '', field = ''): Generator<[path: stri
     yield* leavesOf(part, path + JSON.stringify(name), Array.isArray(value) ? field : name)
 }
 
-const asStored = (value: unknown): unknown => decodeValue(encodeValue(value as PlainValue))
+const asStored = (value: unknown): unknown => decodeValue(encodeWritten(value))
 
 /**
  * Throws VALUE_INVALID if `result` has a part of the schema's `output` that the schema would change again. An update

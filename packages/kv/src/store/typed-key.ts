@@ -11,7 +11,7 @@ import type { Counter } from '../values/counter.ts'
 import { callOf, checkWriteBack, stateOf, WRITE_A_COPY } from '../values/drafts.ts'
 import { noteLookup } from '../values/entry-edits.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
-import { decodeValue, encodeValue, type PlainValue } from '../values/msgpack.ts'
+import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 import type { OrSet } from '../values/or-set.ts'
 import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
@@ -183,13 +183,13 @@ function valueKey(
     if (schema) return isDeepStrictEqual(value, decodeValue(written.bytes!))
     if (typeof value !== 'object' || value === null) return Object.is(value, current)
     // Even the argument may differ, because its dates and bytes can be changed in place.
-    const bytes = encodeValue(value as PlainValue)
+    const bytes = encodeWritten(value)
     if (compareBytes(bytes, written.bytes!) === 0) {
       checkWriteBack(callOf(state), value, written)
       return true
     }
     // Conversions, such as that of a bigint, make a value differ from what was written.
-    return value === current && compareBytes(bytes, encodeValue(read(stateOf(state)) as PlainValue)) === 0
+    return value === current && compareBytes(bytes, encodeWritten(read(stateOf(state)))) === 0
   }
   /** Returns what to store for the result of an update function, which has received the schema's output. */
   const toStore = (state: Register<unknown>, result: unknown): unknown => {
@@ -203,8 +203,7 @@ function valueKey(
   /** Throws for the frozen default itself, as `Register.set` does for the stored object. */
   const assertNotDefault = (state: Register<unknown>, value: unknown): void => {
     if (!fallback || writtenIn(state) !== fallback || typeof value !== 'object' || !Object.isFrozen(value)) return
-    if (compareBytes(encodeValue(value as PlainValue), fallback.bytes!) === 0)
-      checkWriteBack(callOf(state), value, fallback)
+    if (compareBytes(encodeWritten(value), fallback.bytes!) === 0) checkWriteBack(callOf(state), value, fallback)
   }
   const key: TypedKey<unknown> = {
     name,

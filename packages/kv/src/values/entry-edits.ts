@@ -3,7 +3,7 @@ import { compareBytes } from '@hearsay/encoding/internal'
 import { lifetimeOf, type WriteOptions } from './common.ts'
 import { callOf, checkWriteBack } from './drafts.ts'
 import { Written } from './lww-value.ts'
-import { encodeValue, type PlainValue } from './msgpack.ts'
+import { encodeWritten } from './msgpack.ts'
 
 /** Records that the update function that holds `state`, if any, has looked up an entry by its name. */
 export function noteLookup(state: object, name: string, found: Written<unknown> | undefined, isRead: boolean): void {
@@ -31,7 +31,7 @@ export function entryEdit<T>(
   value: T,
   options: WriteOptions,
 ): Written<T> {
-  const bytes = encodeValue(value as PlainValue)
+  const bytes = encodeWritten(value)
   const ttlMs = lifetimeOf(options)
   const call = callOf(state)
   const isSame = before?.bytes !== undefined && compareBytes(before.bytes, bytes) === 0

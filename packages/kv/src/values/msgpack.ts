@@ -9,6 +9,7 @@ import {
   type InvalidData,
   type PlainArgument,
   type PlainValue,
+  type SizeLimit,
 } from '@hearsay/encoding/plain-data'
 import { KvError } from '../contract/errors.ts'
 
@@ -34,6 +35,22 @@ export function encodeValue(value: PlainValue): Uint8Array {
 export function encodeValueAt(value: PlainValue, path: string): Uint8Array {
   return encodeData(value, path, invalidValue)
 }
+
+/** Maximum size of a value that an application writes: the default size of a whole store. */
+const MAX_WRITTEN_BYTES = 64 * 1024 * 1024
+
+const writtenLimit: SizeLimit = {
+  maxBytes: MAX_WRITTEN_BYTES,
+  tooLarge: () =>
+    new KvError(
+      'STORE_FULL',
+      `the value is larger than a store: the limit is ${MAX_WRITTEN_BYTES} bytes (MAX_WRITTEN_BYTES). Keep large values in a database.`,
+    ),
+}
+
+/** Like {@link encodeValueAt}, for a value that an application writes. Throws STORE_FULL if no store could hold it. */
+export const encodeWritten = (value: unknown, path = '$'): Uint8Array =>
+  encodeData(value, path, invalidValue, writtenLimit)
 
 /** Like {@link encodeValue}, but the result may be a view of a shared buffer, which saves an allocation. */
 export const encodePooled = (value: PlainValue): Uint8Array => encodePooledData(value, '$', invalidValue)

@@ -12,6 +12,7 @@ import type { RequestHeaders } from '../wire/request-headers.ts'
 import { type RingTarget, splitInstance } from '../wire/ring-target.ts'
 import type { BatchClock } from './batch-clock.ts'
 import {
+  AnswerTooLarge,
   InvalidBody,
   KeyMoved,
   leavingRefusal,
@@ -350,6 +351,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   #threw(call: Call, error: unknown): Refusal {
     if (isInstance(error, KeyMoved)) return this.#notOwner(call.context)
     if (isInstance(error, InvalidBody)) return this.#refuse(call, 'BODY_INVALID', error.message)
+    if (isInstance(error, AnswerTooLarge)) return this.#refuse(call, 'TOO_LARGE', error.message)
     const [code, name, message] = (['code', 'name', 'message'] as const).map((key) => textProperty(error, key))
     // The handler stopped in response to its abort signal.
     if (name === 'AbortError' && call.context.signal.aborted) {

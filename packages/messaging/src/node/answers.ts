@@ -1,8 +1,13 @@
 /** Encodes what the handlers of a node return. */
 import { MAX_VALUE_DEPTH } from '@hearsay/encoding/internal'
+import type { SizeLimit } from '@hearsay/encoding/plain-data'
 import { isInstance } from '@hearsay/runtime/internal'
+import { AnswerTooLarge } from '../calls/call-errors.ts'
 import { MessagingError } from '../errors.ts'
-import { type Body, encodePooledBody } from '../wire/bodies.ts'
+import { BODY_TOO_LARGE, type Body, encodePooledBody } from '../wire/bodies.ts'
+import { MAX_BODY_BYTES } from '../wire/frames.ts'
+
+const answerLimit: SizeLimit = { maxBytes: MAX_BODY_BYTES, tooLarge: () => new AnswerTooLarge(BODY_TOO_LARGE) }
 
 /** Nobody receives the result of a notification's handler, so it may be any value. */
 export const discardAnswer = (): Body => encodePooledBody(undefined)
@@ -13,12 +18,12 @@ export const discardAnswer = (): Body => encodePooledBody(undefined)
  */
 export function encodeAnswer(answer: unknown): Body {
   try {
-    return encodePooledBody(answer, 'answer')
+    return encodePooledBody(answer, 'answer', answerLimit)
   } catch (error) {
     if (!isInstance(error, MessagingError)) throw error
   }
   try {
-    return encodePooledBody(withoutChanges(answer, new Map(), 0), 'answer')
+    return encodePooledBody(withoutChanges(answer, new Map(), 0), 'answer', answerLimit)
   } catch (error) {
     if (!isInstance(error, MessagingError)) throw error
     const examples = 'counter.value, [...set], Object.fromEntries(map) or owner.instance.id'

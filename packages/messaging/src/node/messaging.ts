@@ -3,6 +3,7 @@
  * memberlist protocol receive bytes, on a separate stream for each message.
  */
 
+import type { SizeLimit } from '@hearsay/encoding/plain-data'
 import {
   type Member,
   type Memberlist,
@@ -53,8 +54,8 @@ import type { MessagingMetrics } from '../telemetry/metrics.ts'
 import type { OpenSpan } from '../telemetry/opentelemetry.ts'
 import type { Topic, TopicDefinition } from '../topics/definition.ts'
 import { Topics } from '../topics/topics.ts'
-import { type Body, CapturedBody, decodeBody, encodePooledBody, isBytes } from '../wire/bodies.ts'
-import { Format, type RingKey } from '../wire/frames.ts'
+import { BODY_TOO_LARGE, type Body, CapturedBody, decodeBody, encodePooledBody, isBytes } from '../wire/bodies.ts'
+import { Format, MAX_BODY_BYTES, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { serveActivity } from './activity.ts'
 import { Announcements } from './announcements.ts'
@@ -365,7 +366,7 @@ export class Messaging implements MessagingMethods {
     if (options?.reliable === false) return this.#sendPacket(to, body, options)
     try {
       this.#assertValidCall(to, options, sendChecks)
-      const encoded = this.#encodeMessage(body)
+      const encoded = this.#encodeMessage(body, sendLimit)
       const signal = options?.signal
       const batched = signal ? undefined : this.#core.addToBatch(to, encoded)
       if (batched) return batched
@@ -579,7 +580,7 @@ export class Messaging implements MessagingMethods {
       (error) => this.#isRemoteFailure(error, to),
       () => {
         this.#assertValidCall(to, options, sendChecks)
-        const { format, bytes } = this.#encodeMessage(body)
+        const { format, bytes } = this.#encodeMessage(body, sendLimit)
         return this.#memberlist.send(
           to,
           this.#memberlistPayload(to, format === Format.bytes ? bytes : undefined),
@@ -605,8 +606,8 @@ export class Messaging implements MessagingMethods {
     return bytes
   }
 
-  #encodeMessage(body: unknown): Body {
-    const encoded = encodePooledBody(body)
+  #encodeMessage(body: unknown, limit?: SizeLimit): Body {
+    const encoded = encodePooledBody(body, 'body', limit)
     if (encoded.format !== Format.bytes) return encoded
     const { bytes } = encoded
     const problem =
@@ -722,6 +723,11 @@ function invalidRecipient(to: unknown): MessagingError {
   else if (typeof to === 'object' && to !== null)
     remedy = " without a name. For a ring instance, pass instance.id if it is the member's name, or use ring.request()."
   return invalidArgument(`the recipient must be a member or a member name, not ${shown(to)}${remedy}`)
+}
+
+const sendLimit: SizeLimit = {
+  maxBytes: MAX_BODY_BYTES,
+  tooLarge: () => new MemberlistError('TOO_LARGE', BODY_TOO_LARGE),
 }
 
 /** Maps messaging error codes to those of `Memberlist.send`. All other codes become SEND_FAILED. */

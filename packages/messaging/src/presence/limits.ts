@@ -1,4 +1,5 @@
 /** The limits of presence. They apply to local calls and to what other members send. */
+import { MessagingError } from '../errors.ts'
 
 /** Maximum length of a presence name, in UTF-8 bytes. */
 export const MAX_PRESENCE_NAME_BYTES = 255
@@ -19,3 +20,5 @@ export const isTextWithin = (text: unknown, maxBytes: number): text is string =>
 /** The size of an entry, as counted against {@link MAX_PRESENCE_BYTES}. */
 export const entryBytes = (name: string, key: string, meta: Uint8Array): number =>
   Buffer.byteLength(name) + Buffer.byteLength(key) + meta.length
+
+export const limitError = (message: string): MessagingError => new MessagingError('PRESENCE_LIMIT', message)

@@ -1,7 +1,6 @@
 /** The entries that this member tracks, and a log of their changes that the feeds to all receivers share. */
-import { MessagingError } from '../errors.ts'
-import { entryBytes, MAX_PRESENCE_BYTES, MAX_PRESENCE_ENTRIES, MAX_PRESENCE_META_BYTES } from './limits.ts'
-import type { Change, EntryState } from './updates.ts'
+import { entryBytes, limitError, MAX_PRESENCE_BYTES, MAX_PRESENCE_ENTRIES } from './limits.ts'
+import { type Change, type EntryState, metaLimit } from './updates.ts'
 
 /** Maximum number of presence changes kept for lagging members. A member that is further behind receives a snapshot. */
 export const MAX_PRESENCE_LOG_LENGTH = 131_072
@@ -91,10 +90,7 @@ export class OwnEntries {
   }
 
   #reserve(meta: Uint8Array, addedBytes: number): void {
-    if (meta.length > MAX_PRESENCE_META_BYTES)
-      throw limitError(
-        `the meta of a presence entry is too large: ${meta.length} bytes, and the limit is ${MAX_PRESENCE_META_BYTES}. Track an id, and keep the rest elsewhere.`,
-      )
+    if (meta.length > metaLimit.maxBytes) throw metaLimit.tooLarge()
     if (this.#sizeBytes + addedBytes > MAX_PRESENCE_BYTES)
       throw limitError(
         `the presence entries of this member are too large: the limit is ${MAX_PRESENCE_BYTES} bytes in total. Use smaller meta, or add members.`,
@@ -102,5 +98,3 @@ export class OwnEntries {
     this.#sizeBytes += addedBytes
   }
 }
-
-const limitError = (message: string): MessagingError => new MessagingError('PRESENCE_LIMIT', message)

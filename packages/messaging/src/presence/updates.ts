@@ -1,8 +1,9 @@
 /** The messages of the presence protocol, and their validation on receipt. */
-import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
+import { decodeData, encodeData, type SizeLimit } from '@hearsay/encoding/plain-data'
 import { invalidArgument } from '../errors.ts'
 import {
   isTextWithin,
+  limitError,
   MAX_PRESENCE_KEY_BYTES,
   MAX_PRESENCE_META_BYTES,
   MAX_PRESENCE_NAME_BYTES,
@@ -38,9 +39,17 @@ export type UpdateStatus = 'ok' | 'resync' | 'later' | 'rejected'
 const MAX_RUN_BYTES = 64
 const NO_META = new Uint8Array(0)
 
+export const metaLimit: SizeLimit = {
+  maxBytes: MAX_PRESENCE_META_BYTES,
+  tooLarge: () =>
+    limitError(
+      `the meta of a presence entry is too large: the limit is ${MAX_PRESENCE_META_BYTES} bytes (MAX_PRESENCE_META_BYTES). Track an id, and keep the rest elsewhere.`,
+    ),
+}
+
 /** Encodes an entry's `meta`. Throws INVALID_ARGUMENT unless it is plain data or `undefined`. */
 export const encodeMeta = (meta: unknown): Uint8Array =>
-  meta === undefined ? NO_META : encodeData(meta, 'meta', invalidArgument)
+  meta === undefined ? NO_META : encodeData(meta, 'meta', invalidArgument, metaLimit)
 
 /** Decodes an entry's `meta`. Throws for malformed bytes. */
 export const decodeMeta = (bytes: Uint8Array): unknown =>

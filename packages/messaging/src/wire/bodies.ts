@@ -6,9 +6,10 @@ import {
   encodeData,
   encodePooledData,
   type InvalidData,
+  type SizeLimit,
 } from '@hearsay/encoding/plain-data'
 import { MessagingError } from '../errors.ts'
-import { Format } from './frames.ts'
+import { Format, MAX_BODY_BYTES } from './frames.ts'
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
 /**
@@ -19,6 +20,13 @@ const invalidArgument: InvalidData = (message) =>
   new MessagingError('INVALID_ARGUMENT', message, {
     cause: Object.assign(new Error(message), { code: 'VALUE_INVALID' }),
   })
+
+/** The message for a body whose encoding was stopped at the limit, so that its size is unknown. */
+export const BODY_TOO_LARGE: string = `the body is too large: the limit is ${MAX_BODY_BYTES} bytes (20 MiB, MAX_BODY_BYTES). Split it into smaller messages.`
+const bodyLimit: SizeLimit = {
+  maxBytes: MAX_BODY_BYTES,
+  tooLarge: () => new MessagingError('TOO_LARGE', BODY_TOO_LARGE),
+}
 const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID', message)
 
 /**
@@ -41,11 +49,12 @@ export function encodeBody(value: unknown, what = 'body'): Body {
 
 /**
  * Like {@link encodeBody}, but about twice as fast. Small bodies share an 8 KiB buffer, which each of them retains and
- * exposes, so use it only for a body that is soon copied into a batch.
+ * exposes, so use it only for a body that is soon copied into a batch. Throws TOO_LARGE as soon as plain data
+ * is known to exceed {@link MAX_BODY_BYTES}.
  */
-export function encodePooledBody(value: unknown, what = 'body'): Body {
+export function encodePooledBody(value: unknown, what = 'body', limit: SizeLimit = bodyLimit): Body {
   if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)
-  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
+  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument, limit) }
 }
 
 /** A body that was encoded when its call was made, so that retries do not see later changes to the value. */
