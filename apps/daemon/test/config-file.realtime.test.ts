@@ -352,7 +352,7 @@ describe('a configuration file', () => {
       'x.yaml:2: memberlist.join_members: must be a list of plain values; write a:7946 without a space\n',
     ],
     ['memberlist: *ours\n', 'x.yaml:1: there is no anchor &ours\n'],
-    [`memberlist: ${'['.repeat(50_000)}`, 'x.yaml:1: is nested too deeply\n'],
+    [`memberlist: ${'['.repeat(50_000)}`, 'x.yaml:1: is nested too deeply: the limit is 64 levels (MAX_YAML_DEPTH)\n'],
     [
       'memberlist:\n  join_members: &all [*all]\n',
       'x.yaml:2: memberlist.join_members: must be a list of plain values\n',

@@ -4,9 +4,8 @@
  */
 
 import type { WarningCode } from '@hearsay/runtime'
-import { codeOf, nearest } from '@hearsay/runtime/internal'
+import { codeOf, nearest, shortened } from '@hearsay/runtime/internal'
 import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import {
   type Assignment,
   type Elsewhere,
@@ -33,7 +32,7 @@ import { advertisesListener, isServerOnly } from './setting-scopes.ts'
 import { whyUnreadable } from './system.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { hasOddSpace, repairWhitespace } from './whitespace.ts'
-import { indentContinuations } from './yaml-continuations.ts'
+import { NOT_YAML, readYaml } from './yaml.ts'
 import type { Entry, Value } from './yaml-value.ts'
 
 /** Maximum size of a configuration file. A larger file is most likely the wrong one. */
@@ -98,7 +97,7 @@ export function readConfigFile(
   const read = fileText === undefined ? readText(file) : { text: fileText }
   if ('problem' in read) return { ...noConfigFile, problems: [{ flag: '-config.file', message: read.problem }] }
   const { text: written, oddSpaceLine } = repairWhitespace(read.text)
-  const place = (line: number, path: string) => [`${file}:${line}`, path].filter(Boolean).join(': ')
+  const place = (line: number, path: string) => [`${file}:${line}`, shortened(path)].filter(Boolean).join(': ')
   const yaml = withoutPageHeading(written)
   const expansion = expansionOf(yaml, options)
   const { text = yaml, missing = [], supplied = [], malformedLine } = expansion ?? {}
@@ -183,162 +182,36 @@ function expansionOf(text: string, { environment, expands }: FileOptions): Expan
   return expands === true || expansion.isIntended || !mayBeOfServer ? expansion : undefined
 }
 
-const nothing: Value = { kind: 'nothing' }
-
-interface YamlProblem {
-  readonly line: number
-  readonly message: string
-}
-
-interface Yaml {
-  readonly root: Value
-  /** Whether the text has further documents, which are not read. */
-  readonly hasMore: boolean
-  readonly problems: readonly YamlProblem[]
-  readonly lineOf: (offset: number) => number
-  readonly hasSyntaxError?: boolean
-}
-
-/** Parses the first YAML document in a text, as Go's decoders do. */
-export function readYaml(text: string): Yaml {
-  const asWritten = parseYaml(text)
-  if (!asWritten.hasSyntaxError) return asWritten
-  const indentedText = indentContinuations(text)
-  if (indentedText === text) return asWritten
-  const indented = parseYaml(indentedText)
-  // Report syntax errors against the original text, which locates an unclosed bracket or quote more accurately.
-  return indented.hasSyntaxError ? asWritten : { ...indented, lineOf: asWritten.lineOf }
-}
-
-function parseYaml(text: string): Yaml {
-  const lines = new LineCounter()
-  const lineOf = (offset = 0) => lines.linePos(offset).line
-  // `uniqueKeys` takes quadratic time, so duplicate keys are detected separately below.
-  const options = { lineCounter: lines, uniqueKeys: false, prettyErrors: false, logLevel: 'silent' } as const
-  const documents = parseAllDocuments(text, options)
-  const [document] = documents
-  const hasMore = documents.length > 1
-  if (document === undefined) return { root: nothing, hasMore, problems: [], lineOf }
-  // Report only the first syntax error, since the rest follow from it. Go allows a comment without a preceding space,
-  // and the parser recovers from that error correctly.
-  const broken = document.errors.find(({ message }) => !message.startsWith('Comments must be separated'))
-  if (broken) {
-    const line = lineOf(broken.pos[0])
-    const message = syntaxProblem(broken, text.split('\n')[line - 1] ?? '')
-    return { root: nothing, hasMore, problems: [{ line, message }], lineOf, hasSyntaxError: true }
-  }
-
-  const followed = (node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node)
-  function read(node: unknown): Value {
-    const target = followed(node)
-    if (isMap(target)) return { kind: 'block', entries: () => entriesOf(target, new Set()) }
-    if (isSeq(target)) return { kind: 'list', items: () => target.items.map(read) }
-    if (!isScalar(target) || target.value === null) return nothing
-    const isQuoted = target.type !== undefined && target.type !== 'PLAIN'
-    const written = isQuoted ? undefined : target.source
-    return {
-      kind: 'scalar',
-      text: written ?? String(target.value),
-      isQuoted,
-      isString: typeof target.value === 'string',
-    }
-  }
-  /**
-   * Returns a mapping's entries. Its own keys override merged ones (`<<`). `merged` holds the visited mappings, to stop
-   * cycles.
-   */
-  function entriesOf(block: { readonly items: readonly Pair[] }, merged: Set<unknown>): readonly Entry[] {
-    merged.add(block)
-    const entries = new Map<string, Entry>()
-    const others: unknown[] = []
-    for (const { key: keyNode, value } of block.items) {
-      const name = followed(keyNode)
-      const key = isScalar(name) ? (name.source ?? String(name.value)) : String(keyNode)
-      if (key !== '<<') {
-        const line = lineOf((keyNode as Node | null)?.range?.[0])
-        const end = (value as Node | null)?.range?.[1]
-        entries.set(key, {
-          key,
-          line,
-          lastLine: end === undefined ? line : lineOf(text[end - 1] === '\n' ? end - 1 : end),
-          value: read(value),
-        })
-      } else {
-        const target = followed(value)
-        others.push(...(isSeq(target) ? target.items.map(followed) : [target]))
-      }
-    }
-    for (const other of others)
-      if (isMap(other) && !merged.has(other))
-        for (const entry of entriesOf(other, merged)) if (!entries.has(entry.key)) entries.set(entry.key, entry)
-    return [...entries.values()]
-  }
-
-  /** Errors that the parser accepts but Go's decoders reject: duplicate keys, and aliases without an anchor. */
-  const problems: YamlProblem[] = []
-  const anchors = new Set<string>()
-  visit(document, {
-    Node(_, node) {
-      const line = lineOf(node.range?.[0])
-      if (!isAlias(node)) anchors.add(node.anchor ?? '')
-      else if (!anchors.has(node.source)) problems.push({ line, message: `there is no anchor &${node.source}` })
-      if (!isMap(node)) return
-      const keys = new Set<unknown>()
-      for (const { key } of node.items) {
-        if (!isScalar(key) || key.value === '<<') continue
-        // Compare the source text of keys, as Go does, so that tenant IDs such as 1 and 01 are distinct.
-        const written = `${typeof key.value} ${key.source}`
-        if (keys.has(written))
-          problems.push({ line: lineOf(key.range?.[0]), message: `${key.source} appears twice in the same block` })
-        keys.add(written)
-      }
-    },
-  })
-  const isOurs = ({ key }: Pair) => isScalar(key) && key.value === 'memberlist'
-  const [ours, ...later] = documents.map(({ contents }) => (isMap(contents) ? contents.items.find(isOurs) : undefined))
-  const unread = ours ? undefined : later.find((pair) => pair !== undefined)
-  if (unread) {
-    const message = 'memberlist: is in a later YAML document, and only the first is read; remove the --- before it'
-    problems.push({ line: lineOf((unread.key as Node).range?.[0]), message })
-  }
-  return { root: read(document.contents), hasMore, problems, lineOf }
-}
-
-export const NOT_YAML = 'is not YAML'
-
-function syntaxProblem({ code, message }: { readonly code: string; readonly message: string }, line: string): string {
-  if (/\{\{/.test(line)) return 'is a template; render it first'
-  if (code === 'TAB_AS_INDENT') return 'begins with a tab; YAML must be indented with spaces'
-  if (message.includes('call stack')) return 'is nested too deeply'
-  return `${NOT_YAML}: ${message.replace(/\s*\n[\s\S]*/, '')}`
-}
-
 /**
  * Maximum depth at which other blocks are searched for misplaced memberlist settings. A Kubernetes ConfigMap has them
  * under `data`.
  */
 const MAX_SEARCHED_DEPTH = 3
 
-/** Searches another block for misplaced memberlist settings. */
+/** Searches another block for misplaced memberlist settings. `searched` has the depth to which each value is clean. */
 function misplaced(
   { key, line, value }: Entry,
   path: string,
   depth: number,
+  searched: Map<Value, number>,
 ): { readonly line: number; readonly path: string; readonly what: string } | undefined {
+  if (value.kind === 'block' && key === 'memberlist')
+    return { line, path, what: 'must be at the top level of the file' }
+  // Aliases can repeat a value any number of times.
+  if ((searched.get(value) ?? -1) >= depth) return undefined
   const isConfiguration = (text: string) => /^[ \t]*(memberlist|join_members)[ \t]*:/m.test(text)
   if (value.kind === 'scalar' && isConfiguration(value.text))
     return { line, path, what: 'contains an embedded configuration, which must be in its own file' }
   // A Kubernetes Secret holds its content in base64.
   if (value.kind === 'scalar' && isConfiguration(Buffer.from(value.text, 'base64').toString()))
     return { line, path, what: 'contains a base64-encoded configuration, which must be decoded into its own file' }
-  if (value.kind !== 'block') return undefined
-  if (key === 'memberlist') return { line, path, what: 'must be at the top level of the file' }
-  for (const entry of depth > 0 ? value.entries() : []) {
+  for (const entry of value.kind === 'block' && depth > 0 ? value.entries() : []) {
     const inner = `${path}.${entry.key}`
     if (entry.key === 'join_members') return { line: entry.line, path: inner, what: 'must be nested under memberlist:' }
-    const found = misplaced(entry, inner, depth - 1)
+    const found = misplaced(entry, inner, depth - 1, searched)
     if (found) return found
   }
+  searched.set(value, depth)
   return undefined
 }
 
@@ -365,6 +238,7 @@ function readSettings(
   const ignored: string[] = []
   const elsewhere: Elsewhere[] = []
   const warnings: ConfigWarning[] = []
+  const searched = new Map<Value, number>()
   const complain = (line: number, path: string, message: string) =>
     void problems.push({ flag: place(line, path), message })
 
@@ -412,7 +286,7 @@ function readSettings(
         return true
       }
     }
-    const found = misplaced(entry, entry.key, MAX_SEARCHED_DEPTH)
+    const found = misplaced(entry, entry.key, MAX_SEARCHED_DEPTH, searched)
     if (found) complain(found.line, found.path, `${found.what}; as written, ${consequence}`)
     return found !== undefined
   }

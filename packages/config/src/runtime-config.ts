@@ -4,10 +4,12 @@
  */
 import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
-import { messageOf, nearest, nodeClock, readFailure } from '@hearsay/runtime/internal'
+import { messageOf, nearest, nodeClock, readFailure, shortened } from '@hearsay/runtime/internal'
 import { decodeText, pollFile, readAtMost } from '@hearsay/runtime/internal/files'
-import { isUrl, NOT_YAML, readYaml } from './config-file.ts'
+import { isUrl } from './config-file.ts'
 import { gunzipAtMost } from './system.ts'
+import { NOT_YAML, readYamlInSteps } from './yaml.ts'
+import { finish, type Steps } from './yaml-scan.ts'
 import type { Value } from './yaml-value.ts'
 
 /** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
@@ -39,7 +41,7 @@ type Texts = readonly (string | undefined)[]
  * @param onAbsent Receives a description of each optional file that is absent here. The servers may still have it.
  */
 export function readMultiSwitch(files: readonly string[], onAbsent?: (problem: string) => void): MultiSwitch {
-  return switchOf(files, readTexts(files, onAbsent))
+  return finish(switchOf(files, readTexts(files, onAbsent)))
 }
 
 function readTexts(files: readonly string[], onAbsent: ((problem: string) => void) | undefined): Texts {
@@ -61,8 +63,11 @@ function readTexts(files: readonly string[], onAbsent: ((problem: string) => voi
 }
 
 /** `onIgnored` receives a description of each block that dskit does not read either. */
-function switchOf(files: readonly string[], texts: Texts, onIgnored?: (problem: string) => void): MultiSwitch {
-  const settings = new Map(files.flatMap((entry, index) => settingsIn(pathOf(entry), texts[index] ?? '', onIgnored)))
+function* switchOf(files: readonly string[], texts: Texts, onIgnored?: (problem: string) => void): Steps<MultiSwitch> {
+  const settings = new Map<string, Setting>()
+  for (const [index, entry] of files.entries())
+    for (const [key, setting] of yield* settingsIn(pathOf(entry), texts[index] ?? '', onIgnored))
+      settings.set(key, setting)
   const primary = primaryOf(settings.get('primary'))
   const mirror = mirrorOf(settings.get('mirror_enabled'))
   return { ...(primary && { primary }), ...(mirror !== undefined && { mirror }) }
@@ -89,12 +94,12 @@ function mirrorOf(setting: Setting | undefined): boolean | undefined {
   throw new Error(`${place} must be true or false, without quotes`)
 }
 
-function settingsIn(
+function* settingsIn(
   file: string,
   text: string,
   onIgnored: ((problem: string) => void) | undefined,
-): [string, Setting][] {
-  const { root, hasMore, problems } = readYaml(text)
+): Steps<[string, Setting][]> {
+  const { root, hasMore, problems } = yield* readYamlInSteps(text, (key) => key !== BLOCK && key !== '<<')
   const [problem] = problems
   // The parser's message quotes the file, which may hold secrets.
   if (problem)
@@ -109,14 +114,14 @@ function settingsIn(
       throw new Error(`${file}:${line}: no such block; did you mean ${BLOCK}?`)
   }
   const block = entries.find(({ key }) => key === BLOCK)
-  const mentions = text.split('\n').filter((line) => /multi_kv_config["']?\s*:/.test(line.split('#', 1)[0]!)).length
+  const mentions = text.match(/^[^#\n]*multi_kv_config["']?[^\S\n]*:/gm)?.length ?? 0
   if (block ? hasMore && mentions > 1 : mentions > 0)
     onIgnored?.(`${file}: ${BLOCK} is read only at the top level of the first YAML document; move it there`)
   if (!block || block.value.kind === 'nothing') return []
   if (block.value.kind !== 'block')
     throw new Error(`${file}:${block.line}: ${BLOCK} must be a block with ${KEYS.join(' or ')}`)
   return block.value.entries().map(({ key, line, value }) => {
-    const place = `${file}:${line}: ${BLOCK}.${key}`
+    const place = `${file}:${line}: ${BLOCK}.${shortened(key)}`
     if (!KEYS.includes(key)) throw new Error(`${place} is unknown; the keys are ${KEYS.join(' and ')}`)
     return [key, { value, place }]
   })
@@ -145,7 +150,7 @@ function readText(file: string): string {
 
 /**
  * Applies `multi_kv_config` now and whenever a file changes. Problems are logged. Returns a function that stops
- * watching.
+ * watching. A changed file is parsed in steps, between which the member keeps answering probes.
  */
 export function watchMultiSwitch(
   files: readonly string[],
@@ -160,13 +165,28 @@ export function watchMultiSwitch(
       error,
       code: 'HEARSAY_RUNTIME_CONFIG_INVALID',
     })
-  let cancelRetry = (): void => {}
+  /** Cancels the next step of a load, or its retry. */
+  let cancel = (): void => {}
+  let isLoading = false
+  /** Whether a file has changed since the load in progress read it. */
+  let isOutdated = false
+  const proceed = (steps: Steps<void>): void => {
+    isLoading = !steps.next().done
+    if (isLoading) cancel = nodeClock.arm(0, () => proceed(steps), false)
+    else if (isOutdated) reload()
+  }
+  /** A load in progress ends first, so that a file that changes often is still applied. */
   const reload = (isRetry = false): void => {
-    cancelRetry()
+    isOutdated = isLoading
+    if (isLoading) return
+    cancel()
+    proceed(load(isRetry))
+  }
+  function* load(isRetry: boolean): Steps<void> {
     try {
       const found = readTexts(files, (reason) => isRetry || log.info('an optional runtime file is absent', { reason }))
       const texts = found.map((text, index) => text ?? last?.[index])
-      const change = switchOf(files, texts, warn)
+      const change = yield* switchOf(files, texts, warn)
       // After startup, dskit loads nothing while a file that is optional only on startup is absent.
       const absentAt = files.findIndex((entry, index) => found[index] === undefined && entry.endsWith('startup'))
       if (last && absentAt >= 0) {
@@ -188,14 +208,14 @@ export function watchMultiSwitch(
     } catch (error) {
       // A system call may succeed later without a change of the file, such as when a file descriptor is free again.
       const isUnreadable = 'syscall' in Object((error as Error).cause)
-      if (isUnreadable) cancelRetry = nodeClock.arm(POLL_MS, () => reload(true), false)
+      if (isUnreadable) cancel = nodeClock.arm(POLL_MS, () => reload(true), false)
       if (!(isUnreadable && isRetry)) warn(messageOf(error))
     }
   }
   const stops = files.map((file) => pollFile(pathOf(file), POLL_MS, () => reload()))
-  reload()
+  finish(load(false))
   return () => {
-    cancelRetry()
+    cancel()
     for (const stop of stops) stop()
   }
 }

@@ -3,6 +3,7 @@
  * that of the key.
  */
 import { CST, Lexer } from 'yaml'
+import { type Steps, TOKENS_PER_STEP } from './yaml-scan.ts'
 
 /** Maximum number of spaces added to a YAML line that continues a list, a block or a string in brackets or quotes. */
 const MAX_ADDED_INDENT = 64
@@ -31,36 +32,46 @@ const opens = ({ type }: Token): boolean => type === 'flow-seq-start' || type ==
 const closes = ({ type }: Token): boolean => type === 'flow-seq-end' || type === 'flow-map-end'
 const isQuoted = ({ type }: Token): boolean => type === 'single-quoted-scalar' || type === 'double-quoted-scalar'
 
+/** Returns the first token from `offset` on that passes `test`. */
+function* findToken(text: string, offset: number, test: (token: Token) => boolean): Steps<Token | undefined> {
+  let count = 0
+  for (const token of tokensFrom(text, offset)) {
+    if (test(token)) return token
+    if (++count % TOKENS_PER_STEP === 0) yield
+  }
+  return undefined
+}
+
 /**
  * Returns the end offset of the bracketed or quoted value at `offset`. It is lexed as its own document, which needs no
  * indentation.
  */
-function endOfValue(text: string, offset: number): number | undefined {
+function* endOfValue(text: string, offset: number): Steps<number | undefined> {
   let depth = 0
-  for (const token of tokensFrom(text, offset)) {
-    if (token.type === 'flow-error-end') break
+  const last = yield* findToken(text, offset, (token) => {
     depth += Number(opens(token)) - Number(closes(token))
-    if (depth === 0 && (closes(token) || isQuoted(token))) return token.end
-  }
-  return undefined
-}
-
-function startOfValue(text: string, offset: number): number | undefined {
-  for (const token of tokensFrom(text, offset)) if (opens(token) || isQuoted(token)) return token.start
-  return undefined
+    return token.type === 'flow-error-end' || (depth === 0 && (closes(token) || isQuoted(token)))
+  })
+  return last?.type === 'flow-error-end' ? undefined : last?.end
 }
 
 /** Indents the lines that continue a value in brackets or quotes. Values and line numbers stay the same. */
-export function indentContinuations(text: string): string {
+export function* indentContinuations(text: string): Steps<string> {
   let indented = ''
   let done = 0
-  for (let start = startOfValue(text, 0); start !== undefined; start = startOfValue(text, done)) {
-    const end = endOfValue(text, start)
-    if (end === undefined) break
+  let pausedAt = 0
+  for (;;) {
+    const start = (yield* findToken(text, done, (token) => opens(token) || isQuoted(token)))?.start
+    const end = start === undefined ? undefined : yield* endOfValue(text, start)
+    if (start === undefined || end === undefined) return indented + text.slice(done)
     const before = text.slice(Math.max(0, start - MAX_ADDED_INDENT), start)
     const indent = ' '.repeat(before.length - before.lastIndexOf('\n') - 1)
-    indented += text.slice(done, start) + text.slice(start, end).replaceAll('\n', `\n${indent}`)
+    // Empty lines need no indentation.
+    indented += text.slice(done, start) + text.slice(start, end).replace(/\n(?!\n)/g, `\n${indent}`)
     done = end
+    // A token has at least one character.
+    if (done - pausedAt < TOKENS_PER_STEP) continue
+    pausedAt = done
+    yield
   }
-  return indented + text.slice(done)
 }
