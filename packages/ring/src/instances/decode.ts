@@ -284,12 +284,16 @@ function joined(word: number, last: number): number {
  * Maximum size of one instance or partition entry to decode, enough for 65,536 tokens. A compressed ring can expand to
  * many times its size, and sorting millions of tokens takes seconds.
  */
-const MAX_ENTRY_BYTES: number = 512 * 1024
+export const MAX_ENTRY_BYTES: number = 512 * 1024
 
 /** Throws `DecodeError` ('too-large') for an entry above {@link MAX_ENTRY_BYTES}. */
 export function assertEntrySize(size: number): void {
   if (size > MAX_ENTRY_BYTES)
-    throw new DecodeError('too-large', 0, `the entry is too large: ${size} bytes, and the limit is ${MAX_ENTRY_BYTES}`)
+    throw new DecodeError(
+      'too-large',
+      0,
+      `the entry is too large: ${size} bytes, and the limit is ${MAX_ENTRY_BYTES} (MAX_ENTRY_BYTES)`,
+    )
 }
 
 // Interns addresses and zones, which repeat across entries and messages.

@@ -1,6 +1,7 @@
 /** JSON conversion of rings, using dskit's property names, and field readers shared with other dskit value types. */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { RingError } from '../errors.ts'
+import { whyTooLarge } from './entry-size.ts'
 import { asInt64, InstanceDesc, InstanceState, type Int64, stateName, stateNumber } from './instance-desc.ts'
 import { RingDesc } from './ring-desc.ts'
 
@@ -75,6 +76,8 @@ function instanceFromJson(json: unknown, path: string): InstanceDesc {
     readOnly: boolean(fields.read_only, `${path}.read_only`),
     versions: versionsFromJson(fields.versions, `${path}.versions`),
   })
+  const excess = whyTooLarge(entry)
+  if (excess) fail(path, excess)
   // Every store would reject an entry without a positive timestamp.
   if (entry.isVoid) fail(`${path}.timestamp`, 'must be greater than 0')
   return entry

@@ -1,4 +1,6 @@
 /** The options of a ring and their validation: store, local instance, lookups, joining and leaving. */
+
+import { textSize } from '@hearsay/encoding/internal'
 import type { ValueType } from '@hearsay/kv/contract'
 import type { ProblemLogger } from '@hearsay/runtime'
 import {
@@ -21,10 +23,12 @@ import {
   OptionProblems,
   oneOf,
   required,
+  shortened,
   throwIfAny,
 } from '@hearsay/runtime/internal'
 import { assertKnownOptions, assertValues, invalidCall } from '../arguments.ts'
 import { invalidOptions } from '../errors.ts'
+import { MAX_INSTANCE_TEXT_BYTES } from '../instances/entry-size.ts'
 import { asksForReplicas } from '../instances/stated-settings.ts'
 import type { DeathWatch } from '../lookup/ring-changes.ts'
 import {
@@ -281,6 +285,14 @@ export function checkRingOptions(options: RingOptions): void {
     `must be at least ${MIN_HEARTBEAT_TIMEOUT_MS} milliseconds (one minute is 60000), not ${heartbeatTimeoutMs}`,
   )
   aboveZero(problems, autoForgetAfterMs, 'autoForgetAfterMs')
+  for (const field of ['id', 'address', 'zone'] as const) {
+    const text = instance?.[field]
+    problems.require(
+      typeof text !== 'string' || textSize(text) <= MAX_INSTANCE_TEXT_BYTES,
+      options.isPartOfNode ? field.replace('id', 'instanceId') : `instance.${field}`,
+      `must have at most ${MAX_INSTANCE_TEXT_BYTES} bytes (MAX_INSTANCE_TEXT_BYTES)`,
+    )
+  }
   problems.require(
     options.zoneAwareness !== undefined || !instance?.zone || !asksForReplicas(options),
     'zoneAwareness',
@@ -288,7 +300,9 @@ export function checkRingOptions(options: RingOptions): void {
   )
   throwIfAny(
     problems,
-    invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
+    invalidOptions(
+      instance instanceof Object ? ` (instance ${shortened(String(instance.id))} of the ring ${key})` : '',
+    ),
   )
   const call = options.isPartOfNode ? 'node.ring()' : 'new Ring()'
   assertValues(call, options, { zoneAwareness: flag, excludedZones: must('a list of zones', Array.isArray) })
