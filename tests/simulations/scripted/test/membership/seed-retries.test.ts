@@ -228,7 +228,7 @@ describe('a joining node', () => {
     expect([node.joined, viewsOf(node)]).toEqual([true, 1])
   })
 
-  it('is not joined until every key of a state that outlasted joinTimeoutMs is readable', async () => {
+  it('gives no warning for a state that outlasts joinTimeoutMs, but arrives before the start ends', async () => {
     const service = new Service(1, 100)
     const seed = await service.replica(SEED)
     await service.finish(
@@ -236,9 +236,7 @@ describe('a joining node', () => {
     )
     await service.wait(10_000)
     const { node } = await service.replica(OTHER, { joinTimeoutMs: 500 })
-    expect(node.joined).toBe(false)
-    expect(await runUntil(service.world, () => node.joined, 10_000)).toBe(true)
-    expect(node.kv.keys().length).toBe(2000)
+    expect([node.joined, node.kv.keys().length, service.warnings]).toEqual([true, 2000, []])
   })
 })
 

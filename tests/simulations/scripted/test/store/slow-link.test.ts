@@ -6,6 +6,7 @@ import { LoadBalancer } from '@hearsay/simulator'
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../../kit/simulation/simulation.ts'
+import { runUntil } from '../../../../kit/simulation/time.ts'
 
 const KEYS = 60
 const VALUE_BYTES = 10_000
@@ -137,6 +138,17 @@ it('a transfer that outlasts joinTimeoutMs is reported as such, and is not repea
   expect(reasons).toEqual([expect.stringMatching(/^HEARSAY_JOIN_SLOW: .* the state is still being transferred/)])
   expect(joiner.kv.keys()).toHaveLength(KEYS)
   expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)
+})
+
+it('a node is not joined until every key of a state that outlasted joinTimeoutMs is readable', async () => {
+  const { world, start } = slowLink()
+  const { kv } = await start(SEED)
+  const write = (at: number) => kv.update(`k${at}`, register, (it) => it.set(randomBytes(300)))
+  await world.finish(Promise.all(Array.from({ length: 2000 }, (_, at) => write(at))))
+  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000 })
+  expect(joiner.joined).toBe(false)
+  expect(await runUntil(world, () => joiner.joined, 10_000)).toBe(true)
+  expect(joiner.kv.keys()).toHaveLength(2000)
 })
 
 it('a join fails within three stream timeouts after the state has stopped arriving', async () => {
