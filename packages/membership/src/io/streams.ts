@@ -378,11 +378,10 @@ export class Streams {
     if (effect.message.type === 'push-pull' && effect.message.join) this.#joins.add(transfer)
     const reader = streamReader(this.#settings, 'initiator')
     const timeout = new TransferTimeout(system, effect.timeoutMs, () => {
-      fail(
-        transfer.receivedBytes < LARGE_TRANSFER_BYTES
-          ? `${effect.to} did not answer within ${effect.timeoutMs} ms`
-          : `${effect.to} answered, but its state stopped arriving or arrived too slowly; check the link to it`,
-      )
+      if (transfer.receivedBytes < LARGE_TRANSFER_BYTES)
+        fail(`${effect.to} did not answer within ${effect.timeoutMs} ms`)
+      else
+        fail(`${effect.to} answered, but its state stopped arriving or arrived too slowly; check the link to it`, true)
       stream.destroy()
     })
     const finish = (report: () => void): void => {

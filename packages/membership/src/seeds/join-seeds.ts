@@ -25,7 +25,7 @@ export type JoinedSeed =
       readonly isSelf?: true
       /** Set if the seed has an address, such as that of a load balancer, whose connections led back to this member. */
       readonly reachedSelf?: true
-      /** @internal Set if waiting cannot help: the seed is invalid, or its reply rules out a join. */
+      /** @internal Set if the seed is not merely yet to start: it is invalid, or its reply is unusable. */
       readonly isRejected?: true
       /** Set if the seed has answered, and its state is still being transferred. */
       readonly isTransferring?: true
