@@ -1,5 +1,6 @@
 /**
  * Decides when to try which address: that of a missing seed, of a member that was declared dead, or of a ping's sender.
+ * It also decides when seeds are looked up, and when a join round tries them all.
  */
 import { runsHearsay } from '@hearsay/runtime/internal'
 import type { Ping, PushPull } from '@hearsay/wire'
@@ -12,6 +13,7 @@ import type { Inquiries } from '../sync/inquiries.ts'
 import type { ExchangeEnd, PushPulls } from '../sync/push-pull.ts'
 import { deadlineOrder, NEVER } from '../table/deadlines.ts'
 import { FailedContacts } from './failed-contacts.ts'
+import { JoinRounds } from './join-rounds.ts'
 import { hasStayingMember, hearsayNamesAt, isOtherCluster, isOwnCluster } from './remote-state.ts'
 
 /** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
@@ -88,6 +90,7 @@ export class Retries {
   /** Failed members that are still candidates for reconnection. */
   readonly contacts: FailedContacts
   readonly groups: DskitGroups
+  readonly rounds: JoinRounds
   readonly #context: Context
   readonly #pushPulls: PushPulls
   readonly #inquiries: Inquiries
@@ -106,6 +109,7 @@ export class Retries {
     this.#pushPulls = pushPulls
     this.contacts = new FailedContacts(context.table)
     this.groups = new DskitGroups(context)
+    this.rounds = new JoinRounds(context)
   }
 
   /** Replaces the seed addresses. Only the first {@link MAX_REJOIN_SEEDS} are used. */

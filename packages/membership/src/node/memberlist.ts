@@ -43,6 +43,7 @@ import type { StateTransferStatus } from '../io/state-transfers.ts'
 import { Machine } from '../machine/machine.ts'
 import type { JoinResult, SilentAddresses } from '../seeds/join-seeds.ts'
 import { MemberSeeds } from '../seeds/member-seeds.ts'
+import { RoundRunners } from '../seeds/round-runners.ts'
 import { SeedWarnings } from '../seeds/seed-warnings.ts'
 import { refusedSeeds } from '../seeds/seeds.ts'
 import { ownEndpoints } from '../status/local-member.ts'
@@ -108,6 +109,8 @@ export class Memberlist {
   readonly shutdown: Shutdown
   /** @internal The steps that the parts of this member add to its start. */
   readonly startup = new Startup()
+  /** @internal Those who perform join rounds register here. The state machine decides when one is due. */
+  readonly rounds = new RoundRunners()
   /** @internal This member and its parts, for the packages that take a node. */
   readonly asNode: MemberAsNode
   #isSeed = false
@@ -904,6 +907,7 @@ export class Memberlist {
       waitingPackets,
     })
     this.#input({ kind: 'start' })
+    this.rounds.open(this.#input)
     this.#incarnations?.follow(() => machine.self.incarnation)
     this.#listeners.notifications.open()
   }
@@ -1018,6 +1022,9 @@ export class Memberlist {
         return this.#problems?.advertised.changed(effect.reach)
       case 'look-up-seeds':
         return this.#seeds?.lookUp(effect.onlyMissing)
+      case 'join-round':
+      case 'join-failed':
+        return this.rounds.perform(effect)
       case 'rejoin-declined':
         return this.#problems?.rejoinDeclined(effect)
       case 'name-in-use':

@@ -22,6 +22,7 @@ export const deadlineOrder = {
   'clusters-meet': 16,
   'leave-notice': 17,
   'probe-sweep': 18,
+  'join-round': 19,
 } as const
 
 /** What a deadline is for. */
