@@ -1,4 +1,6 @@
 /** The invariants that the classes state beside their fields, as checks. */
+
+import { type Fields, fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { indices, isLive, NO_PEER, type PeerTable } from '../src/contract/members.ts'
 import {
   MAX_INBOUND_PUSH_PULLS,
@@ -7,18 +9,28 @@ import {
   MAX_UNFINISHED_REQUEST_BYTES,
   MAX_WAITING_NOTICE_BYTES,
 } from '../src/contract/tuning.ts'
+import { MAX_REFUTATION_FETCHES } from '../src/detection/missed-refutations.ts'
 import { MAX_URGENT_PROBES } from '../src/detection/probe-schedule.ts'
+import { MAX_SWEEP_TARGETS } from '../src/detection/probe-sweep.ts'
+import { KNOWN_RELAYS } from '../src/detection/relay-routes.ts'
 import { MAX_REJOIN_SEEDS } from '../src/joining/retries.ts'
+import { MAX_TOMBSTONES } from '../src/status/reaping.ts'
 import { MAX_ADDRESS_CHANGES } from '../src/status/takeover/address-changes.ts'
+import { MAX_DISPLACED_MEMBERS, MAX_PREDECESSORS } from '../src/status/takeover/successions.ts'
 import { MAX_NAME_CLAIMS } from '../src/status/takeover/takeovers.ts'
 import { MAX_HELD_MERGES } from '../src/sync/held-merges.ts'
-import { deadlineOrder, NEVER } from '../src/table/deadlines.ts'
-import { type Fields, fieldsOf } from './private-fields.ts'
+import { type DeadlineReason, deadlineOrder, NEVER } from '../src/table/deadlines.ts'
 
 const sum = (values: Iterable<number>): number => [...values].reduce((total, each) => total + each, 0)
 const ascends = (values: readonly number[]): boolean => values.every((each, at) => at === 0 || values[at - 1]! <= each)
 const peers = (table: PeerTable): number[] => [...indices(table)]
 const queued = ({ lanes }: Fields): Fields[] => Object.values<Fields>(lanes).flatMap((lane) => lane.all())
+const deadline = ({ context }: Fields, reason: DeadlineReason): number => context.deadlines.at(deadlineOrder[reason])
+const hasExpectedNacks = ({ nackedBy, expectedNacks }: Fields): boolean => nackedBy.size <= expectedNacks
+const areAssigned = ({ context }: Fields, exchanges: Map<number, unknown>): boolean =>
+  [...exchanges.keys()].every((exchange) => exchange > 0 && exchange <= fieldsOf(context.out).lastExchange)
+const expiresInOrder = (entries: Fields & Iterable<[unknown, Fields]>): boolean =>
+  entries.size <= MAX_TOMBSTONES && ascends([...entries].map(([, { untilMs }]) => untilMs))
 
 function chained({ heads, next }: Fields): number {
   let count = 0
@@ -171,6 +183,75 @@ export const invariants: Readonly<Record<string, (f: Fields, it: Fields[string])
           !f.context.isOwnEndpoint(address) && (seed.missingSinceMs === undefined || seed.nextAt !== NEVER),
       ),
   }),
+  JoinRounds: (f) => ({
+    '#waiting holds only series of #series':
+      [...f.series.values()].filter(({ heapNode }) => heapNode).length === f.waiting.size,
+  }),
+  RoundRunners: (f) => ({
+    '#early is empty once #send is set': !f.send || f.early.length === 0,
+  }),
+  PushPulls: (f) => ({
+    'every exchange has an assigned number': areAssigned(f, f.exchanges),
+    'knownUntil is infinite exactly while the exchange of #stateSource is in flight':
+      !f.stateSource || (f.stateSource.knownUntil === NEVER) === f.exchanges.has(f.stateSource.exchange),
+  }),
+  Inquiries: (f) => ({
+    'every inquiry has an assigned number': areAssigned(f, f.inFlight),
+  }),
+  FailureDetector: (f) => ({
+    'the settlements ascend, the first is the deadline, and none has more nacks than expected':
+      ascends(f.settlements.map(({ at }: Fields) => at)) &&
+      deadline(f, 'nack-settle') === (f.settlements[0]?.at ?? NEVER) &&
+      f.settlements.every(hasExpectedNacks),
+    'each of #withoutPackets has a record': [...f.withoutPackets].every((peer) => f.context.table.has(peer)),
+    'a probe has exactly one deadline, and no more nacks than expected':
+      [deadline(f, 'probe-direct'), deadline(f, 'probe-deadline')].filter((at) => at !== NEVER).length ===
+        (f.probe ? 1 : 0) &&
+      (!f.probe || hasExpectedNacks(f.probe)),
+    '#tickAt is the deadline': f.tickAt === deadline(f, 'probe-tick'),
+  }),
+  ProbeSweeps: (f) => ({
+    '#sweep is set exactly while the deadline is': !f.sweep === (deadline(f, 'probe-sweep') === NEVER),
+    'there are at most MAX_SWEEP_TARGETS, and one nack for each relay':
+      !f.sweep ||
+      (f.sweep.targets.length <= MAX_SWEEP_TARGETS &&
+        f.sweep.targets.every(({ nackCount, relays }: Fields) => nackCount <= relays.length)),
+  }),
+  RelayRoutes: (f) => ({
+    'there are at most KNOWN_RELAYS, with distinct names':
+      f.known.length <= KNOWN_RELAYS && new Set(f.known.map(({ name }: Fields) => name)).size === f.known.length,
+  }),
+  MissedRefutations: (f) => ({
+    'there are at most MAX_REFUTATION_FETCHES, each with an inquiry':
+      f.inFlight.size <= Math.min(MAX_REFUTATION_FETCHES, fieldsOf(f.inquiries).inFlight.size),
+  }),
+  Outbox: (f) => ({
+    '#effects is empty between inputs': f.effects.length === 0,
+  }),
+  DskitGroups: (f) => ({
+    '#lost and #declines are bounded, and expire in order': expiresInOrder(f.lost) && expiresInOrder(f.declines),
+  }),
+  Reminders: (f) => ({
+    '#reminded is bounded, and expires in order': expiresInOrder(f.reminded),
+  }),
+  Successions: (f) => ({
+    'there are at most MAX_PREDECESSORS': (f.predecessors?.size ?? 0) <= MAX_PREDECESSORS,
+    'there are at most MAX_DISPLACED_MEMBERS verdicts, each under its name':
+      (f.verdicts?.size ?? 0) <= MAX_DISPLACED_MEMBERS &&
+      [...(f.verdicts ?? [])].every(([name, { node }]) => name === node),
+  }),
+  LeaveNotices: (f) => ({
+    'the deadline is set exactly while any is unconfirmed, and #phase is packets while none is':
+      f.unconfirmed.size > 0
+        ? deadline(f, 'leave-notice') !== NEVER
+        : deadline(f, 'leave-notice') === NEVER && f.phase === 'packets',
+  }),
+  Connections: (f) => ({
+    'each handshake has a stream in #open': f.handshakes.size <= f.open.size,
+  }),
+  EventListeners: (f) => ({
+    '#streams is empty once #hasEnded': !f.hasEnded || f.streams.size === 0,
+  }),
   Machine: (f, it) => ({
     'between inputs, #liveCount is that of the table': f.liveCount === it.table.liveCount,
   }),
@@ -211,7 +292,7 @@ export const invariants: Readonly<Record<string, (f: Fields, it: Fields[string])
 }
 
 /** Classes without a check here, through which the others are reached. */
-const owners = new Set(['Memberlist', 'Network', 'EventListeners', 'FailureDetector', 'PushPulls', 'Object', 'Array'])
+const owners = new Set(['Memberlist', 'Network', 'Object', 'Array'])
 /** Fields that lead to the test's own objects, or to nothing but data. */
 const skipped = new Set([
   'settings',

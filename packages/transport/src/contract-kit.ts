@@ -78,6 +78,7 @@ export async function listen(transport: Transport): Promise<Side> {
 /** Detects handlers that are called from inside a method of their transport. */
 export class Guard {
   #inside: string | undefined
+  // Invariant: once set, it never changes.
   #broken: string | undefined
 
   /** Runs a transport method, during which no handler may be called. */

@@ -15,6 +15,7 @@ import { SilenceWatch } from './silence-watch.ts'
 
 export class Forgetter {
   readonly #options: RingOptions
+  // Invariant: exactly those of the latest edit, and none once a heartbeat is written.
   /** The entries removed by the latest edit. A store may run an edit several times, and may fail to write it. */
   readonly #removed = new Map<string, InstanceDesc>()
 

@@ -38,6 +38,7 @@ export class Predecessors {
   /** The id under which the tokens were saved, if that is known. */
   readonly #savedId: unknown
   readonly #startedSecond: number
+  // Invariant: each is the entry that `#scanned` has under its id, and is neither a tombstone nor our own.
   /** The linked entries of `#scanned`, whose members may still be alive. */
   readonly #linked = new Map<string, InstanceDesc>()
   #scanned = RingDesc.empty

@@ -422,7 +422,8 @@ function lifecyclerOf(
 export type EntryRequest = Extract<LifecyclerInput, { kind: 'set-state' | 'set-read-only' | 'claim-tokens' }>
 
 /** The requested changes that the ring does not contain yet. */
-class PendingRequests {
+export class PendingRequests {
+  // Invariant: none is settled, and all requests for a state are the same, as are all for the read-only flag.
   readonly #pending: { request: EntryRequest; readonly done: Deferred }[] = []
 
   /**

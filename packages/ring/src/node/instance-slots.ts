@@ -12,6 +12,7 @@ export interface InstanceSlot {
 }
 
 export class InstanceSlots {
+  // Invariant: an id keeps its slot, and `latest` is one of these.
   readonly #byId = new Map<string, InstanceSlot>()
   /** The slot of the latest join. */
   latest: InstanceSlot | undefined

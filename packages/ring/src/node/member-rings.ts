@@ -132,7 +132,9 @@ export class MemberRings {
   readonly #ownedKeys: OwnedKeys
   readonly #captureBody: RingOptions['captureBody']
   readonly #requestOwner: RequestOwner | undefined
+  // Invariant: `#ownedKeys` has exactly these rings.
   readonly #rings = new RingCache()
+  // Invariant: a key keeps its ring.
   readonly #partitionRings = new Map<string, PartitionRing>()
 
   /** Throws {@link RingError} OPTION_INVALID. */

@@ -121,6 +121,7 @@ export function tcpTransport(options: TcpOptions = {}): Transport {
 class DskitTcpTransport extends SocketTransport {
   readonly packetBudgetBytes: number
   protected override readonly maxAcceptsPerTurn: number
+  // Invariant: the packets and bytes sent equal those of `counters`, and there are no more errors than packets.
   /** Counters named as in dskit, without its `memberlist_tcp_transport_` prefix. dskit has no `accept_errors_total`. */
   protected readonly metrics = {
     incoming_streams_total: 0,
@@ -147,6 +148,7 @@ class DskitTcpTransport extends SocketTransport {
   readonly #options: TcpOptions
   readonly #writers: Readonly<Record<Lane, WriterPool>>
   readonly #reader: PacketReader
+  // Invariant: at most `MAX_LINGERING_CONNECTIONS`, and 0 once all sockets have closed.
   #lingeringCount = 0
   #advertised: Address = ''
 

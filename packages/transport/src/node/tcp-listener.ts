@@ -43,6 +43,7 @@ export class TcpListener {
   /** One server per listening handle. The first one bound the socket. */
   readonly #servers: Server[] = []
   readonly #backlog: AcceptBacklog | undefined
+  // Invariant: handles are requested at most once, never after `close`, and `maxAcceptsPerTurn` in total.
   #cancelDuplication: (() => Promise<void>) | undefined
   #port = 0
   #isClosed = false

@@ -50,6 +50,7 @@ class UdpTcpTransport extends SocketTransport {
   protected readonly metrics = { outgoing_stream_errors_total: 0, accept_errors_total: 0, socket_errors_total: 0 }
   readonly #wantedBufferBytes: number
   #receiveBufferBytes = 0
+  // Invariant: a sender is set exactly if a bound socket reaches its family.
   /** The sender for each address family, which uses the first bound socket that supports it. */
   #ipv4: DatagramSender | undefined
   #ipv6: DatagramSender | undefined
