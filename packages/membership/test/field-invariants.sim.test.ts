@@ -2,10 +2,11 @@
 // Method: random histories of one state machine, and of a whole member in a cluster with faults.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { runs } from '../../../vitest.runs.ts'
 import { lan } from '../src/contract/tuning.ts'
 import { brokenInvariants, invariants } from './field-invariants.ts'
-import { Bench, indirectPingFor } from './harness.ts'
+import { Bench, indirectPingFor, probing } from './harness.ts'
 import { inputsOf, peer, step, tuning } from './history.ts'
 import { World } from './virtual-world.ts'
 
@@ -27,8 +28,22 @@ it("a state machine's invariants hold after every step", () => {
   )
 })
 
+it('the failure detector forgets a broken link when the record of its member is removed', () => {
+  const bench = new Bench({ tuning: probing })
+  bench.known(2, 'alive', 1)
+  const { detector } = fieldsOf(bench.machine)
+  while (fieldsOf(detector).probe?.phase !== 'indirect') bench.runTo(bench.machine.nextDeadline()!.at)
+  bench.hear(peer, { type: 'ack', seqNo: fieldsOf(detector).probe.seqNo, payload: null })
+  expect(detector.hasBrokenLinks).toBe(true)
+  bench.known(2, 'left', 1)
+  bench.runTo(bench.now + 600_000)
+  expect(bench.status('n2')).toBeUndefined()
+  bench.known(3, 'alive', 1)
+  expect(detector.hasBrokenLinks).toBe(false)
+})
+
 it("a member's invariants hold during joins, partitions and crashes, in every class that has any", async () => {
-  const actions = ['join', 'be joined', 'cut', 'heal', 'crash', 'metadata'] as const
+  const actions = ['join', 'be joined', 'cut', 'heal', 'crash', 'metadata', 'connect', 'leave'] as const
   const history = fc.array(fc.tuple(fc.constantFrom(...actions), fc.constantFrom(1, 3, 60, 900)), {
     minLength: 10,
     maxLength: 10,
@@ -43,6 +58,11 @@ it("a member's invariants hold during joins, partitions and crashes, in every cl
       await world.finish(member.join(['10.9.9.9:7946']))
       expect(brokenInvariants(member, seen)).toEqual([])
       const [seed, other] = await world.cluster(['b', 'c'], network)
+      seed!.acceptConnections({ answer: (_, hello) => hello, opened: () => {} })
+      member.rounds.add(
+        { isPeriodic: false, intervalMs: 50 },
+        { isJoined: () => true, run: async () => 'done', failed() {} },
+      )
       const calls: Promise<unknown>[] = []
       const perform = {
         join: () => member.join([seed!.address, other!.address]),
@@ -50,6 +70,8 @@ it("a member's invariants hold during joins, partitions and crashes, in every cl
         cut: () => network.cut(member.address, seed!.address, 'both'),
         heal: () => network.heal(),
         crash: () => other!.close(),
+        connect: () => member.connect('b', Uint8Array.of(1)),
+        leave: () => member.leave(),
         metadata: () => member.updateMeta(new Uint8Array(calls.length)),
       }
       for (const [action, durationMs] of steps) {

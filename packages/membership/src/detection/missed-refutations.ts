@@ -11,7 +11,7 @@ import type { StatusChanges } from '../status/status-changes.ts'
 import type { Inquiries } from '../sync/inquiries.ts'
 
 /** Concurrent requests for the state of suspects that answer probes. A Go member replies with its whole store. */
-const MAX_REFUTATION_FETCHES = 4
+export const MAX_REFUTATION_FETCHES = 4
 
 export class MissedRefutations {
   readonly #context: Context
@@ -19,6 +19,7 @@ export class MissedRefutations {
   readonly #inquiries: Inquiries
   /** The recent probes of suspects, by sequence number. */
   readonly #probes = new OrderedMap<number, { readonly node: string; readonly untilMs: number }>()
+  // Invariant: there are at most `MAX_REFUTATION_FETCHES`, each with an inquiry in flight.
   readonly #inFlight = new Set<string>()
 
   constructor(context: Context, changes: StatusChanges, inquiries: Inquiries) {

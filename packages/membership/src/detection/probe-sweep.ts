@@ -59,6 +59,7 @@ export class ProbeSweeps {
   readonly #changes: StatusChanges
   readonly #localMember: LocalMember
   readonly #routes: RelayRoutes
+  // Invariant: set exactly while the deadline is, with at most `MAX_SWEEP_TARGETS` and one nack for each relay.
   #sweep: Sweep | undefined
   /** The endpoints whose suspicions the latest sweep has shortened. */
   #accused: ReadonlySet<string> | undefined

@@ -67,10 +67,14 @@ export class FailureDetector {
   readonly #sweeps: ProbeSweeps
   readonly #routes: RelayRoutes
   readonly #targets: ProbeTargets
+  // Invariant: the times ascend, the first is the `nack-settle` deadline, and none has more nacks than expected.
   readonly #settlements: Settlement[] = []
+  // Invariant: each has a record, so a member that reuses an index inherits nothing.
   /** Members that answered their latest successful probe only through a relay or on a stream. */
   readonly #withoutPackets = new Set<PeerIndex>()
+  // Invariant: a probe has exactly one deadline, `probe-direct` or `probe-deadline`, and no more nacks than expected.
   #probe: Probe | undefined
+  // Invariant: this is the `probe-tick` deadline.
   #tickAt = NEVER
   #tickMissed = false
   #lagMs = 0
@@ -141,8 +145,8 @@ export class FailureDetector {
     const { table, out, hooks } = this.#context
     const target = this.#targetOf(probe)
     if (target >= 0) this.#changes.takeovers.settleClaim(target, true)
-    if (probe.phase === 'direct') this.#withoutPackets.delete(probe.index)
-    else this.#withoutPackets.add(probe.index)
+    if (probe.phase === 'direct') this.#withoutPackets.delete(target)
+    else if (target >= 0) this.#withoutPackets.add(target)
     if (probe.phase === 'indirect') this.#routes.relayed(target, from, now)
     // A late ack shows how long this process was busy, not the round-trip time.
     if (target >= 0 && probe.phase === 'direct' && now <= probe.directUntilMs) {
@@ -182,7 +186,12 @@ export class FailureDetector {
   /** Whether {@link lacksPackets} holds for any live member. */
   get hasBrokenLinks(): boolean {
     const { table } = this.#context
-    return [...this.#withoutPackets].some((peer) => table.has(peer) && isLive(table, peer))
+    return [...this.#withoutPackets].some((peer) => isLive(table, peer))
+  }
+
+  /** Called before a member's record is removed, since another member may then get its index. */
+  beforeRemoval(peer: PeerIndex): void {
+    this.#withoutPackets.delete(peer)
   }
 
   /** Whether packets may not pass between this member and another, although it could be reached. */
@@ -202,7 +211,8 @@ export class FailureDetector {
     const { tuning, policy, health, reachability } = this.#context
     if (probe.streamContact) {
       reachability.missed(now)
-      this.#withoutPackets.add(probe.index)
+      const target = this.#targetOf(probe)
+      if (target >= 0) this.#withoutPackets.add(target)
       return this.#finish(-1, now)
     }
     if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)

@@ -52,6 +52,7 @@ const nothing: Effect[] = []
 
 /** Collects the effects of one input in order, and puts messages into packets. */
 export class Outbox {
+  // Invariant: empty between inputs.
   #effects = nothing
   #lastExchange = 0
   readonly #space: PacketSpace

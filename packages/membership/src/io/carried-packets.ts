@@ -30,6 +30,7 @@ export class CarriedPackets {
   readonly #carrier: PacketCarrier
   readonly #transport: Transport
   readonly #recipientAt: (address: Address) => string | undefined
+  // Invariant: there are at most `MAX_PROVEN_ADDRESSES`, including the latest.
   /** Addresses verified by an ack. */
   readonly #proven = new Set<Address>()
 

@@ -48,6 +48,7 @@ export class EventListeners {
   readonly #warnings: ThrottledLogger
   /** Throttled separately from `#warnings`, so that many senders cannot crowd out other warnings. */
   readonly #incarnationWarnings: ThrottledLogger
+  // Invariant: empty once `#hasEnded`.
   readonly #streams = new Set<EventStream<TaggedMemberEvent>>()
   readonly #listeners = { message: new ListenerList<Message>(), member: new ListenerList<TaggedMemberEvent>() }
   /** Names of members declared dead. An entry is removed when the member rejoins or is reaped. */

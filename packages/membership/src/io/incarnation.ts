@@ -28,6 +28,7 @@ export class IncarnationKeeper {
   readonly #counters: Counters
   #current: (() => number) | undefined
   #saved = 0
+  // Invariant: at most one save is in flight, and `#saved` is the latest that has succeeded.
   #saving: Promise<void> | undefined
   #disarm: (() => void) | undefined
   #closed = false

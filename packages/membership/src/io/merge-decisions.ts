@@ -18,6 +18,7 @@ export interface MergeDecisionsOptions {
 /** Asks the delegates whether to merge a peer's members during a join. Every request is answered exactly once. */
 export class MergeDecisions {
   readonly #options: MergeDecisionsOptions
+  // Invariant: each has one timer, and is answered once, unless `stop` comes first.
   /** Cancels the timeout of each pending request, by ID. Its size is bounded by the limit on concurrent push/pulls. */
   readonly #waiting = new Map<number, () => void>()
 

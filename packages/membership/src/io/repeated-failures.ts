@@ -9,6 +9,7 @@ export const MAX_FAILED_MEMBERS = 1024
 
 /** Counts failures by name. */
 export class RepeatedFailures {
+  // Invariant: these are the `MAX_FAILED_MEMBERS` that failed most recently, or fewer.
   readonly #byName = new OrderedMap<string, { readonly count: number; readonly sinceMs: number }>()
 
   /**

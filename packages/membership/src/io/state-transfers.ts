@@ -34,6 +34,7 @@ export class StateTransfer {
   /** Called when the peer reports progress. */
   onProgress: (() => void) | undefined
   #reportedAtMs: number
+  // Invariant: at most `receivedBytes`.
   #reportedBytes = 0
   #receivedAtMs = 0
 

@@ -26,6 +26,7 @@ export class LeaveNotices {
   readonly #context: Context
   readonly #pushPulls: PushPulls
   readonly #onDone: () => void
+  // Invariant: the deadline is set exactly while there are any, and `#phase` is `packets` while there are none.
   /** Endpoints that have not acknowledged the leave, by the sequence number of their ping. */
   readonly #unconfirmed = new Map<number, string>()
   #phase: 'packets' | 'streams' = 'packets'

@@ -213,6 +213,7 @@ class Contacts {
   readonly #startedAtMs: number | undefined
   readonly #made = new Map<string, Promise<void>>()
   readonly #waiting: (() => void)[] = []
+  // Invariant: at most `JOIN_CONCURRENCY`.
   #running = 0
   #limit = MAX_JOIN_BATCH
   #isCut = false

@@ -11,6 +11,7 @@ import type { Resolver } from '../io/names/system.ts'
 /** Wraps a resolver so that concurrent lookups of the same name share one query. */
 export class SharedLookups implements Resolver {
   readonly #resolver: Resolver
+  // Invariant: a name has at most one lookup in flight, and none starts after `cancel`.
   readonly #inFlight = new Map<string, Promise<unknown>>()
   #isCancelled = false
 

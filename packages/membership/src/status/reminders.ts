@@ -17,6 +17,7 @@ const REMINDER_SHARE = 1 / 3
  */
 export class Reminders {
   readonly #context: Context
+  // Invariant: there are at most `MAX_TOMBSTONES`, whose expiry times ascend.
   /** For each name, the time until which further messages are suppressed. */
   readonly #reminded = new OrderedMap<string, { readonly untilMs: number }>()
 

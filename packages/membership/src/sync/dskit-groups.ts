@@ -73,6 +73,7 @@ const byInstanceAndAddress = ({ name, endpoint }: Server): string => `${endpoint
 
 export class DskitGroups {
   readonly #context: Context
+  // Invariant: `#lost` and `#declines` each have at most `MAX_TOMBSTONES` entries, whose expiry times ascend.
   readonly #lost = new OrderedMap<string, LostServer>()
   /** The groups that this member has declined to join, by the address that leads to each. */
   readonly #declines = new OrderedMap<string, Decline>()

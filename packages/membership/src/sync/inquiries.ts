@@ -14,6 +14,7 @@ type OnAnswer = (state: PushPull | undefined, now: number, reason?: string) => v
  */
 export class Inquiries {
   readonly #context: Context
+  // Invariant: every inquiry has a number that the outbox has assigned.
   readonly #inFlight = new Map<number, OnAnswer>()
 
   constructor(context: Context) {

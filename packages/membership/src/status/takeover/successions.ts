@@ -26,13 +26,13 @@ import { remember } from '../reaping.ts'
 import { replyAddress } from '../reply-address.ts'
 
 /** Maximum number of earlier names at its own address that a joining member declares dead. */
-const MAX_PREDECESSORS = 16
+export const MAX_PREDECESSORS = 16
 /** Maximum number of members that a restarted member notifies directly of its old name's death. The rest get gossip. */
 const MAX_DEATH_NOTICES = 64
 /**
  * Maximum number of members that are kept reachable over connections after their addresses have passed to successors.
  */
-const MAX_DISPLACED_MEMBERS = 64
+export const MAX_DISPLACED_MEMBERS = 64
 /** How long after its join a member answers for a predecessor. */
 const PREDECESSOR_MEMORY_MS = 60_000
 
@@ -47,10 +47,12 @@ export class Successions {
   readonly #context: Context
   readonly #declareDead: (message: Dead, now: number) => void
   readonly #localMember: LocalMember
+  // Invariant: there are at most `MAX_PREDECESSORS`.
   /** Kept apart from the member table, which has no record of a name that was already suspect at the join. */
   #predecessors: Map<string, Predecessor> | undefined
   /** Dead messages whose author has been pinged, by the sequence number of that ping. */
   #checks: OrderedMap<number, { readonly message: Dead; readonly untilMs: number }> | undefined
+  // Invariant: there are at most `MAX_DISPLACED_MEMBERS`, each under the name that it accuses.
   /** The verdicts of successors, by the old name. They are kept while both names are live. */
   #verdicts: Map<string, Dead> | undefined
 
