@@ -35,6 +35,11 @@ export function versionOf(state: object, version: string): Record<string, unknow
   return Object.fromEntries(names.map((name) => [name, Reflect.get(state, name)]))
 }
 
+/** The versions that `load` returns for a new key. Drivers read a 64-bit integer as text or as a bigint. */
+const FIRST_VERSIONS: ReadonlySet<unknown> = new Set([0, '0', 0n, '', null])
+
+export const isNeverSaved = (version: unknown): boolean => FIRST_VERSIONS.has(version)
+
 /** Remembers the row version of a state for the duration of one callback. */
 export class RowVersionGuard {
   readonly #key: string

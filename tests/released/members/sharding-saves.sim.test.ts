@@ -13,7 +13,7 @@ interface Room {
 
 interface Storage {
   load(key: string): Promise<Room>
-  save(key: string, room: Room): Promise<unknown>
+  save?(key: string, room: Room): Promise<unknown>
 }
 
 /** Node.js 20 lacks it. */
@@ -51,7 +51,8 @@ const STORAGES = {
         },
 } satisfies Record<string, (database: Database) => (version: Version) => Promise<Storage>>
 
-async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: readonly Version[]) {
+/** `memoryOnly` is the version of the first hosts if they have no `save`. */
+async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: readonly Version[], memoryOnly?: Version) {
   const cluster = new MixedCluster()
   const storageOf = STORAGES[kind](new Database(cluster.world))
   const problems: unknown[] = []
@@ -60,7 +61,7 @@ async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: r
     const name = `host-${hostCount++}`
     const node = await cluster.start(name, version, seed?.node)
     const starting = (await shardingOf(version)).shardedState(node, 'rooms', {
-      ...(await storageOf(version)),
+      ...(memoryOnly && hostCount <= HOST_COUNT ? { load: () => ({ ops: [] }) } : await storageOf(version)),
       ...(durable && { durable }),
       system: cluster.processOf(name).options.system,
       logger: { warn: (message: string) => void problems.push(`${name}: ${message}`) },
@@ -69,8 +70,8 @@ async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: r
     const rooms = (await cluster.finish(starting)) as today.ShardedState<{ append(room: Room, op: number): number }>
     return { node, rooms, calls: [] as Promise<unknown>[] }
   }
-  const hosts = [await start(RELEASE)]
-  while (hosts.length < HOST_COUNT) hosts.push(await start(RELEASE, hosts[0]))
+  const hosts = [await start(memoryOnly ?? RELEASE)]
+  while (hosts.length < HOST_COUNT) hosts.push(await start(memoryOnly ?? RELEASE, hosts[0]))
   await cluster.wait(4000)
 
   /** For each key, the acknowledged calls at the positions that their responses gave. */
@@ -128,4 +129,9 @@ it.each(kinds.flatMap((kind) => [false, true].map((durable) => [kind, durable] a
 
 it.each([false, true])('an upgrade and its rollback lose no call (durable: %s)', (durable) =>
   deploy(kinds[0]!, durable, ['today', RELEASE]),
+)
+
+it.each(kinds.slice(0, -1).flatMap((kind) => ([RELEASE, 'today'] as const).map((from) => [kind, from] as const)))(
+  'a deploy that adds %s to hosts of %s without save loses no call',
+  (kind, from) => deploy(kind, false, ['today'], from),
 )

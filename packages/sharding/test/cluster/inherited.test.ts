@@ -62,3 +62,17 @@ it("onConflict merges them into another writer's row", async () => {
   const { database } = await inherit({ ops: ['theirs'], version: 2 }, { options: { onConflict } })
   expect(database.get('x')).toEqual({ ops: ['theirs', 1, 2, 3], version: 3 })
 })
+
+it.each<[string, Room, unknown[], string[]]>([
+  ['is saved if the key is new', { ops: [], version: 0 }, ['memory'], []],
+  ['is reported if the key has a row', { ops: ['row'], version: 1 }, ['row'], ['HEARSAY_SHARDING_CONFLICT']],
+])('the copy of a host without save %s', async (_, row, ops, warnings) => {
+  const { cluster, database, start, save, finish } = scene()
+  database.set('x', row)
+  const old = await start('old', { load: () => ({ ops: [] }) })
+  await finish(old.rooms.for('x').append('memory'))
+  const host = await start('a', { save })
+  await finish(old.node.leave())
+  await cluster.wait(100)
+  expect([database.get('x')?.ops, host.warnings]).toEqual([ops, warnings])
+})
