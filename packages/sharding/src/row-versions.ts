@@ -13,6 +13,8 @@ export interface RowVersion {
 export interface StoredRow {
   readonly key: string
   readonly state: RowVersion
+  /** Set by a `load` of a storage whose table a sharded state can check. */
+  readonly isCheckable?: boolean
 }
 
 /** Marks the storage's functions, and names its channel. Both work across two copies of this package. */

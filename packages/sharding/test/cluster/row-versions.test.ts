@@ -86,3 +86,13 @@ it('a method cannot change the version of a hand-written storage', async () => {
   await finish(rooms.for('x').run(job((room) => void Object.assign(room, { ops: [1], version: 7 }))))
   expect(database.get('x')).toEqual({ ops: [1], version: 1 })
 })
+
+it('a hand-written storage may name its version _etag', async () => {
+  const { start, finish } = scene()
+  const { rooms } = await start('a', {
+    version: '_etag',
+    load: () => ({ ops: [], _etag: '' }),
+    save: (_: string, room: Room) => Reflect.set(room, '_etag', 'saved'),
+  })
+  expect(await finish(rooms.for('x').append(1))).toBe(1)
+})

@@ -174,6 +174,25 @@ describe.each(Object.entries(sqliteDrivers))('sqliteStorage on %s', (name, conne
     await expect(start).rejects.toMatchObject(refusal('another database'))
   })
 
+  it('serves a wrapped storage only if it is spread, and then refuses a host with another file', async () => {
+    const [options, [first, second]] = [newTable(), await startPair()]
+    const [own, other] = [0, 1].map((index) => connect({ database: `${options.table}-${index}` }).storage(options))
+    const wrap = ({ load, save }: StateStorage<Account>): Pick<StateStorage<Account>, 'load' | 'save'> => ({
+      load: (key) => load(key),
+      save: (key, state) => save(key, state),
+    })
+    const remedy = '{ ...storage, load, save }'
+    await expect(shardedState(first, 'bare', { ...wrap(own!), methods })).rejects.toMatchObject(refusal(remedy))
+    for (const version of ['_etag', '_version']) {
+      const hidden = await shardedState(first, version, { ...wrap(own!), version, methods })
+      await expect(hidden.for('a').deposit(1)).rejects.toMatchObject({ ...refusal(remedy), code: 'LOAD_FAILED' })
+    }
+    const accounts = await shardedState(first, 'accounts', { ...own!, ...wrap(own!), methods })
+    expect(await accounts.for('a').deposit(1)).toBe(1)
+    const start = shardedState(second, 'accounts', { ...other!, ...wrap(other!), methods })
+    await expect(start).rejects.toMatchObject(refusal('another database'))
+  })
+
   it('serves no key from two hosts that start at once with a file each', async () => {
     const [options, nodes] = [newTable(), await startPair()]
     const starts = nodes.map((node, index) =>
