@@ -52,3 +52,51 @@ it('an undo log is replaced before it keeps many removed objects alive', () => {
   log.update()
   expect(log.isWasteful).toBe(true)
 })
+
+const redefine = (descriptor: PropertyDescriptor) => (object: object) =>
+  Reflect.defineProperty(object, Object.keys(object)[0] ?? 'new', descriptor)
+
+it.each<[string, (object: object) => unknown]>([
+  ['freeze', Object.freeze],
+  ['seal', Object.seal],
+  ['preventExtensions', Object.preventExtensions],
+  ['a read-only property', redefine({ writable: false })],
+  ['a permanent property', redefine({ configurable: false })],
+  ['a hidden property', redefine({ enumerable: false })],
+  ['a getter', redefine({ get: () => 1 })],
+  ['a getter that throws', redefine({ get: () => JSON.parse('') })],
+  ['a read-only length', (object) => Reflect.defineProperty(object, 'length', { writable: false })],
+])('an undo log reverses edits that are followed by %s', (_, lock) => {
+  const descriptorsOf = (state: object) =>
+    objectsOf(state).map((object) => [Object.isExtensible(object), Object.getOwnPropertyDescriptors(object)])
+  const property = fc.property(anything, edits, fc.nat(), (value, undone, at) => {
+    const create = () => ({ value: structuredClone(value), list: [1, 2], record: { a: 1 } })
+    const state = create()
+    const log = new UndoLog(state)
+    for (const each of undone) edit(state, each)
+    const lockable = objectsOf(state).filter((object) => Array.isArray(object) || object.constructor === Object)
+    lock(lockable[at % lockable.length] ?? state)
+    const restored = log.undo()
+    expect(encodeSnapshot(restored)).toEqual(encodeSnapshot(create()))
+    expect(descriptorsOf(restored)).toEqual(descriptorsOf(create()))
+  })
+  fc.assert(property, { numRuns: runs(40) })
+})
+
+it('an undo log restores transferred bytes, and keeps earlier getters, locks and shared references', () => {
+  const list = [1]
+  const state = {
+    bytes: Uint8Array.of(1, 2),
+    constant: Object.freeze({ list }),
+    list,
+    get size() {
+      return this.list.length
+    },
+  }
+  const log = new UndoLog(state)
+  expect(log.undo()).toBe(state)
+  structuredClone(state.bytes, { transfer: [state.bytes.buffer] })
+  const restored = log.undo() as typeof state
+  restored.constant.list.push(2)
+  expect([restored.bytes, restored.size, Object.isFrozen(restored.constant)]).toEqual([Uint8Array.of(1, 2), 2, true])
+})

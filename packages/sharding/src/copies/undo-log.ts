@@ -10,7 +10,13 @@ interface Contents {
   readonly object: object
   kind: Kind
   parts: unknown[]
+  /** The properties that were accessors, hidden or locked when the object entered the log. */
+  readonly unusualNames: readonly PropertyKey[]
+  readonly wasExtensible: boolean
 }
+
+const ORDINARY = { writable: true, enumerable: true, configurable: true }
+const NO_NAMES: readonly PropertyKey[] = []
 
 /** The weight below which removed objects are not worth a new log. */
 const MIN_WEIGHT = 256
@@ -44,8 +50,26 @@ export class UndoLog {
     this.#record(length)
   }
 
-  undo(): void {
-    for (const contents of this.#contents) if (!isUnchanged(contents)) putBack(contents)
+  /** Returns the restored state. It is a new object if a change cannot be reversed in place, as after `Object.freeze`. */
+  undo(): object {
+    return this.#contents.filter((contents) => !restore(contents)).length === 0 ? this.state : this.#rebuild()
+  }
+
+  #rebuild(): object {
+    const copies = new Map<unknown, object>(this.#contents.map((contents) => [contents.object, emptyLike(contents)]))
+    for (const contents of this.#contents) {
+      const { object, unusualNames, wasExtensible } = contents
+      const copy = copies.get(object)!
+      const parts = contents.parts.map((part) => copies.get(part) ?? part)
+      putBack({ ...contents, object: copy, parts })
+      for (const name of unusualNames) {
+        const descriptor = Object.getOwnPropertyDescriptor(object, name)
+        if (descriptor && 'value' in descriptor && Object.hasOwn(copy, name)) descriptor.value = Reflect.get(copy, name)
+        if (descriptor) Reflect.defineProperty(copy, name, descriptor)
+      }
+      if (!wasExtensible) Object.preventExtensions(copy)
+    }
+    return copies.get(this.state)!
   }
 
   /** Reads the objects from `start` on, including those that this adds. */
@@ -72,9 +96,47 @@ export class UndoLog {
   #add(object: object): void {
     if (this.#seen.size === this.#seen.add(object).size) return
     const kind = kindOf(object)
-    if (kind) this.#contents.push({ object, kind, parts: [] })
-    else this.isComplete = false
+    if (kind) {
+      const wasExtensible = Object.isExtensible(object)
+      const unusualNames = kind === 'record' || !wasExtensible ? unusualNamesOf(object) : NO_NAMES
+      this.#contents.push({ object, kind, parts: [], unusualNames, wasExtensible })
+    } else this.isComplete = false
   }
+}
+
+function unusualNamesOf(object: object): readonly PropertyKey[] {
+  const names = Reflect.ownKeys(object).filter((name) => {
+    const { writable, enumerable, configurable } = Object.getOwnPropertyDescriptor(object, name)!
+    return !(writable && ((enumerable && configurable) || (name === 'length' && Array.isArray(object))))
+  })
+  return names.length > 0 ? names : NO_NAMES
+}
+
+/** Undoes the changes of one object in place, and returns whether that has succeeded. */
+function restore(contents: Contents): boolean {
+  const { object, kind, unusualNames, wasExtensible } = contents
+  try {
+    if (kind === 'list' || kind === 'record') {
+      const known = new Set(unusualNames)
+      if (wasExtensible !== Object.isExtensible(object) || unusualNamesOf(object).some((name) => !known.has(name)))
+        return false
+    }
+    if (isUnchanged(contents)) return true
+    putBack(contents)
+    return isUnchanged(contents)
+  } catch {
+    // A getter has thrown, or a buffer has been transferred.
+    return false
+  }
+}
+
+function emptyLike({ object, kind, parts }: Contents): object {
+  if (kind === 'map') return new Map()
+  if (kind === 'set') return new Set()
+  if (kind === 'date') return new Date(0)
+  if (kind !== 'bytes') return Array.isArray(object) ? [] : {}
+  const { length } = parts[0] as Uint8Array
+  return Buffer.isBuffer(object) ? Buffer.alloc(length) : new Uint8Array(length)
 }
 
 function kindOf(object: object): Kind | undefined {
@@ -146,7 +208,7 @@ function putBackProperties(object: object, parts: readonly unknown[]): void {
   Reflect.setPrototypeOf(object, parts[0] as object | null)
   for (let at = 1; at < parts.length; at += 2) {
     const [name, value] = [parts[at] as string, parts[at + 1]]
-    const descriptor = found.get(name) ?? { writable: true, enumerable: true, configurable: true }
+    const descriptor = found.get(name) ?? ORDINARY
     Reflect.defineProperty(object, name, 'get' in descriptor ? descriptor : { ...descriptor, value })
   }
 }

@@ -61,3 +61,14 @@ it('changes from before a failed method still count when the last host stops', a
   await finish(node.leave())
   expect(rooms.metrics().discardedKeys).toBe(1)
 })
+
+describe.each([false, true])('with a method that locks what it has changed (save: %s)', (hasSave) => {
+  it('the change is undone, and the calls around it are kept', async () => {
+    const { database, start, save, job, finish } = scene()
+    const room = (await start('a', hasSave ? { save } : {})).rooms.for('x')
+    const failing = job((state) => state.ops.push('failed') && [state.ops, state].map(Object.freeze) && fail())
+    const calls = [room.append(1), room.run(failing), room.append(2)]
+    expect(await finish(Promise.all(calls.map(codeOf)))).toEqual([1, 'METHOD_FAILED', 2])
+    expect([await finish(room.read()), database.get('x')?.ops]).toEqual([[1, 2], hasSave ? [1, 2] : undefined])
+  })
+})
