@@ -13,7 +13,7 @@ export type ShardingErrorCode =
    */
   | 'INVALID_ARGUMENT'
   /**
-   * The method threw, or its result cannot be sent, and its changes are undone. `cause` has the name, code and message
+   * The method threw, or its result cannot be sent or its state stored, and its changes are undone. `cause` has the name, code and message
    * of the error. Fix: see `cause` and the holder's log.
    */
   | 'METHOD_FAILED'
@@ -52,7 +52,7 @@ export type ShardingErrorCode =
    * have taken effect. Fix: retry only if it is idempotent.
    */
   | 'OUTCOME_UNKNOWN'
-  /** The call had no effect, because the row had changed or could not be checked. Fix: retrying is safe. */
+  /** The call had no effect, because the row had changed, or could not be checked or encoded. Fix: retrying is safe. */
   | 'NOT_SAVED'
   /** `methodContext()` was used while no method was running. Fix: from a timer or a listener, call the key. */
   | 'NOT_IN_METHOD'
@@ -95,3 +95,14 @@ export function fromHandler(cause: Error & { readonly code?: unknown }, where: s
     `${where}: ${message}`,
   )
 }
+
+/** Works across two copies of this package. */
+const UNWRITTEN = Symbol.for('hearsay.sharding.unwritten')
+
+/** Marks an error that stops a save before it writes. Do not pass a driver's error, which other saves may share. */
+export function markUnwritten<Thrown>(error: Thrown): Thrown {
+  Reflect.defineProperty(Object(error), UNWRITTEN, { value: true })
+  return error
+}
+
+export const isUnwritten = (error: unknown): boolean => UNWRITTEN in Object(error)

@@ -30,6 +30,8 @@ export class UndoLog {
   readonly #firstWeight: number
   /** False if the state has an instance of a class, whose changes cannot be seen or undone. */
   isComplete = true
+  /** Whether the log has seen a function or a symbol. */
+  hasCode = false
 
   constructor(state: object) {
     this.state = state
@@ -43,11 +45,30 @@ export class UndoLog {
     return this.#weight > 2 * this.#firstWeight + MIN_WEIGHT
   }
 
-  /** Makes the current state the one to which {@link undo} returns. */
-  update(): void {
+  /**
+   * Makes the current state the one to which {@link undo} returns. If `check` then throws, the log keeps the previous
+   * state, and is good only for undoing.
+   */
+  update(check?: () => void): void {
+    const { isComplete } = this
     const { length } = this.#contents
-    for (let at = 0; at < length; at++) if (!isUnchanged(this.#contents[at]!)) this.#read(this.#contents[at]!)
-    this.#record(length)
+    const previous: [number, Contents][] = []
+    try {
+      for (let at = 0; at < length; at++) {
+        const contents = this.#contents[at]!
+        if (isUnchanged(contents)) continue
+        if (check) previous.push([at, { ...contents }])
+        this.#read(contents)
+      }
+      this.#record(length)
+      check?.()
+    } catch (error) {
+      for (const [at, contents] of previous) this.#contents[at] = contents
+      this.#contents.length = length
+      this.isComplete = isComplete
+      this.#weight = Number.POSITIVE_INFINITY
+      throw error
+    }
   }
 
   /** Returns the restored state. It is a new object if a change cannot be reversed in place, as after `Object.freeze`. */
@@ -90,6 +111,7 @@ export class UndoLog {
       if (part === old[at]) continue
       this.#weight += typeof part === 'string' ? 1 + part.length / 8 : 1
       if (typeof part === 'object' && part !== null) this.#add(part)
+      else if (typeof part === 'function' || typeof part === 'symbol') this.hasCode = true
     }
   }
 

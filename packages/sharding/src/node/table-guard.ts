@@ -2,7 +2,7 @@
 import type { HearsayNode } from '@hearsay/node'
 import { codeOf, detached, droppable, shown } from '@hearsay/runtime/internal'
 import type { TableAccess } from '../databases/table-access.ts'
-import { ShardingError } from '../errors.ts'
+import { markUnwritten, ShardingError } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import type { Placement } from '../placement/placement.ts'
 import { requestName } from '../protocol.ts'
@@ -111,10 +111,11 @@ export class TableGuard {
     const having = (isSame: boolean): string[] => members.filter((each) => this.#verdicts.get(each)?.isSame === isSame)
     const differing = having(false)
     if (differing.length <= having(true).length) return
-    throw new ShardingError(
+    const error = new ShardingError(
       'CONFIG_INVALID',
       `this host of ${this.#settings.name} has another database or table than the host ${shown(differing[0])}. Give all hosts the same PostgreSQL database or SQLite file, and the same table`,
     )
+    throw markUnwritten(error)
   }
 
   /** An empty table has no row that names its state. */

@@ -31,7 +31,7 @@ describe.each([
       save: (key, state) => storage.save(key, state),
     }),
   ],
-])('%s', (_, wrap) => {
+])('%s', (kind, wrap) => {
   async function savedRoom(options = {}) {
     const stage = scene()
     const storage = memoryStorage()
@@ -68,6 +68,31 @@ describe.each([
   ])('keeps saving after a method that %s', async (_, method) => {
     const { host, finish, job, storage, appendAndRead } = await savedRoom()
     await finish(codeOf(host.rooms.for('x').run(job((room) => method(room, storage)))))
+    expect(await appendAndRead()).toEqual([1, 2])
+  })
+
+  it.each<[string, unknown]>([
+    ['a URL', new URL('http://localhost/')],
+    ['a function', [{ deep: () => {} }]],
+    ['a symbol', new Set([Symbol('value')])],
+  ])('reports no unknown outcome if a method stores %s', async (_, value) => {
+    const { host, finish, job, appendAndRead } = await savedRoom()
+    const room = host.rooms.for('x')
+    const calls = [room.append('a'), room.run(job(({ ops }) => ops.push(value))), room.append('b')]
+    const outcomes = [await finish(Promise.all(calls.map(codeOf))), await appendAndRead()]
+    if (kind === 'the storage')
+      expect(outcomes).toEqual([
+        [2, 'METHOD_FAILED', 3],
+        [1, 'a', 'b', 2],
+      ])
+    else expect(outcomes).toEqual([Array(3).fill('NOT_SAVED'), [1, 2]])
+  })
+
+  it('saves a state from which the method has removed an object with a URL', async () => {
+    const { host, finish, job, appendAndRead } = await savedRoom()
+    const room = host.rooms.for('x')
+    const remove = job(({ ops }) => void Object.assign(ops.pop()!, { url: new URL('http://localhost/') }))
+    await finish(Promise.all([room.append({}), room.run(remove)]))
     expect(await appendAndRead()).toEqual([1, 2])
   })
 
