@@ -107,7 +107,11 @@ export const BREAKS: readonly Break[] = [
     error: /version: is required with save/,
     edits: [
       { file: 'docs/custom-storage.md', before: '  durable: true,\n', after: "  durable: true, version: 'version',\n" },
-      { file: 'docs/custom-storage.md', before: '  load: async (id) => restore(', after: '  ...storage, load: async (id) => restore(' },
+      {
+        file: 'docs/custom-storage.md',
+        before: '  load: async (id) => restore(',
+        after: '  ...storage, load: async (id) => restore(',
+      },
       { file: 'examples/rooms/src/rooms.js', before: 'durable: true,', after: "durable: true, version: 'version'," },
     ],
   },

@@ -13,8 +13,8 @@ export type ShardingErrorCode =
    */
   | 'INVALID_ARGUMENT'
   /**
-   * The method threw, or its result cannot be sent or its state stored, and its changes are undone. `cause` has the name, code and message
-   * of the error. Fix: see `cause` and the holder's log.
+   * The method threw, or its result cannot be sent or its state stored, and its changes are undone. `cause` has the
+   * name, code and message of the error. Fix: see `cause` and the holder's log.
    */
   | 'METHOD_FAILED'
   /**

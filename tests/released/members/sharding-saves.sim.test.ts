@@ -52,7 +52,12 @@ const STORAGES = {
 } satisfies Record<string, (database: Database) => (version: Version) => Promise<Storage>>
 
 /** `memoryOnly` is the version of the first hosts if they have no `save`. */
-async function deploy(kind: keyof typeof STORAGES, durable: boolean, versions: readonly Version[], memoryOnly?: Version) {
+async function deploy(
+  kind: keyof typeof STORAGES,
+  durable: boolean,
+  versions: readonly Version[],
+  memoryOnly?: Version,
+) {
   const cluster = new MixedCluster()
   const storageOf = STORAGES[kind](new Database(cluster.world))
   const problems: unknown[] = []

@@ -71,7 +71,9 @@ export class UndoLog {
     }
   }
 
-  /** Returns the restored state. It is a new object if a change cannot be reversed in place, as after `Object.freeze`. */
+  /**
+   * Returns the restored state. It is a new object if a change cannot be reversed in place, as after `Object.freeze`.
+   */
   undo(): object {
     return this.#contents.filter((contents) => !restore(contents)).length === 0 ? this.state : this.#rebuild()
   }
