@@ -55,13 +55,15 @@ export function followPage(page, home, install) {
   run(process.execPath, [COMPILER, '--init'], home)
   const blocks = readFileSync(page, 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)
   let samples = 0
+  let hasJavaScript = false
   for (const [, language, code] of blocks) {
     if (code.startsWith('npm install ')) install(code.trim())
+    else if (language === 'js') hasJavaScript = true
     else if (language === 'ts') {
       writeFileSync(join(home, 'main.mts'), code)
       run(process.execPath, [COMPILER], home)
-      // The first sample is also offered as JavaScript, so it runs as printed.
-      if (samples++ === 0) writeFileSync(join(home, 'main.mjs'), code)
+      // Unless the page has one in JavaScript, its first sample is also offered as JavaScript, so it runs as printed.
+      if (samples++ === 0 && !hasJavaScript) writeFileSync(join(home, 'main.mjs'), code)
       assertPrinted(code, run(process.execPath, ['main.mjs'], home))
       // The compiler would take the declarations of this sample for an input of the next.
       rmSync(join(home, 'main.d.mts'))
