@@ -48,7 +48,7 @@ const privateTypes: Record<string, string[]> = {
   Counter: ['Counts', 'PendingCount'],
   CounterJson: ['CountJson'],
   Laws: ['Effect', 'Input'],
-  Leadership: ['Hold'],
+  Leadership: ['Acquire'],
   MessageHistory: ['KvBroadcast', 'KvEffect'],
   Network: ['Codec', 'Input', 'Listener', 'Observers', 'PacketFlight', 'Port'],
   NodeHooks: ['Effect'],

@@ -152,6 +152,8 @@ export function collectOptions({ checker, exports }, problems) {
         ? `(${declaration.parameters.map((each) => each.getText()).join(', ')}) => `
         : ''
     const written = declaration.type && (parameters + declaration.type.getText()).replace(/\s+/g, ' ')
+    // Such a type describes an object of another package, which the option's description names.
+    if (written?.includes('@internal')) return 'object'
     if (parameters && written) return written
     return written && !written.includes("['")
       ? written.replace(/^\| /, '').replace(/^\((.*)\) \| undefined$|^(.*) \| undefined$/, '$1$2')

@@ -215,9 +215,10 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     })
 
     it('a nested run() with the same lease name rejects', async (test) => {
+      const { expect } = test
       const { leases } = replica(test)
       const nested = leases.run('nested', () => leases.run('nested', nothing))
-      await test.expect(nested).rejects.toMatchObject({ code: 'DEADLOCK' })
+      await expect(nested).rejects.toMatchObject({ code: 'DEADLOCK' })
     })
   })
 
