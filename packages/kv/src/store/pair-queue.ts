@@ -34,6 +34,15 @@ export interface QueuedPair extends RemotePair {
   readonly onDone?: ((isAccepted: boolean) => void) | undefined
 }
 
+/** How a pair reached this store. `anti-entropy` is the repair that belongs to direct replication. */
+export type Route = 'direct' | 'anti-entropy' | 'gossip' | 'push-pull'
+
+export function routeOf({ channel, source, onDone }: QueuedPair): Route {
+  const isOverConnection = onDone !== undefined || source === 'routed'
+  if (channel === 'full-state') return isOverConnection ? 'anti-entropy' : 'push-pull'
+  return isOverConnection ? 'direct' : 'gossip'
+}
+
 /**
  * A queue that is FIFO within a key and round-robin across keys, so that a busy key does not delay the others. A
  * dequeued pair must be released after its merge; until then, no other pair of its key is dequeued.
