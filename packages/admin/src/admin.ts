@@ -10,7 +10,6 @@ import {
   loggerOfNode,
   mustWithoutValue as must,
 } from '@hearsay/runtime/internal'
-import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
 import { logEvents } from './api/members.ts'
@@ -18,7 +17,8 @@ import { adminNodeOf, isStarting } from './composed-member.ts'
 import { accessControl } from './http/access.ts'
 import { Credentials } from './http/credentials.ts'
 import { EventLog, EventStreams } from './http/event-stream.ts'
-import { ProblemError, problemResponse } from './http/requests.ts'
+import { answer } from './http/handler.ts'
+import { ProblemError } from './http/requests.ts'
 import { registerAll } from './metrics/metrics.ts'
 import { metricsPrograms } from './metrics/programs.ts'
 import type { AdminOptions } from './options.ts'
@@ -87,11 +87,7 @@ export function createAdmin(
     isClosed: () => closed,
   })
   return {
-    async fetch(request) {
-      const response = await answer(app, request)
-      for (const [name, value] of commonHeaders) if (!response.headers.has(name)) response.headers.set(name, value)
-      return response
-    },
+    fetch: (request) => answer(app, request),
     signInLink(url) {
       const link = new URL(url)
       if (!link.pathname.endsWith('/')) link.pathname += '/'
@@ -104,22 +100,6 @@ export function createAdmin(
       stopLogging()
       overview?.stop()
     },
-  }
-}
-
-const commonHeaders = [
-  ['cache-control', 'no-store'],
-  ['x-content-type-options', 'nosniff'],
-  // Keeps paths and queries out of `Referer`. With `no-referrer`, browsers would submit forms with `Origin: null`.
-  ['referrer-policy', 'strict-origin'],
-  ['content-security-policy', "default-src 'none'; frame-ancestors 'none'"],
-] as const
-
-async function answer(app: Hono, request: Request): Promise<Response> {
-  try {
-    return await app.fetch(request)
-  } catch {
-    return problemResponse(new ProblemError('internal', 'the request failed with an internal error'))
   }
 }
 

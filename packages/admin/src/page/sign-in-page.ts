@@ -24,7 +24,7 @@ ${problem === undefined ? '' : html`<p role="alert"><strong>${problem}</strong><
 <label>API token <input type="password" name="token" required autofocus></label>
 <button>Sign in</button>
 </form>
-<p>The token of <code>hearsayd</code> is in the file that its ready line names as <code>tokenFile</code>. The token of an application is the <code>apiToken</code> that it passes to <code>createAdmin</code>.</p>
+<p>The token of <code>hearsayd</code> is in the file that its ready line names as <code>tokenFile</code>. The token of an application is the <code>apiToken</code> that it passes to <code>createAdmin</code>. The demo prints a link that contains its token.</p>
 </main>
 </body>
 </html>
