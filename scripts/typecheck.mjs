@@ -7,7 +7,7 @@ import { install } from './install.mjs'
 import { root } from './lock.mjs'
 
 /** The root project, and those that need other compiler options. */
-const ALL_PROJECTS = ['.', 'packages/admin/page', 'examples/rooms']
+const ALL_PROJECTS = ['.', 'packages/admin/page', 'apps/demo/page', 'examples/rooms']
 
 const folders = process.argv.length > 2 ? process.argv.slice(2) : ALL_PROJECTS
 const unknown = folders.find((folder) => !existsSync(resolve(root, folder, 'tsconfig.json')))

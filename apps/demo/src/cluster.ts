@@ -1,20 +1,23 @@
 /**
- * The cluster of the interactive demo: its member processes, their membership views, and the faults that the user can
- * inject.
+ * The cluster of the interactive demo: its member processes, their views, and the faults that the visitor can inject.
+ * A method that cannot act throws a {@link Refusal}.
  */
 
-import { randomBytes } from 'node:crypto'
 import type { MemberStatus } from '@hearsay/node'
+import { Refusal } from './actions.ts'
+import { duration } from './duration.ts'
+import type { EventLog } from './event-log.ts'
 import { MemberProcess } from './member-process.ts'
-import { type MemberOptions, type Notice, now } from './messages.ts'
+import { type EntryVersion, MAX_KEYS, type MemberOptions, type Notice } from './messages.ts'
 import { type Settings, withSettings } from './settings.ts'
+import { Spread } from './spread.ts'
 
 /** Duration of a stall, long enough for the other members to detect it. */
 const STALL_MS = 6000
 /** Number of processes that start concurrently. Twenty at once would slow each other down. */
 const START_CONCURRENCY = 4
 
-/** Member settings. They are faster than memberlist's LAN preset, so that the user does not have to wait. */
+/** Member settings. Probes are faster than memberlist's LAN preset, so that the visitor does not have to wait. */
 const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
   tuning: {
     probe: { intervalMs: 500, timeoutMs: 250 },
@@ -22,53 +25,70 @@ const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
     // A killed member restarts on another port. By default, the others would reject the new address for 30 seconds.
     deadNodeReclaimMs: 1,
   },
-  ring: { heartbeatPeriodMs: 2000, heartbeatTimeoutMs: 10_000 },
+  // A heartbeat carries the instance's whole entry, so frequent ones would repair a change before push/pull does.
+  ring: { heartbeatPeriodMs: 30_000, heartbeatTimeoutMs: 120_000 },
 }
 
-interface ClusterMember {
-  readonly name: string
-  condition: 'starting' | 'running' | 'stalled' | 'killed'
-  address: string
-  /** The member's side of the network partition, or 0 if there is no partition. */
-  side: number
-  /** The member's copy of the shared value. */
-  value: string | undefined
-  /** The status of each member in this member's view, by name. */
-  readonly statuses: Map<string, MemberStatus>
-  readonly process: MemberProcess
+/** Where the pages listen, and their common token, with which one sign-in opens them all. */
+export interface PageAccess {
+  readonly host: string
+  readonly apiToken: string
 }
 
 /** The fields of a member that the demo displays. */
-export type ShownMember = Readonly<Omit<ClusterMember, 'process'>>
+export interface ShownMember {
+  readonly name: string
+  readonly condition: 'starting' | 'running' | 'stalled' | 'killed'
+  readonly address: string
+  /** The member's side of the network partition, or 0 if there is no partition. */
+  readonly side: number
+  /** The member's copy of the visitor's keys. */
+  readonly values: ReadonlyMap<string, string>
+  /** The status of each member in this member's view, by name. */
+  readonly statuses: ReadonlyMap<string, MemberStatus>
+  /** The URL of the member's live page. */
+  readonly page: string | undefined
+}
+
+type ClusterMember = { -readonly [Field in keyof ShownMember]: ShownMember[Field] } & {
+  readonly statuses: Map<string, MemberStatus>
+  readonly process: MemberProcess
+  /** Resolves when the member has joined the ring, or has failed to. */
+  whenRegistered: Promise<unknown> | undefined
+  /** The member's own ring entry. */
+  entry: EntryVersion | undefined
+  /** Whether it started during the current partition, so that the other side does not know its address. */
+  isUnknownAcross: boolean
+}
 
 const names =
   'ada bob cleo dan eve finn gus hana ivan jo kim lea max nora otto pia quin rosa sam tess uma vic wim xena yan zoe'
-/** The shared value cycles through these colour names. Each is displayed in its own colour. */
-const values = ['blue', 'green', 'yellow', 'red', 'magenta', 'cyan']
+/** Maximum number of members of the demo: one for each letter. */
+export const MAX_NODES = 26
 
 const SIDES_APART = 'each side has declared the other dead'
 const TOGETHER = 'the cluster has merged again'
 const foundDead = (name: string): string => `all members have declared ${name} dead`
 
 export class Cluster {
-  readonly log: EventLog
-  /** The URL of the live page, which signs a browser in. */
-  page: string | undefined
+  readonly settings: Settings
   /** Whether all initial members have started. */
   isComplete = false
+  /** The latest ring change. */
+  spread: Spread | undefined
   readonly #members: ClusterMember[] = []
-  readonly #settings: Settings
+  readonly #access: PageAccess
+  readonly #log: EventLog
   readonly #onChange: () => void
-  #pageServer: ClusterMember | undefined
-  /** Shared by the members, so that a browser stays signed in when another one takes over the live page. */
-  readonly #apiToken = randomBytes(12).toString('base64url')
-  #valueCount = 0
+  /** For each key, the text of the pending expectation that its latest write spreads. */
+  readonly #writes = new Map<string, string>()
   #isClosed = false
 
-  constructor(settings: Settings, onChange: () => void) {
-    this.#settings = settings
+  constructor(settings: Settings, access: PageAccess, log: EventLog, onChange: () => void) {
+    this.settings = settings
+    this.#access = access
+    this.#log = log
     this.#onChange = onChange
-    this.log = new EventLog(now, onChange)
   }
 
   /** All members in the order in which they were added, including killed ones. */
@@ -76,108 +96,69 @@ export class Cluster {
     return this.#members
   }
 
-  /** Starts `count` members. Resolves when all of them are up. */
+  /** Starts `count` members. Resolves when all of them are up, and have the same ring. */
   async start(count: number): Promise<void> {
     await this.add()
     let started = 1
     const startSome = async (): Promise<void> => {
-      while (started++ < count && !this.#isClosed) await this.add(true)
+      while (started++ < count && this.#members.length < MAX_NODES) await this.add()
     }
     await Promise.all(Array.from({ length: START_CONCURRENCY }, startSome))
+    // With gossip off, the registrations would not spread until the first push/pull.
+    await Promise.allSettled(this.#running().map(({ process }) => process.request({ do: 'propagate' })))
     this.isComplete = true
+    this.#onChange()
   }
 
-  /** Starts a member that joins through a running one. It reuses the name of a killed member, unless `isNew` is set. */
-  async add(isNew = false): Promise<void> {
-    const killed = isNew ? undefined : this.#members.find(({ condition }) => condition === 'killed')
-    const name = killed?.name ?? names.split(' ').find((each) => !this.#find(each))
-    if (name === undefined || this.#isClosed) return
-    this.log.forget(foundDead(name))
-    const seed = this.#running()[0]
-    const process = new MemberProcess(
-      { ...withSettings(options, this.#settings), name, join: seed ? [seed.address] : [] },
-      'ignore',
-    )
-    const member: ClusterMember = {
-      name,
-      condition: 'starting',
-      address: '',
-      side: seed?.side ?? 0,
-      value: undefined,
-      statuses: new Map(),
-      process,
-    }
-    if (killed) this.#members[this.#members.indexOf(killed)] = member
-    else this.#members.push(member)
-    this.#onChange()
-    process.on('member', (notice) => this.#memberChanged(member, notice))
-    process.on('value', ({ value }) => {
-      member.value = value
-      this.#changed()
-    })
-    process.on('error', ({ message }) => this.log.add(`${name}: ${message}`))
-    process.onExit(() => {
-      if (member.condition === 'killed' || this.#isClosed) return
-      member.condition = 'killed'
-      this.log.add(`${name} exited unexpectedly`)
-    })
-    const up = await process.next('up').catch(() => undefined)
-    if (!up || (member.condition as string) === 'killed') return
-    member.condition = 'running'
-    member.address = up.report.address
-    for (const each of up.report.members) member.statuses.set(each.name, each.status)
-    process.send({ do: 'register', tokens: 64 })
-    if (member.side > 0) this.#cutNetwork()
-    // The seed may have been killed while this member was starting.
-    const others = this.#running().filter((other) => other !== member)
-    if (up.report.members.length === 1 && others.length > 0)
-      process.send({ do: 'join', addresses: others.map(({ address }) => address) })
-    this.log.add(`${name} is up${seed ? ` and joins through ${seed.name}` : ' and starts a new cluster'}`)
-    this.log.expect(`all members know ${name}`, () => this.#haveAllStatus(name, 'alive'))
-    this.#changed()
-    if (this.#pageServer === undefined) void this.#servePage(0)
+  /** Starts a member with a new name. During a partition, it is on the side of the last member. */
+  add(): Promise<void> {
+    const name = names.split(' ')[this.#members.length]
+    if (name === undefined) throw new Refusal(`the demo runs at most ${MAX_NODES} members`)
+    return this.#launch(name, this.#members.length, this.#members.at(-1)?.side ?? 0)
+  }
+
+  /** Starts a new process under a member's name. Kills the old one first, if it still runs. */
+  restart(name: string): Promise<void> {
+    const member = this.#find(name)
+    if (member.condition !== 'killed') this.kill(name)
+    this.#log.forget(foundDead(name))
+    return this.#launch(name, this.#members.indexOf(member), member.side)
   }
 
   /** Kills a member's process, so that it does not leave the cluster gracefully. */
   kill(name: string): void {
     const member = this.#find(name)
-    if (!member || member.condition === 'killed') return this.#notRunning(name)
-    member.condition = 'killed'
-    member.statuses.clear()
-    this.log.add(`${name} is killed without leaving the cluster`)
-    this.log.expect(foundDead(name), () =>
-      this.#running().every(({ statuses }) => (statuses.get(name) ?? 'dead') === 'dead'),
-    )
-    // If the killed member served the live page, another member takes over on the same port.
-    const port = this.page && member === this.#pageServer ? Number(new URL(this.page).port) : undefined
-    void member.process.end('SIGKILL').then(() => (port === undefined ? undefined : this.#servePage(port)))
+    if (member.condition === 'killed') throw new Refusal(`${name} is not running: restart it, or select another member`)
+    this.#markKilled(member, 'is killed without leaving the cluster')
+    void member.process.end('SIGKILL')
   }
 
   /** Stalls a process for {@link STALL_MS}. */
   stall(name: string): void {
-    const member = this.#find(name)
-    if (member?.condition !== 'running') return this.#notRunning(name)
-    this.log.add(`${name} stalls for ${STALL_MS / 1000} s: it neither receives nor sends`)
+    const member = this.#findRunning(name)
     member.process.send({ do: 'stall', forMs: STALL_MS })
     member.condition = 'stalled'
+    this.#log.add(`${name} stalls for ${STALL_MS / 1000} s: it neither receives nor sends`)
     setTimeout(() => {
-      if (member.condition !== 'stalled') return
+      if (member.condition !== 'stalled' || this.#isClosed) return
       member.condition = 'running'
-      this.log.add(`${name} resumes and refutes any suspicion`)
-      this.log.expect(`all members see ${name} as alive`, () => this.#haveAllStatus(name, 'alive'))
+      this.#log.add(`${name} resumes and refutes any suspicion`)
+      this.#log.expect(`all members see ${name} as alive`, () => this.#haveAllStatus(name, 'alive'))
     }, STALL_MS).unref()
   }
 
-  /** Partitions the network into two halves. */
-  cut(): void {
-    const members = this.#members.filter(({ condition }) => condition !== 'killed')
-    if (members.length < 2) return
-    for (const [index, member] of members.entries()) member.side = index < members.length / 2 ? 1 : 2
+  /** Partitions the network, with half of the living members on each side. */
+  split(): void {
+    const living = this.#members.filter(({ condition }) => condition !== 'killed')
+    if (this.#isSplit) throw new Refusal('the network is already partitioned: heal it first')
+    if (living.length < 2) throw new Refusal('a partition needs two members: restart or add one')
+    const half = Math.ceil(living.length / 2)
+    const boundary = this.#members.indexOf(living[half]!)
+    for (const [index, member] of this.#members.entries()) member.side = index < boundary ? 1 : 2
     this.#cutNetwork()
-    const [here, there] = [1, 2].map((side) => members.filter((member) => member.side === side).length)
-    this.log.add(`the network is partitioned into groups of ${here} and ${there}`)
-    this.log.forget(TOGETHER)
-    this.log.expect(SIDES_APART, () =>
+    this.#log.add(`the network is partitioned into groups of ${half} and ${living.length - half}`)
+    this.#log.forget(TOGETHER)
+    this.#log.expect(SIDES_APART, () =>
       this.#running().every(({ side, statuses }) =>
         this.#running().every((other) => other.side === side || (statuses.get(other.name) ?? 'dead') === 'dead'),
       ),
@@ -186,44 +167,127 @@ export class Cluster {
 
   /** Heals the network partition. */
   heal(): void {
-    if (this.#members.every(({ side }) => side === 0)) return
-    this.log.forget(SIDES_APART)
+    if (!this.#isSplit) throw new Refusal('the network is not partitioned')
+    this.#log.forget(SIDES_APART)
     for (const member of this.#members) member.side = 0
     this.#cutNetwork()
-    this.log.add('the partition heals; the members must detect that themselves')
-    this.log.expect(TOGETHER, () => this.#running().every(({ name }) => this.#haveAllStatus(name, 'alive')))
+    for (const member of this.#listening()) if (member.isUnknownAcross) this.#joinOthers(member)
+    this.#log.add('the partition heals; the members must detect that themselves')
+    this.#log.expect(TOGETHER, () => this.#running().every(({ name }) => this.#haveAllStatus(name, 'alive')))
   }
 
-  /** Makes the named member write the next shared value. */
-  setValue(name: string): void {
-    const member = this.#find(name)
-    if (member?.condition !== 'running') return this.#notRunning(name)
-    const value = values[this.#valueCount++ % values.length]!
-    const { side } = member
-    this.log.add(`${name} sets the value to ${value}`)
-    this.log.expect(`${side === 0 ? 'all members have' : 'its side has'} ${value}`, () =>
-      this.#running().every((other) => other.side !== side || other.value === value),
+  /** Makes the named member write a key. */
+  write(name: string, key: string, value: string): void {
+    const { side, process } = this.#findRunning(name)
+    const keys = new Set([key, ...this.#members.flatMap(({ values }) => [...values.keys()])])
+    if (keys.size > MAX_KEYS) throw new Refusal(`the demo shows at most ${MAX_KEYS} keys: write to one of them`)
+    const text = `${side === 0 ? 'all members have' : 'its side has'} ${value}`
+    this.#log.forget(this.#writes.get(key) ?? '')
+    this.#writes.set(key, text)
+    this.#log.add(`${name} sets ${key} to ${value}`)
+    this.#log.expect(text, () =>
+      this.#running().every((other) => (side > 0 && other.side !== side) || other.values.get(key) === value),
     )
-    member.process.send({ do: 'set-value', value })
+    process.send({ do: 'write', key, value })
+  }
+
+  /** Makes the named member invert the read-only flag of its ring instance, and measures how that spreads. */
+  async changeRing(name: string): Promise<void> {
+    await this.#findRunning(name).whenRegistered
+    const { entry, process } = this.#findRunning(name)
+    if (!entry) throw new Refusal(`${name} has not joined the ring: restart it`)
+    const spread = new Spread(
+      name,
+      entry,
+      this.#listening().map((member) => member.name),
+    )
+    this.spread = spread
+    this.#log.add(`${name} changes the ring: its instance becomes ${spread.readOnly ? 'read-only' : 'writable'}`)
+    process.send({ do: 'set-read-only', readOnly: spread.readOnly })
   }
 
   /** Terminates all member processes. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all(this.#members.map(({ process }) => process.end()))
+    this.#log.forgetAll()
+    await Promise.all(this.#members.map(({ process }) => process.end('SIGKILL')))
   }
 
-  async #servePage(port: number): Promise<void> {
-    this.#pageServer = this.#running()[0]
-    const answer = await this.#pageServer?.process
-      .request({ do: 'serve-page', port, apiToken: this.#apiToken })
-      .catch(() => undefined)
-    if (answer) this.page = answer.report.page
+  async #launch(name: string, index: number, side: number): Promise<void> {
+    if (this.#isClosed) return
+    const seed = [...this.#running(), ...this.#listening()].find((other) => other.side === side)
+    const join = seed ? [seed.address] : []
+    const unreachable = this.#addressesAcross(side)
+    const process = new MemberProcess({ ...withSettings(options, this.settings), name, join, unreachable }, 'ignore')
+    const member: ClusterMember = {
+      name,
+      condition: 'starting',
+      address: '',
+      side,
+      values: new Map(),
+      statuses: new Map(),
+      page: undefined,
+      whenRegistered: undefined,
+      process,
+      entry: undefined,
+      isUnknownAcross: side > 0,
+    }
+    this.#members[index] = member
+    this.#follow(member)
     this.#onChange()
+    const up = await process.next('up').catch(() => undefined)
+    if (!up || member.condition === 'killed' || this.#isClosed) return
+    member.condition = 'running'
+    member.address = up.report.address
+    for (const each of up.report.members) member.statuses.set(each.name, each.status)
+    // The network may have changed, and the seed may have been killed, while this member was starting.
+    this.#cutNetwork()
+    if (up.report.members.length === 1 || member.side !== side) this.#joinOthers(member)
+    this.#log.add(`${name} is up${seed ? ` and joins through ${seed.name}` : ' and starts a new cluster'}`)
+    this.#log.expect(`all members know ${name}`, () => this.#haveAllStatus(name, 'alive'))
+    // A failure is logged by `#follow`.
+    member.whenRegistered = process.request({ do: 'register', tokens: 64 }).catch(() => {})
+    const served = await process.request({ do: 'serve-page', ...this.#access }).catch(() => undefined)
+    member.page = served?.report.page
+    await member.whenRegistered
+    this.#changed()
+  }
+
+  /** Applies the notices of a member's process. Those that arrive after it was killed are ignored. */
+  #follow(member: ClusterMember): void {
+    const { name, process } = member
+    const isCurrent = (): boolean => member.condition !== 'killed' && !this.#isClosed
+    process.on('member', (notice) => isCurrent() && this.#memberChanged(member, notice))
+    process.on('ring-stored', (notice) => {
+      if (!isCurrent()) return
+      member.entry = notice.entries[name]
+      this.#ringStored(name, notice)
+    })
+    process.on('values', ({ values }) => {
+      if (!isCurrent()) return
+      member.values = new Map(values)
+      this.#changed()
+    })
+    process.on('error', ({ message }) => isCurrent() && this.#log.add(`${name}: ${message}`))
+    process.onExit(() => isCurrent() && this.#markKilled(member, 'exited unexpectedly'))
+  }
+
+  #markKilled(member: ClusterMember, what: string): void {
+    const { name } = member
+    member.condition = 'killed'
+    member.statuses.clear()
+    member.values = new Map()
+    this.spread?.killed(name)
+    this.#log.add(`${name} ${what}`)
+    // Without a running member, every expectation would hold vacuously.
+    if (this.#listening().length === 0) return this.#log.forgetAll()
+    this.#log.expect(foundDead(name), () =>
+      this.#listening().every(({ statuses }) => (statuses.get(name) ?? 'dead') === 'dead'),
+    )
   }
 
   #changed(): void {
-    this.log.check()
+    this.#log.check()
     this.#onChange()
   }
 
@@ -234,22 +298,39 @@ export class Cluster {
     if (status === undefined) statuses.delete(other)
     else statuses.set(other, status)
     if (event === 'suspect' && source === 'probe')
-      this.log.add(`${name} suspects ${other}: direct and indirect probes failed`)
+      this.#log.add(`${name} suspects ${other}: direct and indirect probes failed`)
     if (event === 'suspect' && source === 'push-pull')
-      this.log.add(`${name} hears that ${other} is dead and waits for a refutation`)
+      this.#log.add(`${name} hears that ${other} is dead and waits for a refutation`)
     this.#changed()
   }
 
-  #notRunning(name: string): void {
-    this.log.add(`${name} is not running: select another member with the arrow keys`)
+  #ringStored(name: string, notice: Extract<Notice, { type: 'ring-stored' }>): void {
+    const { spread } = this
+    if (!spread || spread.isComplete) return
+    spread.stored(name, notice)
+    if (spread.isComplete && spread.lastAfterMs !== undefined)
+      this.#log.add(`all members have the ring change after ${duration(spread.lastAfterMs)}`)
+  }
+
+  /** Gives a member the addresses of its side as seeds. */
+  #joinOthers(member: ClusterMember): void {
+    const others = this.#listening().filter((other) => other !== member && other.side === member.side)
+    if (others.length > 0) member.process.send({ do: 'join', addresses: others.map(({ address }) => address) })
+    member.isUnknownAcross = member.side > 0
   }
 
   /** Sends each member the addresses that the partition blocks for it. */
   #cutNetwork(): void {
-    for (const { address, side, process } of this.#members) {
-      const others = this.#members.filter((other) => other.address !== '' && other.side !== side)
-      if (address !== '') process.send({ do: 'cut', addresses: others.map((other) => other.address) })
-    }
+    for (const { side, process } of this.#listening())
+      process.send({ do: 'cut', addresses: this.#addressesAcross(side) })
+  }
+
+  #addressesAcross(side: number): string[] {
+    return this.#listening().flatMap((other) => (other.side === side ? [] : other.address))
+  }
+
+  get #isSplit(): boolean {
+    return this.#members.some(({ side }) => side > 0)
   }
 
   #haveAllStatus(name: string, status: MemberStatus): boolean {
@@ -260,58 +341,19 @@ export class Cluster {
     return this.#members.filter(({ condition }) => condition === 'running')
   }
 
-  #find(name: string): ClusterMember | undefined {
-    return this.#members.find((member) => member.name === name)
+  #listening(): readonly ClusterMember[] {
+    return this.#members.filter(({ condition }) => condition === 'running' || condition === 'stalled')
+  }
+
+  #find(name: string): ClusterMember {
+    const member = this.#members.find((each) => each.name === name)
+    if (!member) throw new Refusal(`there is no member named ${name}`)
+    return member
+  }
+
+  #findRunning(name: string): ClusterMember {
+    const member = this.#find(name)
+    if (member.condition !== 'running') throw new Refusal(`${name} is ${member.condition}: select a running member`)
+    return member
   }
 }
-
-export interface LogLine {
-  /** Milliseconds since the start. */
-  readonly at: number
-  readonly text: string
-}
-
-/** Maximum number of lines kept in the demo's event log. */
-const MAX_LINES = 100
-
-/** The demo's event log. It also measures how long the cluster takes to reach an expected state. */
-export class EventLog {
-  readonly lines: LogLine[] = []
-  readonly #now: () => number
-  readonly #onChange: () => void
-  readonly #startedAt: number
-  #expected: { readonly text: string; readonly isTrue: () => boolean; readonly since: number }[] = []
-
-  constructor(now: () => number, onChange: () => void) {
-    this.#now = now
-    this.#onChange = onChange
-    this.#startedAt = now()
-  }
-
-  add(text: string): void {
-    this.lines.push({ at: this.#now() - this.#startedAt, text })
-    if (this.lines.length > MAX_LINES) this.lines.shift()
-    this.#onChange()
-  }
-
-  /** Logs the time until `isTrue` holds, unless it holds already. Replaces a pending expectation with the same text. */
-  expect(text: string, isTrue: () => boolean): void {
-    this.forget(text)
-    if (!isTrue()) this.#expected.push({ text, isTrue, since: this.#now() })
-  }
-
-  /** Cancels the pending expectation with this text. */
-  forget(text: string): void {
-    this.#expected = this.#expected.filter((each) => each.text !== text)
-  }
-
-  /** Logs and removes the expectations that now hold. Call it after every state change. */
-  check(): void {
-    const reached = this.#expected.filter(({ isTrue }) => isTrue())
-    this.#expected = this.#expected.filter((each) => !reached.includes(each))
-    for (const { text, since } of reached) this.add(`${text} after ${duration(this.#now() - since)}`)
-  }
-}
-
-/** Formats a duration, such as `84 ms` or `2.3 s`. */
-export const duration = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`)

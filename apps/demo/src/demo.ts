@@ -2,20 +2,24 @@
  * `npm run demo`. In a terminal, it runs an interactive cluster. With `--tour`, `--once` or `--json`, or without a
  * terminal, it runs a scripted tour. The tour's cluster then keeps running until Ctrl-C, unless `--once` is given.
  */
+import { randomBytes } from 'node:crypto'
+import { isIP } from 'node:net'
 import { parseArgs } from 'node:util'
+import { MAX_NODES } from './cluster.ts'
+import { Controller } from './controller.ts'
 import { jsonPrinter, textPrinter } from './output.ts'
+import { servePage } from './page/server.ts'
 import { readSettings, settingFlags } from './settings.ts'
 import { runInTerminal } from './terminal.ts'
 import { runTour } from './tour/tour.ts'
 
-const MAX_NODES = 26
+const usage = `npm run demo -- [--nodes N] [--host IP] [--tour] [--once] [--json] [SETTINGS]
 
-const usage = `npm run demo -- [--nodes N] [--tour] [--once] [--json] [SETTINGS]
-
-In a terminal: runs a cluster with one process per member. Press keys to kill, stall or add
-members, and to partition or heal the network.
+In a terminal: runs a cluster with one process per member, and prints the link to its page.
+Use the page or the keys to kill, stall or add members, partition the network, and change the ring.
 
   --nodes N   initial number of members, 1 to ${MAX_NODES} (default 5)
+  --host IP   address of this machine on which to serve the page, as for a phone (default 127.0.0.1)
   --tour      run a seven-chapter tour instead (implied by --once, --json or no terminal)
   --once      exit after the tour, with status 0 if all members agree and 1 otherwise
   --json      print one JSON object per line
@@ -39,7 +43,16 @@ const options = parse()
 const { stdin, stdout } = process
 const hasColours = stdout.isTTY === true && !process.env.NO_COLOR
 if (!options.isTour) {
-  await runInTerminal({ nodes: options.nodes, settings: options.settings, input: stdin, output: stdout, hasColours })
+  const access = { host: options.host, apiToken: randomBytes(12).toString('base64url') }
+  const controller = new Controller(options.settings, access)
+  const page = await servePage(controller, access).catch(({ code }: NodeJS.ErrnoException) => {
+    process.stderr.write(`demo: cannot listen on ${access.host} (${code}); pass --host an address of this machine\n`)
+    process.exit(1)
+  })
+  void controller.start(options.nodes)
+  await runInTerminal({ controller, page, input: stdin, output: stdout, hasColours })
+  stdout.write('Stopping all members …\n')
+  await controller.close()
   process.exit()
 }
 
@@ -75,6 +88,7 @@ function parse() {
       options: {
         ...Object.fromEntries(settingFlags.map((name) => [name, { type: 'string' } as const])),
         nodes: { type: 'string', default: '5' },
+        host: { type: 'string', default: '127.0.0.1' },
         tour: { type: 'boolean', default: false },
         /** Alias of `--tour`. */
         story: { type: 'boolean', default: false },
@@ -83,16 +97,17 @@ function parse() {
         help: { type: 'boolean', default: false },
       },
     })
-    const { once, json, tour, story } = values
+    const { once, json, tour, story, host } = values
     const nodes = Number(values.nodes)
     if (!(Number.isInteger(nodes) && nodes >= 1 && nodes <= MAX_NODES))
       throw new Error(`--nodes must be an integer from 1 to ${MAX_NODES}, got ${values.nodes}`)
+    if (isIP(host) === 0) throw new Error(`--host must be an IP address of this machine, got ${host}`)
     if (values.help) {
       process.stdout.write(usage)
       process.exit(0)
     }
     const isTour = tour || story || once || json || !(process.stdin.isTTY && process.stdout.isTTY)
-    return { once, json, nodes, isTour, settings: readSettings(values, isTour) }
+    return { once, json, nodes, host, isTour, settings: readSettings(values, isTour) }
   } catch (error) {
     process.stderr.write(`demo: ${error instanceof Error ? error.message : String(error)}\n\n${usage}`)
     process.exit(2)

@@ -36,17 +36,18 @@ export class MemberProcess {
   /** Sends a command and resolves with the response once the member has executed it. */
   request(command: Command): Promise<NoticeOf<'answer'>> {
     const id = this.send(command)
-    return this.next('answer', (notice) => notice.id === id)
+    return this.next('answer', (notice) => notice.id === id, undefined, id)
   }
 
   /**
    * Resolves with the next notice of this type that satisfies `isWanted`. Rejects on a member error, on exit or on
-   * timeout.
+   * timeout. With `requestId`, the errors of other requests are ignored.
    */
   next<Type extends Notice['type']>(
     type: Type,
     isWanted: (notice: NoticeOf<Type>) => boolean = () => true,
     timeoutMs = 60_000,
+    requestId?: number,
   ): Promise<NoticeOf<Type>> {
     const stops: (() => void)[] = []
     const next = new Promise<NoticeOf<Type>>((resolve, reject) => {
@@ -55,7 +56,10 @@ export class MemberProcess {
       stops.push(
         () => clearTimeout(timer),
         this.on(type, (notice) => isWanted(notice) && resolve(notice)),
-        this.on('error', ({ message }) => fail(`reports: ${message}`)),
+        this.on(
+          'error',
+          ({ id, message }) => (requestId === undefined || id === requestId) && fail(`reports: ${message}`),
+        ),
         this.onExit(() => fail('has ended')),
       )
     })

@@ -4,10 +4,20 @@ import { serveHttp } from '@hearsay/admin/internal'
 import { createNode, type HearsayNode, type RingDesc, register, ringDesc } from '@hearsay/node'
 import { udpTcpTransport } from '@hearsay/transport'
 import { type CuttableTransport, cuttable } from './cuttable-transport.ts'
-import { type Command, type MemberOptions, type MemberReport, type Notice, now, type Request } from './messages.ts'
+import {
+  type Command,
+  MAX_KEYS,
+  type MemberOptions,
+  type MemberReport,
+  type Notice,
+  now,
+  type Request,
+  type Route,
+} from './messages.ts'
 
 const RING = 'demo/ring'
-const VALUE = 'demo/value'
+/** Prefix of the visitor's keys. */
+const VALUES = 'demo/values/'
 let page: string | undefined
 let changeBytes = 0
 
@@ -15,8 +25,8 @@ const send = (notice: Notice): void => {
   // With a callback, a parent that has just exited causes no uncaught error.
   if (process.connected) process.send?.(notice, () => {})
 }
-const sendError = (error: unknown): void =>
-  send({ type: 'error', message: error instanceof Error ? error.message : String(error) })
+const sendError = (error: unknown, id?: number): void =>
+  send({ type: 'error', id, message: error instanceof Error ? error.message : String(error) })
 
 // Exit with the parent. SIGINT is ignored, because Ctrl-C reaches the whole process group and the parent controls
 // shutdown.
@@ -33,33 +43,60 @@ try {
   process.exitCode = 1
 }
 
-async function run({ name, join, replication, tuning, ring: heartbeats }: MemberOptions): Promise<void> {
+async function run({
+  name,
+  join,
+  unreachable = [],
+  replication,
+  tuning,
+  ring: heartbeats,
+}: MemberOptions): Promise<void> {
   const transport = cuttable(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
+  transport.cut(unreachable)
   const node = await createNode({ name, join, transport, replication, tuning, logger: false })
   const ring = node.ring(RING, heartbeats)
   node.on('member', ({ type: event, member, evidence: { source, accuser } }) => {
     const status = event === 'reap' ? undefined : member.status
     send({ type: 'member', at: now(), event, name: member.name, status, source, accuser })
   })
-  node.kv.on('change', ({ key, change }) => {
-    if (key === RING) changeBytes = ringDesc.encode(change as RingDesc).length
+  node.kv.on('change', ({ key, change, origin }) => {
+    if (key !== RING) return
+    if (origin === 'local') sendRing(node, origin)
+    changeBytes = ringDesc.encode(change as RingDesc).length
   })
+  node.kv.observeArrivals((key, route) => key === RING && sendRing(node, route))
   send({ type: 'up', at: now(), report: reportOf(node) })
   process.on('message', ({ id, command }: Request) => {
     const at = now()
-    execute(node, transport, command).then(() => send({ type: 'answer', id, at, report: reportOf(node) }), sendError)
+    execute(node, transport, command).then(
+      () => send({ type: 'answer', id, at, report: reportOf(node) }),
+      (error) => sendError(error, id),
+    )
   })
   void sendValues(node)
   for await (const _ of ring.changes()) send({ type: 'ring', at: now(), report: reportOf(node) })
 }
 
+function sendRing(node: HearsayNode, route: Route | 'local'): void {
+  const at = now()
+  const entries = Array.from(node.kv.get(RING, ringDesc) ?? [], ([id, { timestamp, readOnly }]) => [
+    id,
+    { timestamp: Number(timestamp), readOnly },
+  ])
+  send({ type: 'ring-stored', at, route, entries: Object.fromEntries(entries) })
+}
+
 async function sendValues(node: HearsayNode): Promise<void> {
-  const sendValue = (): void => {
-    const value = node.kv.get(VALUE, register)?.value
-    if (typeof value === 'string') send({ type: 'value', value })
+  const sendAll = (): void => {
+    // A client of the member's HTTP API can write any number of keys, of any type.
+    const values = node.kv.keys(VALUES).flatMap((key) => {
+      const value = node.kv.entry(key)?.codecId === register.codecId && node.kv.get(key, register)?.value
+      return typeof value === 'string' ? [[key.slice(VALUES.length), value] as const] : []
+    })
+    send({ type: 'values', values: values.slice(0, MAX_KEYS) })
   }
-  sendValue()
-  for await (const _ of node.kv.watch(VALUE)) sendValue()
+  sendAll()
+  for await (const _ of node.kv.watch(VALUES)) sendAll()
 }
 
 async function execute(node: HearsayNode, transport: CuttableTransport, command: Command): Promise<void> {
@@ -69,9 +106,9 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
     case 'register':
       return node.ring(RING).join({ tokens: command.tokens })
     case 'set-read-only':
-      return void (await node.kv.update(RING, ringDesc, (ring) => withReadOnly(ring, node.name)))
-    case 'set-value':
-      return void (await node.kv.update(VALUE, register, (value) => value.set(command.value)))
+      return node.ring(RING).setReadOnly(command.readOnly)
+    case 'write':
+      return void (await node.kv.update(VALUES + command.key, register, (value) => value.set(command.value)))
     case 'join':
       return void (await node.join(command.addresses))
     case 'cut':
@@ -84,21 +121,13 @@ async function execute(node: HearsayNode, transport: CuttableTransport, command:
       // Blocks the event loop, so that the process handles no I/O.
       return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
     case 'serve-page':
-      page = `${(await serveHttp('127.0.0.1', command.port, createAdmin(node, { apiToken: command.apiToken }))).url}/?token=${command.apiToken}`
+      page = (await serveHttp(command.host, 0, createAdmin(node, { apiToken: command.apiToken }))).url
       return
     case 'leave':
       await node.leave()
       // Deferred, so that the response is sent before the IPC channel closes.
       setImmediate(() => process.disconnect?.())
   }
-}
-
-/** Marks an instance as read-only. The entry's timestamp is its version, so it must increase. */
-function withReadOnly(ring: RingDesc, id: string): RingDesc {
-  const entry = ring.get(id)
-  if (!entry) return ring
-  const seconds = Math.max(Math.floor(Date.now() / 1000), Number(entry.timestamp) + 1)
-  return ring.with([[id, entry.with({ readOnly: true, readOnlyUpdatedTimestamp: seconds, timestamp: seconds })]])
 }
 
 function reportOf(node: HearsayNode): MemberReport {
@@ -120,10 +149,8 @@ function reportOf(node: HearsayNode): MemberReport {
     ringBytes: ringDesc.encode(node.kv.get(RING, ringDesc) ?? ringDesc.empty()).length,
     changeBytes,
     counters: {
-      mergedChanges: kv.broadcastOutcomes.stored ?? 0,
       statesReceived: kv.statePushes,
       stateBytesReceived: kv.statePushesBytes,
-      directMessages: kv.peerMessagesReceived,
       queuedForGossip: kv.messagesInBroadcastQueue.local + kv.messagesInBroadcastQueue.gossip,
       indirectPings: membership.messagesOut['indirect-ping'] ?? 0,
       suspicions: membership.events.suspect ?? 0,

@@ -1,10 +1,24 @@
 /** The IPC messages between the demo and its member processes. */
-import type { MemberStatus, NodeOptions, RingOptions } from '@hearsay/node'
+import type { HearsayNode, MemberStatus, NodeOptions, RingOptions } from '@hearsay/node'
+
+/** Maximum number of keys that the visitor can write, and that a member reports. */
+export const MAX_KEYS = 12
+
+/** How a change reached a member's store. */
+export type Route = Parameters<Parameters<HearsayNode['kv']['observeArrivals']>[0]>[1]
+
+/** The parts of a ring entry that identify a change of its read-only flag. */
+export interface EntryVersion {
+  readonly timestamp: number
+  readonly readOnly: boolean
+}
 
 /** Startup options of a member process. */
 export interface MemberOptions {
   readonly name: string
   readonly join: readonly string[]
+  /** Addresses on the other side of a partition. */
+  readonly unreachable?: readonly string[]
   readonly replication: NodeOptions['replication']
   readonly tuning: NonNullable<NodeOptions['tuning']>
   readonly ring: Pick<RingOptions, 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'>
@@ -15,10 +29,9 @@ export type Command =
   | { readonly do: 'report' }
   /** Join the ring. */
   | { readonly do: 'register'; readonly tokens: number }
-  /** Mark the member's ring instance as read-only. */
-  | { readonly do: 'set-read-only' }
-  /** Change the value that all members share. */
-  | { readonly do: 'set-value'; readonly value: string }
+  /** Set the read-only flag of the member's ring instance. */
+  | { readonly do: 'set-read-only'; readonly readOnly: boolean }
+  | { readonly do: 'write'; readonly key: string; readonly value: string }
   | { readonly do: 'join'; readonly addresses: readonly string[] }
   /** Block all traffic to and from these addresses, to simulate a partition. */
   | { readonly do: 'cut'; readonly addresses: readonly string[] }
@@ -28,8 +41,8 @@ export type Command =
   | { readonly do: 'propagate' }
   /** Block the event loop for `forMs`, like a process that is swapped out. */
   | { readonly do: 'stall'; readonly forMs: number }
-  /** Serve the live page. Port 0 selects a free port. */
-  | { readonly do: 'serve-page'; readonly port: number; readonly apiToken: string }
+  /** Serve the live page on a free port. */
+  | { readonly do: 'serve-page'; readonly host: string; readonly apiToken: string }
   /** Leave the ring and the cluster, then exit. */
   | { readonly do: 'leave' }
 
@@ -61,12 +74,8 @@ export interface MemberReport {
   readonly changeBytes: number
   /** Figures from `node.metrics()`. */
   readonly counters: {
-    /** Changes that were new when they arrived on their own, outside a push/pull. */
-    readonly mergedChanges: number
     readonly statesReceived: number
     readonly stateBytesReceived: number
-    /** Store messages received over persistent connections. */
-    readonly directMessages: number
     readonly queuedForGossip: number
     readonly indirectPings: number
     readonly suspicions: number
@@ -91,5 +100,14 @@ export type Notice =
       readonly source: string | undefined
       readonly accuser: string | undefined
     }
-  | { readonly type: 'value'; readonly value: string }
-  | { readonly type: 'error'; readonly message: string }
+  /** The member's copy of the ring has changed. `entries` has all of its instances, by ID. */
+  | {
+      readonly type: 'ring-stored'
+      readonly at: number
+      readonly route: Route | 'local'
+      readonly entries: Readonly<Record<string, EntryVersion>>
+    }
+  /** The member's copy of the visitor's keys. */
+  | { readonly type: 'values'; readonly values: readonly (readonly [key: string, value: string])[] }
+  /** `id` is that of the request that failed, unless the member failed to start. */
+  | { readonly type: 'error'; readonly id: number | undefined; readonly message: string }

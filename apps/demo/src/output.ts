@@ -2,7 +2,7 @@
 
 import { styleText } from 'node:util'
 import { printable } from '@hearsay/node/internal'
-import { duration } from './cluster.ts'
+import { duration } from './duration.ts'
 import type { Settings } from './settings.ts'
 
 /** Something that happened during the tour, with its measurements. `--json` prints these fields unchanged. */

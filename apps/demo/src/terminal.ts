@@ -6,48 +6,58 @@ import type { ReadStream, WriteStream } from 'node:tty'
 import { inspect, stripVTControlCharacters, styleText } from 'node:util'
 import type { MemberStatus } from '@hearsay/node'
 import { printable } from '@hearsay/node/internal'
-import { Cluster, duration, type LogLine, type ShownMember } from './cluster.ts'
+import { type Action, Refusal } from './actions.ts'
+import type { ShownMember } from './cluster.ts'
+import { COLOUR_KEY, type Controller } from './controller.ts'
+import { duration } from './duration.ts'
+import type { LogLine } from './event-log.ts'
 import { describeSettings } from './output.ts'
-import type { Settings } from './settings.ts'
-
-/** Interval between automatic actions, which run until the first key press. */
-const ACTION_INTERVAL_MS = 8000
 
 /** Options of {@link runInTerminal}. */
 export interface TerminalOptions {
-  readonly nodes: number
-  readonly settings: Settings
+  readonly controller: Controller
+  /** The URL of the demo's page, which signs a browser in. */
+  readonly page: string
   readonly input: ReadStream
   readonly output: WriteStream
   readonly hasColours: boolean
 }
 
-/** Runs the interactive demo until `q`, Ctrl-C or a signal, then terminates all member processes. */
-export async function runInTerminal({ nodes, settings, input, output, hasColours }: TerminalOptions): Promise<void> {
+/** Shows the demo and handles keys, until `q`, Ctrl-C or a signal. */
+export async function runInTerminal({ controller, page, input, output, hasColours }: TerminalOptions): Promise<void> {
   let selected = 'ada'
-  let isAutomatic = true
-  const cluster = new Cluster(settings, () => screen.refresh())
   const ending = new AbortController()
   const quit = (): void => ending.abort()
   const choose = (step: number): void => {
-    const names = cluster.members.map(({ name }) => name)
+    const names = controller.cluster.members.map(({ name }) => name)
     selected = names[(names.indexOf(selected) + step + names.length) % names.length] ?? selected
+  }
+  const perform = (action: Action): void => {
+    controller.perform(action).catch((error: unknown) => {
+      if (!(error instanceof Refusal)) throw error
+      controller.log.add(error.message)
+    })
   }
   const actions: Readonly<Record<string, () => void>> = {
     up: () => choose(-1),
     down: () => choose(1),
-    k: () => cluster.kill(selected),
-    s: () => cluster.stall(selected),
-    v: () => cluster.setValue(selected),
-    p: () => cluster.cut(),
-    h: () => cluster.heal(),
-    a: () => void cluster.add(),
+    k: () => perform({ do: 'kill', member: selected }),
+    s: () => perform({ do: 'stall', member: selected }),
+    v: () => perform(controller.nextColour(selected)),
+    r: () => perform({ do: 'change-ring', member: selected }),
+    p: () => perform({ do: 'split' }),
+    h: () => perform({ do: 'heal' }),
+    a: () => {
+      const killed = controller.cluster.members.find(({ condition }) => condition === 'killed')
+      perform(killed ? { do: 'restart', member: killed.name } : { do: 'add' })
+    },
     q: quit,
     '^c': quit,
     '^d': quit,
   }
   const draw = (): readonly string[] => {
-    const { members, page, log } = cluster
+    const { cluster, log, isAutomatic } = controller
+    const { members, settings } = cluster
     const { columns, rows } = output
     return frame(
       { subtitle: describeSettings(settings), members, selected, page, lines: log.lines, isAutomatic },
@@ -55,24 +65,14 @@ export async function runInTerminal({ nodes, settings, input, output, hasColours
     )
   }
   const screen = new Screen(input, output, draw, (key) => {
-    isAutomatic = false
+    perform({ do: 'stop-playing' })
     actions[key]?.()
     screen.refresh()
   })
+  controller.onChange = screen.refresh
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, quit)
-  const ended = once(ending.signal, 'abort')
-  let actionCount = 0
-  const timer = setInterval(() => {
-    if (!isAutomatic || !cluster.isComplete) return
-    choose(1)
-    actions['vkavspvh'[actionCount++ % 8]!]?.()
-  }, ACTION_INTERVAL_MS)
-  void cluster.start(nodes)
-  await ended
-  clearInterval(timer)
+  await once(ending.signal, 'abort')
   screen.close()
-  output.write('Stopping all members …\n')
-  await cluster.close()
 }
 
 /** The state that one frame displays. */
@@ -111,6 +111,7 @@ const keys = [
   ['h', 'heal'],
   ['a', 'add'],
   ['v', 'value'],
+  ['r', 'ring'],
   ['q', 'quit'],
 ] as const
 
@@ -133,9 +134,9 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
     .slice(-logRows)
     .map(({ at, text }) => `${paint('dim', duration(at).padStart(9))}  ${printable(text)}`)
   const up = members.filter(({ condition }) => condition === 'running').length
-  const help = keys.map(([key, does]) => `${paint('bold', key)} ${does}`).join('   ')
+  const help = keys.map(([key, does]) => `${paint('bold', key)} ${does}`).join('  ')
   return [
-    `${paint('bold', 'hearsay')}  ${up} members${scene.page ? `  ${paint('cyan', scene.page)}` : ''}`,
+    `${paint('bold', 'hearsay')}  ${up} members${scene.page ? `  Open ${paint('cyan', scene.page)}` : ''}`,
     paint('dim', scene.subtitle ?? ''),
     paint(
       'dim',
@@ -145,12 +146,12 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
     paint('dim', '─'.repeat(columns)),
     ...log,
     ...Array.from({ length: logRows - log.length }, () => ''),
-    scene.isAutomatic ? paint('dim', 'Running automatically until you press a key.') : '',
+    scene.isAutomatic ? paint('dim', 'The demo kills and stalls members by itself, until you press a key.') : '',
     help,
   ].map((line) => fit(line, columns))
 }
 
-/** The demo writes the names of colours, but a client of the HTTP API can write any value. */
+/** The demo writes the names of colours, but the visitor can write any value. */
 const isStyle = (value: unknown): value is Style & string =>
   typeof value === 'string' && Object.keys(inspect.colors).includes(value)
 
@@ -160,7 +161,8 @@ function row(
   isSelected: boolean,
   paint: (style: Style, text: string) => string,
 ): string {
-  const { name, condition, value, side } = member
+  const { name, condition, side } = member
+  const value = member.values.get(COLOUR_KEY)
   const seen = all
     .filter((other) => other.name !== name && other.condition !== 'killed' && other.condition !== 'starting')
     .map(({ statuses }) => paint(...signs[statuses.get(name) ?? 'unknown']))

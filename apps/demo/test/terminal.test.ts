@@ -4,8 +4,9 @@ import { stripVTControlCharacters } from 'node:util'
 import { memoryNetwork } from '@hearsay/transport'
 import { transportContract } from '@hearsay/transport/contract'
 import { describe, expect, it } from 'vitest'
-import { EventLog, type ShownMember } from '../src/cluster.ts'
+import type { ShownMember } from '../src/cluster.ts'
 import { cuttable } from '../src/cuttable-transport.ts'
+import { EventLog } from '../src/event-log.ts'
 import { frame } from '../src/terminal.ts'
 
 const member = (name: string, fields: Partial<ShownMember> = {}): ShownMember => ({
@@ -13,7 +14,8 @@ const member = (name: string, fields: Partial<ShownMember> = {}): ShownMember =>
   condition: 'running',
   address: '127.0.0.1:1',
   side: 0,
-  value: 'magenta',
+  values: new Map([['colour', 'magenta']]),
+  page: undefined,
   statuses: new Map(),
   ...fields,
 })
@@ -42,7 +44,7 @@ describe('the terminal frame', () => {
   })
 
   it('shows a value and a log line from outside as text', () => {
-    const members = [member('ada', { value: '\x1b[2J' })]
+    const members = [member('ada', { values: new Map([['colour', '\x1b[2J']]) })]
     const scene = { members, lines: [{ at: 0, text: 'a\nb' }], selected: 'ada', isAutomatic: false, page: undefined }
     const drawn = frame(scene, { columns: 80, rows: 24, hasColours: true }).join('\n')
     expect(drawn).toContain(String.raw`\u001b[2J`)

@@ -1,5 +1,5 @@
 // Tests the application's cards in Chromium, with real members and known traffic. Some advance the overview's clock,
-// so that rates are exact. The screenshots `application-light` and `-dark` are the manual's `live-page-*.png`.
+// so that rates are exact. The screenshot `application-light` is the manual's `live-page-light.png`.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type HearsayNode, lastWriterMap } from '@hearsay/node'
 import type { Browser } from 'playwright-core'

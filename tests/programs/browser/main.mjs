@@ -1,5 +1,5 @@
-// Tests a node's live page and the chat example in a real browser. The tests are in folders named `browser`, and save
-// screenshots in `pictures`. Arguments are passed to Vitest.
+// Tests a node's live page, the chat example and the demo's page in a real browser. The first two save screenshots in
+// `browser/pictures`. Arguments are passed to Vitest.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { chromiumPath } from '../../kit/processes/chromium.mjs'
 
 const HEARSAY_CHROMIUM = chromiumPath()
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')
-const statuses = ['packages/admin/browser', 'examples/socket.io-chat/browser'].map(
+const statuses = ['packages/admin/browser', 'examples/socket.io-chat/browser', 'tests/programs/browser/demo'].map(
   (folder) =>
     spawnSync(process.execPath, [vitest, 'run', '--root', folder, ...process.argv.slice(2)], {
       cwd: root,

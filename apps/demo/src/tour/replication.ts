@@ -1,7 +1,8 @@
 /** The chapters on how a ring change spreads. In each, a member changes the ring by making its instance read-only. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { duration } from '../cluster.ts'
-import type { MemberReport } from '../messages.ts'
+import { duration } from '../duration.ts'
+import type { MemberProcess } from '../member-process.ts'
+import type { MemberReport, Route } from '../messages.ts'
 import { describeSettings, type Printer } from '../output.ts'
 import type { Settings } from '../settings.ts'
 import { growth, haveSameRing, names, STEP_TIMEOUT_MS, TourCluster } from './tour-cluster.ts'
@@ -41,7 +42,7 @@ export async function missedGossip(cluster: TourCluster): Promise<void> {
   await cluster.start()
   const finn = cluster.member('finn')
   await finn.request({ do: 'drop-packets', addresses: cluster.addressesOf(names) })
-  await cluster.member('ada').request({ do: 'set-read-only' })
+  await cluster.member('ada').request({ do: 'set-read-only', readOnly: true })
   show(
     "ada changes the ring while finn's packets are dropped, and gossip runs out",
     await cluster.until(hasGossipEnded),
@@ -70,7 +71,7 @@ export async function partition(cluster: TourCluster): Promise<void> {
   }
   printer.chapter('3. Copies merge after a partition', 'The network splits into halves, and each changes the ring.')
   await cluster.separate(names.slice(0, 3), names.slice(3))
-  for (const writer of writers) await cluster.member(writer).request({ do: 'set-read-only' })
+  for (const writer of writers) await cluster.member(writer).request({ do: 'set-read-only', readOnly: true })
   show('during the partition', await cluster.until(hasGossipEnded))
   await cluster.heal()
   await cluster.requestAll({ do: 'propagate' })
@@ -89,27 +90,28 @@ export async function directReplication(printer: Printer, first: Settings, first
 async function watchOneChange(cluster: TourCluster, chapter: string): Promise<number | undefined> {
   const { printer, settings } = cluster
   await cluster.start()
-  const before = await cluster.reports()
   const holders = names.map((name) => name === 'ada')
+  const whenStored = (member: MemberProcess, timeoutMs: number) =>
+    member.next('ring-stored', ({ entries }) => entries.ada?.readOnly === true, timeoutMs)
+  const written = whenStored(cluster.member('ada'), STEP_TIMEOUT_MS)
+  // The handlers are attached at once, because a short timeout may precede the writer's report.
   const arrivals = cluster.members
     .slice(1)
-    .map((member) => member.next('ring', ({ report }) => hasChangeOf('ada')(report), timeoutOf(settings)))
-  const { at: changedAt } = await cluster.member('ada').request({ do: 'set-read-only' })
+    .map((member) => whenStored(member, timeoutOf(settings)).catch(() => undefined))
+  cluster.member('ada').send({ do: 'set-read-only', readOnly: true })
+  const { at: changedAt } = await written
   printer.event({ chapter, holders, what: 'ada makes its instance read-only' })
   let lastAfterMs = 0
-  await Promise.allSettled(
-    arrivals.map(async (arrival) => {
-      const { at, report } = await arrival
-      const [index, afterMs] = [names.indexOf(report.name), at - changedAt]
-      holders[index] = true
+  await Promise.all(
+    arrivals.map(async (arrival, index) => {
+      const notice = await arrival
+      if (!notice) return
+      const { at, route } = notice
+      const afterMs = Math.max(0, at - changedAt)
+      holders[index + 1] = true
       lastAfterMs = Math.max(lastAfterMs, afterMs)
-      const round = Math.ceil(afterMs / settings.gossipIntervalMs)
-      printer.event({
-        chapter,
-        holders,
-        what: `${report.name} has it ${routeOf(before[index]!, report, round)}`,
-        afterMs,
-      })
+      const round = Math.max(1, Math.ceil(afterMs / settings.gossipIntervalMs))
+      printer.event({ chapter, holders, what: `${names[index + 1]} has it ${describeRoute(route, round)}`, afterMs })
     }),
   )
   const [{ changeBytes, ringBytes }] = (await cluster.reports()) as [MemberReport]
@@ -120,10 +122,9 @@ async function watchOneChange(cluster: TourCluster, chapter: string): Promise<nu
   return undefined
 }
 
-/** Reads from a member's counters how a change has reached it. */
-function routeOf(before: MemberReport, after: MemberReport, round: number): string {
-  if (growth([before], [after], 'directMessages') > 0) return 'over a connection'
-  return growth([before], [after], 'mergedChanges') > 0 ? `by gossip in round ${round}` : 'by push/pull'
+function describeRoute(route: Route | 'local', round: number): string {
+  if (route === 'gossip') return `by gossip in round ${round}`
+  return route === 'push-pull' ? 'by push/pull' : 'over a connection'
 }
 
 function timeoutOf({ replication, gossipIntervalMs, gossipNodes, pushPullIntervalMs }: Settings): number {

@@ -29,6 +29,7 @@ export async function runTour(printer: Printer, settings: Settings): Promise<Tou
   await failures(cluster)
   await directReplication(printer, settings, gossipMs)
   await leaveAndReturn(cluster)
-  const { report } = await cluster.member('ada').request({ do: 'serve-page', port: 0, apiToken: randomUUID() })
-  return { members: cluster.members, agreed: await agreement(cluster), page: report.page }
+  const apiToken = randomUUID()
+  const { report } = await cluster.member('ada').request({ do: 'serve-page', host: '127.0.0.1', apiToken })
+  return { members: cluster.members, agreed: await agreement(cluster), page: `${report.page}/?token=${apiToken}` }
 }

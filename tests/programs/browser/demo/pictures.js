@@ -1,0 +1,31 @@
+// Takes docs/pictures/demo-*.png: node tests/programs/browser/demo/pictures.js
+import { join } from 'node:path'
+import { root } from '../../../../scripts/lock.mjs'
+import { openBrowser } from '../../../kit/processes/chromium.mjs'
+import { DESKTOP, startDemo } from './driver.js'
+
+const browser = await openBrowser()
+const demo = await startDemo('--nodes 6')
+try {
+  const page = await browser.newPage({ ...DESKTOP, deviceScaleFactor: 1.5 })
+  const press = (name) => page.getByRole('button', { name }).click()
+  page.setDefaultTimeout(120_000)
+  await page.goto(demo.link)
+  await page.getByText('reached 6 of 6 members in').waitFor()
+  await press(/^Gossip/)
+  await page.locator('#arrivals [data-route=gossip]').first().waitFor()
+  await page.getByText('reached 6 of 6 members in').waitFor()
+  await press('Write')
+  await page.getByText('all members have orange').waitFor()
+  await press('Kill eve')
+  await page.getByText('all members have declared eve dead').waitFor()
+  await press('Start autoplay')
+  await page.getByText('it restarts eve').waitFor()
+  await page.mouse.move(0, 0)
+  for (const colorScheme of ['light', 'dark']) {
+    await page.emulateMedia({ colorScheme })
+    await page.screenshot({ path: join(root, `docs/pictures/demo-${colorScheme}.png`), fullPage: true })
+  }
+} finally {
+  await Promise.all([browser.close(), demo.stop()])
+}

@@ -1,0 +1,14 @@
+import { defineConfig } from 'vitest/config'
+import { nativeSources, shared, usual } from '../../../../vitest.shared.ts'
+
+export default defineConfig({
+  ...shared,
+  test: {
+    ...nativeSources,
+    ...usual,
+    name: 'the demo in a browser',
+    // These timeouts only end hangs.
+    expect: { poll: { timeout: 60_000, interval: 100 } },
+    hookTimeout: usual.testTimeout,
+  },
+})
