@@ -231,6 +231,13 @@ describe('the live page of a real cluster', () => {
       .waitFor()
   })
 
+  it('shows a member that is killed and restarted at once as replaced, and not as having left', async () => {
+    await all.nodes[1]!.close()
+    await using _successor = await createNode({ name: 'api-2', transport: all.network, join: [all.nodes[0]!.address] })
+    await page.locator('#timeline').getByText('api-2 was replaced by a new process').waitFor()
+    expect(await page.locator('#timeline').getByText('api-2 left').count()).toBe(0)
+  })
+
   it('raises no errors and makes no external requests', () => expect(looking.faults).toEqual([]))
 })
 

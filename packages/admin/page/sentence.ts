@@ -2,11 +2,16 @@
 import type { TimelineJson } from '../src/overview/overview.ts'
 import { names, reasons } from '../src/text.ts'
 
+/** An event, in the light of the member's later events. */
+interface Happening extends Omit<TimelineJson, 'type'> {
+  readonly type: TimelineJson['type'] | 'replaced'
+}
+
 /** A timeline entry: one event, or a group of events of the same type. */
 export interface Entry {
   /** The ID of the entry's first event. */
   readonly id: string
-  readonly type: TimelineJson['type'] | 'refuted'
+  readonly type: Happening['type'] | 'refuted'
   readonly at: string
   /** Names of the affected members. */
   readonly members: readonly string[]
@@ -20,22 +25,55 @@ export interface Entry {
 const GROUP_WINDOW_MS = 5000
 /** Minimum number of events in a group that is shown as a single entry. */
 const CROWD = 4
+/** Maximum time between the alive and the leave message of a takeover, which are sent in one packet. */
+const REVIVAL_WINDOW_MS = 1000
 
-const verbs: Readonly<Record<TimelineJson['type'], readonly [one: string, many: string]>> = {
+const verbs: Readonly<Record<Happening['type'], readonly [one: string, many: string]>> = {
   join: ['joined', 'joined'],
   update: ['changed its metadata', 'changed their metadata'],
   suspect: ['is suspected', 'are suspected'],
   alive: ['is alive', 'are alive'],
   leave: ['left', 'left'],
+  replaced: ['was replaced by a new process', 'were replaced by new processes'],
   fail: ['is dead', 'are dead'],
   reap: ['was removed from the list', 'were removed from the list'],
   conflict: ['has a name conflict', 'have name conflicts'],
 }
 
+/**
+ * Marks each leave that is followed by a join from another address as a replacement. A new process sends that leave
+ * itself if its predecessor crashed, so it does not show that the predecessor left. If the predecessor is suspect or
+ * dead, the new process first announces it as alive, which is omitted.
+ */
+function withReplacements(events: readonly TimelineJson[]): readonly Happening[] {
+  const shown = new Map<string, Happening>()
+  const histories = new Map<string, TimelineJson[]>()
+  for (const event of events) {
+    shown.set(event.id, event)
+    if (event.type === 'conflict') continue
+    const history = histories.get(event.member.name) ?? []
+    const [leave, revival, accusation] = [history.at(-1), history.at(-2), history.at(-3)]
+    histories.set(event.member.name, [...history.slice(-2), event])
+    if (event.type !== 'join' || leave?.type !== 'leave' || isSameAddress(leave, event)) continue
+    shown.set(leave.id, { ...leave, type: 'replaced' })
+    const wasAccused = accusation?.type === 'suspect' || accusation?.type === 'fail'
+    if (wasAccused && revival && isSameAddress(accusation, leave) && isRevival(revival, leave)) shown.delete(revival.id)
+  }
+  return [...shown.values()]
+}
+
+const isSameAddress = ({ member: one }: TimelineJson, { member: other }: TimelineJson): boolean =>
+  one.addr === other.addr && one.port === other.port
+
+const isRevival = ({ type, at, member }: TimelineJson, leave: TimelineJson): boolean =>
+  (type === 'alive' || type === 'join') &&
+  member.incarnation === leave.member.incarnation &&
+  Date.parse(leave.at) - Date.parse(at) < REVIVAL_WINDOW_MS
+
 /** Converts events to timeline entries, newest first. */
 export function timeline(events: readonly TimelineJson[]): readonly Entry[] {
-  const groups: TimelineJson[][] = []
-  for (const event of events) {
+  const groups: Happening[][] = []
+  for (const event of withReplacements(events)) {
     const last = groups.at(-1)
     const isSame =
       last?.[0]?.type === event.type && Date.parse(event.at) - Date.parse(last.at(-1)!.at) < GROUP_WINDOW_MS
@@ -55,14 +93,14 @@ export function reasonFor(events: readonly TimelineJson[], type: TimelineJson['t
   return why === '' ? '' : `${why[0]!.toUpperCase()}${why.slice(1)}. `
 }
 
-function crowd(events: readonly TimelineJson[]): Entry {
+function crowd(events: readonly Happening[]): Entry {
   const { id, type, at } = events[0]!
   const accusers = new Set(events.flatMap(({ evidence }) => evidence.accuser ?? []))
   const why = accusers.size === 0 ? '' : `accused by ${names([...accusers])}`
   return { id, type, at, members: events.map(({ member }) => member.name), what: verbs[type][1], why }
 }
 
-function entry(event: TimelineJson): Entry {
+function entry(event: Happening): Entry {
   const { id, type, at, member } = event
   const refuted = type === 'alive' && event.evidence.source !== 'self'
   return {
@@ -71,6 +109,6 @@ function entry(event: TimelineJson): Entry {
     at,
     members: [member.name],
     what: refuted ? 'refuted the suspicion' : verbs[type][0],
-    why: reasons(event).join('; '),
+    why: type === 'replaced' ? '' : reasons({ ...event, type }).join('; '),
   }
 }

@@ -8,8 +8,8 @@ import type { State } from './state.ts'
 /** Returns a function that renders the timeline. */
 export function timelineView(state: State): () => void {
   const show = keeper<Entry, HTMLLIElement>(byId('event-rows'), {
-    // The key includes the member count, so that a group is rendered again when it grows.
-    key: ({ id, members }) => `${id} ${members.length}`,
+    // The key includes the type and the member count, so that an entry is rendered again when a later event changes it.
+    key: ({ id, type, members }) => `${id} ${type} ${members.length}`,
     make: ({ type, at, members, what, why }) =>
       element(
         'li',

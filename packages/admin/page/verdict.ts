@@ -17,6 +17,8 @@ const MISSED_MS = 3_600_000
 /** How long a crash may go unnoticed, so that its replacement joins first. */
 const UNNOTICED_MS = 10_000
 
+const UNKNOWN_CAUSE = 'From here, a crash and a network partition look the same.'
+
 /** Returns the status of a page whose member has sent nothing since `receivedAtMs`. */
 export const contactLost = (receivedAtMs: number): Verdict => ({
   tone: 'bad',
@@ -56,7 +58,7 @@ export function verdict(
     return {
       tone: 'bad',
       headline: dead.length === 1 ? `${dead[0]} is dead` : `${count(dead.length)} members are dead`,
-      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${others(alive.length)}${otherFaults}`,
+      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${UNKNOWN_CAUSE} ${others(alive.length)}${otherFaults}`,
     }
   if (finding?.severity === 'error')
     return { tone: 'bad', headline: finding.summary, detail: [advice(node), ...warnings].join(' ') }
@@ -85,7 +87,7 @@ export function verdict(
     return {
       tone: 'warn',
       headline: missing.length === 1 ? `${missing[0]} is missing` : `${count(missing.length)} members are missing`,
-      detail: `${missing.length === 1 ? 'It' : names(missing, 6)} died within the last hour and did not rejoin. ${others(alive.length)}`,
+      detail: `${missing.length === 1 ? 'It' : names(missing, 6)} stopped answering within the last hour and did not rejoin. ${UNKNOWN_CAUSE} ${others(alive.length)}`,
     }
   const note = finding && `${finding.summary}. ${finding.remedy}`
   if (alive.length < 2)
@@ -102,7 +104,7 @@ export function verdict(
 }
 
 /**
- * Returns the members that died and were reaped, or none if at least as many new members joined, since restarts often
+ * Returns the members that were declared dead and reaped, or none if at least as many new members joined, since restarts often
  * change names.
  */
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {

@@ -110,7 +110,7 @@ describe('the cluster status', () => {
   it('reports missing members instead of a new cluster when only one member is left', () => {
     const { headline, detail } = verdict(node, members('alive'), happened([2, 'fail', 'n8'], [2, 'fail', 'n9']), 0)
     expect(headline).toBe('2 members are missing')
-    expect(detail).toMatch(/^n8 and n9 died/)
+    expect(detail).toMatch(/^n8 and n9 stopped answering .* a crash and a network partition look the same/)
   })
 })
 
@@ -145,6 +145,42 @@ describe('the timeline', () => {
         "accused by a; no ack within 1.0 s, directly or through b and c; detected by this node's probe",
       ],
     ])
+  })
+
+  const life = (...steps: readonly (readonly [seconds: number, type: TimelineJson['type'], host: number])[]) =>
+    steps.map(([seconds, type, host], id) =>
+      event(id, {
+        type,
+        at: new Date(seconds * 1000).toISOString(),
+        member: memberJson(member('n', { address: `10.0.0.${host}:1` })),
+      }),
+    )
+  const replaced = 'was replaced by a new process'
+  it.each([
+    ['a leave', life([1, 'leave', 1]), ['left']],
+    ['a leave and a restart at the same address', life([1, 'leave', 1], [2, 'join', 1]), ['left', 'joined']],
+    ['a takeover', life([1, 'leave', 1], [2, 'join', 2]), [replaced, 'joined']],
+    [
+      'a takeover of a suspect',
+      life([1, 'suspect', 1], [2, 'alive', 1], [2, 'leave', 1], [3, 'join', 2]),
+      ['is suspected', replaced, 'joined'],
+    ],
+    [
+      'a takeover of a dead member',
+      life([1, 'fail', 1], [2, 'join', 1], [2, 'leave', 1], [3, 'join', 2]),
+      ['is dead', replaced, 'joined'],
+    ],
+    [
+      'a refutation and a later takeover',
+      life([1, 'suspect', 1], [2, 'alive', 1], [9, 'leave', 1], [10, 'join', 2]),
+      ['is suspected', 'refuted the suspicion', replaced, 'joined'],
+    ],
+  ])('describes %s', (_, events, expected) => {
+    expect(
+      timeline(events)
+        .map(({ what }) => what)
+        .reverse(),
+    ).toEqual(expected)
   })
 
   it('combines many similar events into one entry', () => {

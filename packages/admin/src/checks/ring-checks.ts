@@ -153,7 +153,7 @@ const replicasTooFew = (ring: RingFacts): Finding => ({
 
 function quorumRemedy(ring: RingFacts, failing: readonly InstanceView[]): string {
   if (failing.length > 0)
-    return 'Restart these instances, or forget those that are permanently gone. Pause any rollout until then.'
+    return 'Rule out a network partition. Then restart these instances, or forget those that are permanently gone. Pause any rollout until then.'
   const replicas = ring.reading.replicationFactor
   return lacksZones(ring)
     ? `Run instances in ${replicas} zones, turn zone awareness off, or lower replication_factor.`
@@ -220,12 +220,14 @@ function instancesUnhealthy(
     return {
       code: 'INSTANCES_UNHEALTHY',
       severity: 'note',
-      summary: `${subject} stopped without leaving ${ring.key}`,
+      summary: `${subject} became unreachable without leaving ${ring.key}`,
       details: limited(lines),
-      remedy: 'No action is needed: lookups skip a stopped instance, and it is removed after autoForgetAfterMs.',
+      remedy:
+        'No action is needed: lookups skip an unreachable instance, and it is removed after autoForgetAfterMs unless it returns.',
       instances,
     }
-  const gone = 'Restart any instance that has no live member, or forget it if it is permanently gone.'
+  const gone =
+    'Rule out a network partition. Then restart any instance that has no live member, or forget it if it is permanently gone.'
   const stuck = isClockSuspect
     ? OWN_CLOCK_REMEDY
     : 'An instance whose member is alive registers again when forgotten: check its log and its clock, and that heartbeat_timeout exceeds its heartbeat_period.'
