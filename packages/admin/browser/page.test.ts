@@ -1,7 +1,7 @@
 // Tests the live page in Chromium, with real members on an in-memory network during a crash and a partition, and with
 // 500 fake members.
 import { nodeSystem } from '@hearsay/membership'
-import { createNode, ringDesc } from '@hearsay/node'
+import { createNode, lastWriterMap, ringDesc } from '@hearsay/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ManualSystem } from '../test/manual-system.ts'
@@ -175,6 +175,21 @@ describe('the live page of a real cluster', () => {
     await change.locator('del', { hasText: '50' }).waitFor()
     expect(await change.locator('ins').allTextContents()).toContain('80')
     expect(await change.textContent()).toContain('changed remotely')
+  })
+
+  it("shows a removed field, and takes neither the author nor a name from the application's fields", async () => {
+    const { kv } = all.nodes[0]!
+    const latest = page.locator('#changes li', { hasText: 'flags' }).first()
+    await kv.update('flags', lastWriterMap, (map) => map.set('web-1.example.com', { dark: true, writer: 'nobody' }))
+    await latest.getByText('dark true').waitFor()
+    await kv.update('flags', lastWriterMap, (map) => map.set('web-1.example.com', { writer: 'somebody' }))
+    await latest.getByText('dark true removed').waitFor()
+    expect(await latest.locator('dt, dd').allTextContents()).toEqual([
+      'web-1.example.com by api-1',
+      'writer "nobody" "somebody"',
+      'dark true removed',
+    ])
+    await looking.picture('changes')
   })
 
   it('shows a failing member as suspect and then dead, with the member that reported it', async () => {

@@ -51,7 +51,7 @@ export function changesView(state: State): () => void {
   }
 }
 
-function changeItem({ key, at, origin, deleted, routine, fields, more }: ChangeJson): HTMLLIElement {
+function changeItem({ key, codec, at, origin, deleted, routine, fields, more }: ChangeJson): HTMLLIElement {
   const head = element(
     'p',
     {},
@@ -61,15 +61,19 @@ function changeItem({ key, at, origin, deleted, routine, fields, more }: ChangeJ
   )
   if (deleted) return element('li', {}, head, element('p', {}, element('del', {}, 'The key was deleted.')))
   if (routine) {
-    const about = new Set(fields.map(({ path }) => path.split('.').at(-2) ?? path))
+    const about = fields.map(({ entry }) => entry || 'the value').join(', ')
     return element(
       'li',
       { class: 'routine' },
       head,
-      element('p', { class: 'quiet' }, `heartbeat of ${[...about].join(', ')}`),
+      element(
+        'p',
+        { class: 'quiet' },
+        codec === 'ringDesc' ? `heartbeat of ${about}` : `${about} written again, unchanged`,
+      ),
     )
   }
-  const list = element('dl', {}, ...byEntry(fields).map(([entry, its]) => entryItem(entry, its)))
+  const list = element('dl', {}, ...byEntry(fields).map((its) => entryItem(its, origin)))
   return element(
     'li',
     {},
@@ -85,43 +89,33 @@ const origins: Readonly<Record<string, string>> = {
   expiry: 'expired',
 }
 
-/** Groups fields by the path of the entry that contains them. */
-function byEntry(fields: readonly FieldJson[]): readonly (readonly [string, readonly FieldJson[]])[] {
+/** Groups fields by the entry that contains them. */
+function byEntry(fields: readonly FieldJson[]): readonly (readonly FieldJson[])[] {
   const entries = new Map<string, FieldJson[]>()
-  for (const field of fields) {
-    const entry = field.path.split('.').slice(0, -1).join('.')
-    entries.set(entry, [...(entries.get(entry) ?? []), field])
-  }
-  return [...entries]
+  for (const field of fields) entries.set(field.entry, [...(entries.get(field.entry) ?? []), field])
+  return [...entries.values()]
 }
 
-/**
- * Renders an entry's name, its writer, and the old and new values of its fields. Write metadata is not listed as
- * fields.
- */
-function entryItem(entry: string, fields: readonly FieldJson[]): HTMLElement {
-  const writer = fields.find(({ path }) => /(^|\.)writer$/.test(path))?.after.split('/')[0]
-  const shown = fields.filter(({ path }) => !/(^|\.)(writer|timestampMs)$/.test(path))
-  const isPlain = shown.length === 1 && /(^|\.)value$/.test(shown[0]!.path)
-  const by = writer ? [element('span', { class: 'quiet' }, ` by ${writer}`)] : []
+/** Renders an entry's name, its writer, and the old and new values of its fields. */
+function entryItem(fields: readonly FieldJson[], origin: string): HTMLElement {
+  const { entry, name, writer } = fields[0]!
+  const isPlain = fields.length === 1 && name === ''
+  // An expired entry still names the member that last wrote it.
+  const by = writer && origin !== 'expiry' ? [element('span', { class: 'quiet' }, ` by ${writer}`)] : []
   return element(
     'div',
     isPlain ? { class: 'line' } : {},
-    element('dt', {}, entry.split('.').at(-1) || 'value', ...(isPlain ? [] : by)),
-    ...shown.map((field) => element('dd', {}, ...fieldParts(field), ...(isPlain ? by : []))),
+    element('dt', {}, entry || 'value', ...(isPlain ? [] : by)),
+    ...fields.map((field) => element('dd', {}, ...fieldParts(field), ...(isPlain ? by : []))),
   )
 }
 
-function fieldParts({ path, before, after }: FieldJson): readonly (HTMLElement | string)[] {
-  const name = path.split('.').at(-1) ?? path
+function fieldParts({ name, before, after, removed, unit }: FieldJson): readonly (HTMLElement | string)[] {
   const shown = (value: string) =>
-    (/timestamp|published_at/i.test(name) && /^\d{9,}$/.test(value) ? moment(value) : value) || '""'
+    unit && Number(value) > 0 ? clock(Number(value) * (unit === 's' ? 1000 : 1)) : value || '""'
   return [
-    ...(name === 'value' ? [] : [element('span', { class: 'quiet' }, `${name} `)]),
+    ...(name === '' ? [] : [element('span', { class: 'quiet' }, `${name} `)]),
     ...(before === undefined ? [] : [element('del', {}, shown(before)), ' ']),
-    element('ins', {}, shown(after)),
+    removed ? element('span', { class: 'quiet' }, 'removed') : element('ins', {}, shown(after)),
   ]
 }
-
-/** Formats a Unix timestamp that may be in seconds or in milliseconds. */
-const moment = (value: string): string => (Number(value) < 1e11 ? clock(Number(value) * 1000) : clock(Number(value)))

@@ -35,7 +35,7 @@ describe('the live page beside many keys', () => {
     expect(searches).not.toHaveBeenCalled()
     // The change was made while the baseline was being read.
     const { changes, keys } = await overview()
-    expect(changes[0]!.fields).toContainEqual({ path: 'value', before: expect.any(String), after: 'new' })
+    expect(changes[0]!.fields).toMatchObject([{ path: 'value', before: expect.any(String), after: '"new"' }])
     expect(keys.map(({ key }) => key)).toContain(keyOf(KEYS - 1))
   })
 
@@ -78,7 +78,9 @@ describe('the live page beside many keys', () => {
 
   it('evicts a cached value without visiting the other keys', () => {
     const memory = new FieldMemory()
-    const value = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`f${index}`, 1]))
+    const value = [
+      { path: '', name: '', fields: new Map(Array.from({ length: 100 }, (_, index) => [`f${index}`, '1'])) },
+    ]
     const capacity = MAX_REMEMBERED_FIELDS / 100
     for (let index = 0; index < 2 * capacity; index++) memory.learn(keyOf(index), value)
     const deletions = vi.spyOn(memory, 'delete')

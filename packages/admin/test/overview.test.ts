@@ -52,23 +52,25 @@ describe('the difference of two overviews', () => {
 })
 
 describe('the previous value of a field', () => {
-  const entry = (state: string, more = {}) => ({ ingesters: { a: { state, ...more } } })
+  const entry = (fields: Readonly<Record<string, string>>) => [
+    { path: 'ingesters.a', name: 'a', fields: new Map(Object.entries(fields)) },
+  ]
 
   it('is known if the value was cached', () => {
     const memory = new FieldMemory()
-    memory.learn('ring', entry('ACTIVE'))
-    expect(memory.learn('ring', entry('LEAVING', { zone: 'z' }))).toEqual([
-      { path: 'ingesters.a.state', before: 'ACTIVE', after: 'LEAVING' },
-      { path: 'ingesters.a.zone', after: 'z' },
+    memory.learn('ring', entry({ state: 'ACTIVE' }))
+    expect(memory.learn('ring', entry({ state: 'LEAVING', zone: 'z' }))).toEqual([
+      { path: 'ingesters.a.state', entry: 'a', name: 'state', before: 'ACTIVE', after: 'LEAVING' },
+      { path: 'ingesters.a.zone', entry: 'a', name: 'zone', after: 'z' },
     ])
-    expect(memory.learn('ring', entry('LEAVING'))).toEqual([])
+    expect(memory.learn('ring', entry({ state: 'LEAVING', zone: 'z' }))).toEqual([])
   })
 
   it('is unknown for a value that was too large to be read, until an entry is seen a second time', () => {
     const memory = new FieldMemory()
     memory.skip('ring')
-    expect(memory.learn('ring', entry('ACTIVE'))).toEqual([])
-    expect(memory.learn('ring', entry('ACTIVE', { read_only: true }))).toEqual([
+    expect(memory.learn('ring', entry({ state: 'ACTIVE' }))).toEqual([])
+    expect(memory.learn('ring', entry({ state: 'ACTIVE', read_only: 'true' }))).toMatchObject([
       { path: 'ingesters.a.read_only', after: 'true' },
     ])
   })
@@ -76,18 +78,18 @@ describe('the previous value of a field', () => {
   it('is kept for a bounded number of keys', () => {
     const memory = new FieldMemory()
     for (let index = 0; index < MAX_REMEMBERED_KEYS; index++) memory.skip(`hits/${index}`)
-    memory.learn('one more', { a: 1 })
+    memory.learn('one more', entry({ n: '1' }))
     // The first key has been evicted entirely.
-    expect(memory.learn('hits/0', { a: 1 })).toEqual([{ path: 'a', after: '1' }])
+    expect(memory.learn('hits/0', entry({ n: '1' }))).toMatchObject([{ name: 'n', after: '1' }])
   })
 
   it('is evicted first for the least recently changed keys', () => {
     const memory = new FieldMemory()
-    const large = Object.fromEntries(Array.from({ length: MAX_REMEMBERED_FIELDS }, (_, index) => [`f${index}`, 1]))
-    memory.learn('first', { a: 1 })
-    memory.learn('large', large)
-    expect(memory.learn('first', { a: 2 })).toEqual([])
-    expect(memory.learn('first', { a: 3 })).toEqual([{ path: 'a', before: '2', after: '3' }])
+    const large = Object.fromEntries(Array.from({ length: MAX_REMEMBERED_FIELDS }, (_, index) => [`f${index}`, '1']))
+    memory.learn('first', entry({ n: '1' }))
+    memory.learn('large', entry(large))
+    expect(memory.learn('first', entry({ n: '2' }))).toEqual([])
+    expect(memory.learn('first', entry({ n: '3' }))).toMatchObject([{ name: 'n', before: '2', after: '3' }])
   })
 })
 
@@ -216,8 +218,8 @@ describe('/api/v1/overview', () => {
       ['ring', false],
       ['ring', true],
     ])
-    expect(changes[0]!.fields).toContainEqual({ path: 'value', before: '41', after: '42' })
-    expect(changes[2]!.fields).toEqual([
+    expect(changes[0]!.fields).toMatchObject([{ path: 'value', before: '41', after: '42' }])
+    expect(changes[2]!.fields).toMatchObject([
       { path: 'ingesters.i-1.timestamp', before: String(timestamp + 1), after: String(timestamp + 2) },
     ])
   })

@@ -2,6 +2,7 @@
 import type { KvChange, KvEntry } from '@hearsay/kv'
 import { OrderedMap } from '@hearsay/runtime/internal'
 import type { AdminKv } from '../admin-node.ts'
+import { changedEntries, type Entry, entriesOf, type TimeUnit } from './entries.ts'
 
 /** Largest value that the overview reads at startup. Larger values are tracked only through their changes. */
 const MAX_READ_BYTES = 64 * 1024
@@ -17,10 +18,6 @@ export const MAX_SHOWN_CHANGES = 60
 export const MAX_REMEMBERED_FIELDS = 100_000
 /** Maximum number of keys that the overview tracks. Without it, short-lived keys would accumulate forever. */
 export const MAX_REMEMBERED_KEYS = 100_000
-/** Strings in the overview are truncated to this length. */
-const MAX_TEXT_LENGTH = 120
-/** Longest array that the overview shows in full. Longer arrays are shown as a length and a digest. */
-const MAX_ITEMS = 8
 /** Number of recent propagation delays used to compute the median. */
 const MAX_DELAYS = 100
 
@@ -28,20 +25,33 @@ const MAX_DELAYS = 100
 export interface FieldJson {
   /** Dot-separated path of the field. */
   readonly path: string
+  /** The entry that contains the field. Empty if the value has no named entries. */
+  readonly entry: string
+  /** The field's path within the entry. Empty if the entry is a scalar. */
+  readonly name: string
   /** The previous value. Absent when the field is new. */
   readonly before?: string
+  /** Empty if the field was removed. */
   readonly after: string
+  readonly removed?: true
+  /** Set if the entry was written again unchanged. The values are then the times of the two writes. */
+  readonly renewed?: true
+  /** Set if the values are Unix times. */
+  readonly unit?: TimeUnit
+  /** The member that wrote the entry, if its type records that. */
+  readonly writer?: string
 }
 
 /** A change of a key. */
 export interface ChangeJson {
   readonly id: string
   readonly key: string
+  readonly codec: string
   /** When this node observed the change, in ISO 8601. */
   readonly at: string
   readonly origin: string
   readonly deleted: boolean
-  /** Whether only timestamps changed, as in a heartbeat. */
+  /** Whether the change only renewed entries, as a heartbeat does. */
   readonly routine: boolean
   readonly fields: readonly FieldJson[]
   /** Number of changed fields that are omitted from `fields`, or of entries if there were too many to compare. */
@@ -51,6 +61,7 @@ export interface ChangeJson {
 /** The most recent changes of the store. */
 export class Changes {
   readonly #memory = new FieldMemory()
+  readonly #delays = new Delays()
   #count = 0
   #latest: readonly ChangeJson[] = []
 
@@ -59,50 +70,57 @@ export class Changes {
     return this.#latest
   }
 
+  get spread(): SpreadJson {
+    return this.#delays.summary
+  }
+
   /** Caches a key's value as the baseline for later changes. */
   begin({ key, deleted, sizeBytes, type, state }: KvEntry): void {
     if (deleted) return
-    if (sizeBytes <= MAX_READ_BYTES && this.#memory.hasRoom) this.#memory.learn(key, type.toJson(state))
+    if (sizeBytes <= MAX_READ_BYTES && this.#memory.hasRoom) this.#memory.learn(key, entriesOf(type, state))
     else this.#memory.skip(key)
   }
 
-  /** Records a change. Returns `undefined` if it changed no field and is not a deletion. */
-  add(kv: AdminKv, { key, codecId, change, origin, deleted }: KvChange, at: number): ChangeJson | undefined {
+  /** Records a change, unless it changed no field and is not a deletion. */
+  add(kv: AdminKv, event: KvChange, at: number): void {
+    const { key, codecId, change, origin, deleted } = event
     const type = kv.type(codecId)
     const entryCount = type?.names(change).length ?? 0
     const uncompared = entryCount > MAX_COMPARED_ENTRIES ? entryCount : 0
     if (uncompared > 0) this.#memory.skip(key)
-    const changed = type && uncompared === 0 ? this.#memory.learn(key, type.toJson(change)) : []
-    const fields = codecId === 'ringDesc' ? changed.filter(({ path }) => !isVersion(path)) : changed
+    const entries = type && uncompared === 0 ? changedEntries(type, event) : []
+    const changed = entries.length > 0 ? this.#memory.learn(key, entries) : []
+    const routine = !deleted && changed.length > 0 && changed.every(({ renewed }) => renewed)
+    const fields = routine ? changed : changed.filter(({ renewed }) => !renewed)
     if (kv.get(key) === undefined) this.#memory.delete(key)
-    if (fields.length + uncompared === 0 && !deleted) return undefined
+    if (fields.length + uncompared === 0 && !deleted) return
+    if (origin === 'remote') this.#delays.add(entries, at)
     const added: ChangeJson = {
       id: String(++this.#count),
       key,
+      codec: codecId,
       at: new Date(at).toISOString(),
       origin,
       deleted,
-      routine:
-        !deleted && uncompared === 0 && fields.every(({ path, before }) => before !== undefined && isTimestamp(path)),
+      routine,
       fields: fields.slice(0, MAX_SHOWN_FIELDS),
       more: uncompared + Math.max(0, fields.length - MAX_SHOWN_FIELDS),
     }
     const others = added.routine ? this.#latest.filter((each) => !(each.routine && each.key === key)) : this.#latest
     this.#latest = [...others.slice(1 - MAX_SHOWN_CHANGES), added]
-    return added
   }
 }
 
-/** Whether a field belongs to a ring entry's `versions`, which hold opaque numbers such as the member's marker. */
-const isVersion = (path: string): boolean => /\.versions\.\d+$/.test(path)
-
-const isTimestamp = (path: string): boolean => /(^|\.)(timestamp|timestampMs|published_at)$/.test(path)
-
 interface KnownKey {
-  readonly fields: Map<string, string>
-  /** The entries seen in changes so far. Set only for a key whose full value is not cached. */
-  readonly entries: Set<string> | undefined
+  /** The latest version of each entry, by path. */
+  readonly entries: Map<string, Entry>
+  /** The sum of {@link sizeOf} over `entries`. */
+  size: number
+  /** Whether only the entries seen in changes are cached, and not the full value. */
+  readonly isPartial: boolean
 }
+
+const sizeOf = (entry: Entry | undefined): number => (entry ? Math.max(1, entry.fields.size) : 0)
 
 /** Caches the last known fields of each key, so that a change can show their previous values. */
 export class FieldMemory {
@@ -128,30 +146,25 @@ export class FieldMemory {
 
   /** Forgets a key that no longer exists. */
   delete(key: string): void {
-    this.#size -= this.#cached.get(key)?.fields.size ?? 0
+    this.#size -= this.#cached.get(key)?.size ?? 0
     this.#cached.delete(key)
     this.#skipped.delete(key)
   }
 
-  /** Caches a full or partial value. Returns the fields that are new or changed. */
-  learn(key: string, json: unknown): readonly FieldJson[] {
-    const wasSkipped = this.#skipped.delete(key)
-    const known = this.#cached.get(key) ?? { fields: new Map(), entries: wasSkipped ? new Set<string>() : undefined }
-    const { fields, entries } = known
+  /** Caches some or all entries of a value. Returns the fields that are new, changed or removed. */
+  learn(key: string, entries: readonly Entry[]): readonly FieldJson[] {
+    const known = this.#cached.get(key) ?? { entries: new Map(), size: 0, isPartial: this.#skipped.delete(key) }
     this.#cached.set(key, known)
-    const different: FieldJson[] = []
-    const seen = new Set<string>()
-    eachField(json, (path, after) => {
-      const before = fields.get(path)
-      const entry = path.slice(0, path.lastIndexOf('.'))
-      seen.add(entry)
-      if (before === after) return
-      if (before === undefined) this.#size++
-      fields.set(path, after)
-      if (before !== undefined) different.push({ path, before, after })
-      else if (entries?.has(entry) ?? true) different.push({ path, after })
+    const different = entries.flatMap((entry) => {
+      const old = known.entries.get(entry.path)
+      // In a partial cache, a missing entry is unknown, so a removed one must stay.
+      const kept = entry.fields.size > 0 || known.isPartial ? entry : undefined
+      if (kept) known.entries.set(entry.path, kept)
+      else known.entries.delete(entry.path)
+      known.size += sizeOf(kept) - sizeOf(old)
+      this.#size += sizeOf(kept) - sizeOf(old)
+      return old || !known.isPartial ? differences(old, entry) : []
     })
-    for (const entry of seen) entries?.add(entry)
     this.#forget()
     return different
   }
@@ -167,22 +180,26 @@ export class FieldMemory {
   }
 }
 
-/** Calls `callback` with the path and display text of each leaf field. */
-function eachField(json: unknown, callback: (path: string, text: string) => void, path = ''): void {
-  if (Array.isArray(json)) return callback(path, json.length > MAX_ITEMS ? digest(json) : JSON.stringify(json))
-  if (typeof json === 'object' && json !== null) {
-    for (const [name, value] of Object.entries(json)) eachField(value, callback, path === '' ? name : `${path}.${name}`)
-    return
+/** Returns the fields in which two versions of an entry differ, or else the time of the write if that differs. */
+function differences(old: Entry | undefined, entry: Entry): FieldJson[] {
+  const { path, name: entryName, fields, units, writer, written } = entry
+  const about = { entry: entryName, ...(writer !== undefined && { writer }) }
+  const changed: FieldJson[] = []
+  for (const name of new Set([...fields.keys(), ...(old?.fields.keys() ?? [])])) {
+    const [before, after, unit] = [old?.fields.get(name), fields.get(name), units?.get(name)]
+    if (before === after) continue
+    changed.push({
+      path: [path, name].filter((part) => part !== '').join('.'),
+      ...about,
+      name,
+      ...(before !== undefined && { before }),
+      ...(after === undefined ? { after: '', removed: true } : { after }),
+      ...(unit && { unit }),
+    })
   }
-  const text = String(json)
-  callback(path, text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text)
-}
-
-/** Summarizes an array as its length and a 32-bit hash. */
-function digest(items: readonly unknown[]): string {
-  let hash = 0
-  for (const character of JSON.stringify(items)) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) | 0
-  return `${items.length} items (${(hash >>> 0).toString(16).padStart(8, '0')})`
+  if (changed.length > 0 || !written || !old?.written || written.time === old.written.time) return changed
+  const [before, after] = [String(old.written.time), String(written.time)]
+  return [{ path: written.path, ...about, name: '', before, after, unit: written.unit, renewed: true }]
 }
 
 /** Propagation delay of recent changes from other members. */
@@ -201,20 +218,16 @@ export interface SpreadJson {
 }
 
 /** Measures propagation delay from the timestamps in changes. Its accuracy depends on the members' clocks. */
-export class Delays {
+class Delays {
   readonly #exact: number[] = []
   readonly #coarse: number[] = []
 
-  /** Records the delay of a remote change that arrived at `now`. */
-  add({ fields, origin }: ChangeJson, now: number): void {
-    if (origin !== 'remote') return
-    const newest = (name: RegExp): number =>
-      Math.max(0, ...fields.map(({ path, after }) => (name.test(path) && /^\d+$/.test(after) ? Number(after) : 0)))
-    const exact = newest(/(^|\.)(timestampMs|published_at)$/)
-    const coarse = newest(/(^|\.)timestamp$/) * 1000
-    if (exact === 0 && coarse === 0) return
-    const delays = exact > 0 ? this.#exact : this.#coarse
-    delays.push(Math.max(0, now - (exact || coarse)))
+  /** Records the delay of the newest write among the entries of a remote change that arrived at `now`. */
+  add(entries: readonly Entry[], now: number): void {
+    const newest = entries.flatMap(({ written }) => written ?? []).sort((a, b) => b.time - a.time)[0]
+    if (!newest?.time) return
+    const delays = newest.unit === 'ms' ? this.#exact : this.#coarse
+    delays.push(Math.max(0, now - newest.time * (newest.unit === 'ms' ? 1 : 1000)))
     if (delays.length > MAX_DELAYS) delays.shift()
   }
 

@@ -1,0 +1,102 @@
+// Tests that the list of changes takes its facts from the type of a value, and not from the names in it.
+import { counter, lastWriterMap, orSet, register } from '@hearsay/kv'
+import { createNode, memoryNetwork, ringDesc } from '@hearsay/node'
+import { expect, it, onTestFinished } from 'vitest'
+import { Changes } from '../src/overview/changes.ts'
+
+const NAME = 'web-1.prod.example.com'
+
+async function setUp() {
+  const node = await createNode({ name: NAME, transport: memoryNetwork(), logger: false })
+  onTestFinished(() => node.close())
+  const changes = new Changes()
+  const watch = node.kv.watch('key')[Symbol.asyncIterator]()
+  /** Resolves with the listed change after a write, which is recorded as if it came from another member. */
+  async function after(write: Promise<unknown>) {
+    await write
+    changes.add(node.kv, { ...(await watch.next()).value, origin: 'remote' }, Date.now())
+    return changes.latest.at(-1)!
+  }
+  return { kv: node.kv, changes, after }
+}
+
+const long = 'x'.repeat(200)
+
+it.each([
+  [{ beta: true, dark: true }, { beta: true }, [{ name: 'dark', before: 'true', removed: true }]],
+  [{ writer: 'a' }, { writer: 'b' }, [{ name: 'writer', before: '"a"', after: '"b"' }]],
+  [{ timestamp: 1 }, { timestamp: 2 }, [{ name: 'timestamp', before: '1', after: '2' }]],
+  [{ timestampMs: 1 }, { timestampMs: 2 }, [{ name: 'timestampMs', before: '1', after: '2' }]],
+  [
+    { 'a.b': 1 },
+    { a: { b: 1 } },
+    [
+      { name: 'a.b', after: '1' },
+      { name: '"a.b"', removed: true },
+    ],
+  ],
+  [
+    { a: 1 },
+    {},
+    [
+      { name: '', after: '{}' },
+      { name: 'a', removed: true },
+    ],
+  ],
+  [1, '1', [{ name: '', before: '1', after: '"1"' }]],
+  [`${long}a`, `${long}b`, [{ name: '' }]],
+])('lists the difference when a register changes (case %#)', async (first, second, fields) => {
+  const { kv, after } = await setUp()
+  await after(kv.update('key', register, (value) => value.set(first)))
+  const change = await after(kv.update('key', register, (value) => value.set(second)))
+  expect(change).toMatchObject({ routine: false, fields: fields.map((field) => ({ ...field, writer: NAME })) })
+  expect(change.fields.filter(({ unit }) => unit)).toEqual([])
+})
+
+it('lists the removal and the return of a map entry under its whole name', async () => {
+  const { kv, after } = await setUp()
+  const set = () => after(kv.update('key', lastWriterMap, (map) => map.set('a.b', 1)))
+  await set()
+  const removal = await after(kv.update('key', lastWriterMap, (map) => map.delete('a.b')))
+  expect(removal.fields).toMatchObject([{ entry: 'a.b', before: '1', removed: true }])
+  expect((await set()).fields).toEqual([
+    { path: 'entries.a.b.value', entry: 'a.b', name: '', after: '1', writer: NAME },
+  ])
+})
+
+it('lists the elements that are added to and removed from a set', async () => {
+  const { kv, after } = await setUp()
+  await after(kv.update('key', orSet, (set) => set.add('kept')))
+  expect((await after(kv.update('key', orSet, (set) => set.add('a.b')))).fields).toMatchObject([{ after: '"a.b"' }])
+  const removal = await after(kv.update('key', orSet, (set) => set.delete('a.b')))
+  expect(removal.fields).toMatchObject([{ before: '"a.b"', removed: true }])
+})
+
+it("lists a counter's total, and not the share of the last writer", async () => {
+  const { kv, after } = await setUp()
+  await after(kv.mergeIn('key', counter, counter.fromJson({ counts: { other: { epochMs: Date.now(), added: 10 } } })))
+  const change = await after(kv.update('key', counter, (count) => count.add(1)))
+  expect(change.fields).toMatchObject([{ before: '10', after: '11' }])
+})
+
+it('lists a ring instance and its heartbeat under its whole name', async () => {
+  const { kv, after } = await setUp()
+  const timestamp = Math.floor(Date.now() / 1000)
+  const write = (fields: object) =>
+    after(kv.mergeIn('key', ringDesc, ringDesc.fromJson({ ingesters: { [NAME]: { addr: 'a:1', ...fields } } })))
+  await write({ timestamp: timestamp - 2, read_only: true })
+  expect(await write({ timestamp: timestamp - 1 })).toMatchObject({
+    routine: false,
+    fields: [{ entry: NAME, name: 'read_only', removed: true }],
+  })
+  expect(await write({ timestamp })).toMatchObject({ routine: true, fields: [{ entry: NAME, renewed: true }] })
+})
+
+it("measures the propagation delay from the time of the write, and not from the application's fields", async () => {
+  const { kv, changes, after } = await setUp()
+  const timestampMs = Date.now() - 60_000
+  const value = { timestampMs: Date.now() + 60_000, published_at: Date.now() + 60_000 }
+  await after(kv.mergeIn('key', register, register.fromJson({ value, timestampMs, writer: 'other' })))
+  expect(changes.spread).toMatchObject({ count: 1, exact: true })
+  expect(changes.spread.medianMs).toBeGreaterThanOrEqual(60_000)
+})
