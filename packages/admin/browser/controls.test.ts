@@ -1,7 +1,8 @@
 // Clicks every control, link and form of the pages in Chromium, signed in with the token, and checks the effect.
 import { type HearsayNode, lastWriterMap, partitionRingDesc, ringDesc } from '@hearsay/node'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { MAX_KEYS_ON_PAGE } from '../src/dskit/memberlist.ts'
 import { accessibilityProblems } from './accessible.ts'
 import { type Cluster, cluster } from './cluster.ts'
 import { type Looking, look, openBrowser } from './looking.ts'
@@ -144,4 +145,17 @@ it('/memberlist shows and downloads a value, shows a message, and deletes the me
   const before = messages()
   expect(await click('button', 'Delete all messages')).toBe(200)
   expect(messages().filter((message) => before.includes(message))).toEqual([])
+})
+
+it('/memberlist reaches the remaining keys with its link', async () => {
+  const { nodes, close } = await cluster(1)
+  const many = await look(browser, nodes[0]!)
+  onTestFinished(() => many.close().then(close))
+  for (let index = 0; index < MAX_KEYS_ON_PAGE; index++)
+    await nodes[0]!.kv.update(`many/${index}`, lastWriterMap, (map) => map.set('index', index))
+  await many.page.goto(new URL('memberlist', many.page.url()).href)
+  const lastKey = many.page.locator('a[href="?downloadKey=workers"]')
+  expect(await lastKey.count()).toBe(0)
+  await many.page.locator('a', { hasText: 'Next keys' }).click()
+  await lastKey.waitFor()
 })

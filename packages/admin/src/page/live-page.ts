@@ -75,7 +75,7 @@ ${requestsCard}
 <div>
 <section id="timeline" class="card" aria-labelledby="timeline-title">
 <header><h2 id="timeline-title">Timeline</h2></header>
-<p id="event-none" class="none">No membership events since this node started.</p>
+<p id="event-none" class="none">No membership events have been recorded.</p>
 <div class="scroll" tabindex="0" role="group" aria-labelledby="timeline-title"><ol id="event-rows"></ol></div>
 </section>
 ${topicsCard}
