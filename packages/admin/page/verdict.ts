@@ -104,8 +104,8 @@ export function verdict(
 }
 
 /**
- * Returns the members that were declared dead and reaped, or none if at least as many new members joined, since restarts often
- * change names.
+ * Returns the members that were declared dead and reaped, or none if at least as many new members joined, since
+ * restarts often change names.
  */
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {
   const known = new Set(members.map(({ name }) => name))
