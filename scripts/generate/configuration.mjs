@@ -17,6 +17,7 @@ const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await imp
   'packages/config/src/flags',
   'flag.ts',
   'flags.ts',
+  'profile-names.ts',
 )
 const text = formatted(`${introduction}\n\n${sections()}`)
 if (!process.argv.includes('--check')) writeFileSync(page, text)

@@ -6,7 +6,6 @@
 import { runCli } from '@hearsay/cli'
 import type { CommandIo } from './io.ts'
 import { versionLine } from './process.ts'
-import { run } from './run.ts'
 import { onSignals } from './signals.ts'
 
 /** Runs one `hearsay` command and resolves with its exit status. Failures are reported as one line on stderr. */
@@ -19,7 +18,7 @@ export async function command(argv: readonly string[], io: CommandIo): Promise<n
     environment: io.environment,
     version: versionLine('hearsay'),
     untilStopped: (work) => untilStopped(io, work),
-    runMember: (flags, asJson) => run(flags, asJson, io),
+    runMember: async (flags, asJson) => (await import('./run.ts')).run(flags, asJson, io),
   })
 }
 

@@ -442,6 +442,12 @@ describe('a CLI error', () => {
     })
   })
 
+  it('follows no redirect, which would carry the token elsewhere', async () => {
+    answers['GET /api/v1/members'] = { status: 302, headers: { location: '/other' }, body: '' }
+    expect(await run(['members', '--http', url])).toMatchObject({ status: 1, err: expect.stringContaining('302') })
+    expect(requests).toHaveLength(1)
+  })
+
   it('reports an incomplete response', async () => {
     answers['PUT /api/v1/kv/k?codec=hearsay.register'] = {
       headers: { 'content-length': '99', connection: 'close' },

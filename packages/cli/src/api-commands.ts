@@ -1,26 +1,20 @@
 /**
- * Commands that use a daemon's HTTP API: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its
+ * Commands that use a daemon's HTTP API: `events`, `kv`, `ring` and `lookup`. Each returns its
  * output.
  */
 
-import {
-  type InstanceJson,
-  type KeyJson,
-  type KeysJson,
-  type LookupJson,
-  type MemberJson,
-  type ReplicaJson,
-  type RingJson,
-  type RingSummaryJson,
-  reasons,
-  type TimelineJson,
+import type {
+  InstanceJson,
+  KeyJson,
+  LookupJson,
+  ReplicaJson,
+  RingJson,
+  RingSummaryJson,
+  TimelineJson,
 } from '@hearsay/admin/internal'
-import { keyProblem } from '@hearsay/config/internal'
-import { type PlainValue, register } from '@hearsay/kv'
-import { toJsonValue } from '@hearsay/kv/internal'
-import { tagsInMeta } from '@hearsay/membership/internal'
-import { decodeTags } from '@hearsay/node/internal'
+import { reasons } from '@hearsay/admin/internal/client'
 import { type Client, keyPath, RefusedError } from './client.ts'
+import { codecIds } from './codec-ids.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import {
   type Colour,
@@ -33,42 +27,6 @@ import {
   printable,
   type View,
 } from './output.ts'
-import { timeoutMsOf } from './ring-settings.ts'
-
-export async function members(client: Client, view: View): Promise<string> {
-  const answer = await client.json<{ members: readonly MemberJson[] }>('/api/v1/members')
-  return view.json ? jsonLine(answer) : membersTable(answer.members, view.colour)
-}
-
-export function membersTable(list: readonly MemberJson[], colour: boolean): string {
-  const columns: readonly Column<MemberJson>[] = [
-    { title: 'NAME', cell: ({ name }) => name },
-    { title: 'ADDRESS', cell: ({ addr, port }) => `${addr.includes(':') ? `[${addr}]` : addr}:${port}` },
-    { title: 'STATE', cell: ({ state }) => state, colourOf: colourOfState },
-    { title: 'INCARNATION', cell: ({ incarnation }) => incarnation, right: true },
-    { title: 'PROTOCOL', cell: ({ protocol }) => protocol, right: true },
-    { title: 'RTT', cell: ({ rttMs }) => (rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`), right: true },
-    { title: 'META', cell: ({ meta }) => metaText(meta) },
-  ]
-  return formatTable(list, columns, colour)
-}
-
-/** The magic first byte of Serf agent metadata that contains tags. */
-const SERF_TAGS = 0xff
-
-/** Returns a member's tags as `name=value` pairs. Metadata in another format stays in base64. */
-function metaText(base64: string): string {
-  const meta = Buffer.from(base64, 'base64')
-  const isSerf = meta[0] === SERF_TAGS
-  const tags = Object.entries(isSerf ? decodeTags(meta) : tagsInMeta(meta))
-  if (tags.length === 0 && !isSerf) return base64
-  return tags.map(([name, value]) => `${name}=${tagText(value)}`).join(' ')
-}
-
-function tagText(tag: unknown): string {
-  const json = toJsonValue(tag as PlainValue)
-  return typeof json === 'string' ? json : JSON.stringify(json)
-}
 
 /** The member filter and the output of `hearsay events`. */
 interface EventQuery {
@@ -140,9 +98,9 @@ export async function kvList(client: Client, view: View): Promise<string> {
 /** Returns a value as indented JSON, or on one line with `--json`. */
 export async function kvGet(client: Client, key: string, view: View): Promise<string> {
   const response = await client.request(keyPath(key))
-  const value = await client.body<unknown>(response)
+  const value = client.parse<unknown>(response)
   // The stored form of a cleared register would pass for the plain value {}.
-  if (response.headers.get('hearsay-codec') === register.codecId && Object.keys(Object(value)).length === 0)
+  if (response.headers['hearsay-codec'] === codecIds.register && Object.keys(Object(value)).length === 0)
     throw new CommandError(`${printable(JSON.stringify(key))} has no value`, exitCodes.notFound)
   return view.json ? jsonLine(value) : `${prettyJson(value)}\n`
 }
@@ -244,7 +202,8 @@ export async function lookup(
       `--tenant, --labels and --hash must be used together, for example --hash loki --tenant fake --labels '{app="web"}'`,
     )
   const query = new URLSearchParams()
-  const timeoutMs = heartbeatTimeout === undefined ? undefined : timeoutMsOf(heartbeatTimeout)
+  const timeoutMs =
+    heartbeatTimeout === undefined ? undefined : (await import('./ring-settings.ts')).timeoutMsOf(heartbeatTimeout)
   if (heartbeatTimeout !== undefined && timeoutMs === undefined)
     throw usage('--heartbeat-timeout must be a duration such as 10m')
   const timeoutS = timeoutMs && String(Number.isFinite(timeoutMs) ? Math.ceil(timeoutMs / 1000) : 0)
@@ -271,43 +230,3 @@ export async function lookup(
 
 /** The actions of `hearsay keys`. */
 export const keyActions = ['list', 'add', 'use', 'remove'] as const
-
-/**
- * Lists a daemon's encryption keys, or changes them and lists the result. `given` is a base64 key, a fingerprint to use
- * or remove, or `-` to read a key from standard input. The output never contains a key, even if an argument is invalid.
- */
-export async function keys(
-  client: Client,
-  action: string,
-  given: string | undefined,
-  readInput: () => string,
-  view: View,
-): Promise<string> {
-  const usage = (message: string) => new CommandError(`keys: ${message}`, exitCodes.usage)
-  const known = keyActions.find((each) => each === action.toLowerCase())
-  if (known === undefined) throw usage('the action must be add, use or remove; omit it to list the keys')
-  if (known === 'list') {
-    if (given !== undefined) throw usage('list takes no key')
-    return keysText(await client.json<KeysJson>('/api/v1/keys'), view)
-  }
-  if (given === undefined) throw usage(`${known} needs a key, or - to read it from standard input`)
-  const key = given === '-' ? readInput().trim() : given
-  const isFingerprint = known !== 'add' && /^[0-9a-f]{16}$/.test(key)
-  const problem = isFingerprint ? undefined : keyProblem(key)
-  if (problem !== undefined)
-    throw usage(`the key ${problem}${known === 'add' ? '' : ', and is not a fingerprint of 16 hex digits'}`)
-  const answer = await client.json<KeysJson>('/api/v1/keys', { method: 'POST', body: JSON.stringify({ [known]: key }) })
-  return keysText(answer, view)
-}
-
-function keysText(answer: KeysJson, view: View): string {
-  if (view.json) return jsonLine(answer)
-  if (answer.keys.length === 0) return 'no keys: encryption is disabled\n'
-  const table = formatTable(answer.keys, [
-    { title: 'FINGERPRINT', cell: ({ fingerprint }) => fingerprint },
-    { title: 'PRIMARY', cell: ({ primary }) => (primary ? 'yes' : 'no') },
-  ])
-  const incoming = 'unencrypted messages are also accepted (-memberlist.gossip-verify-incoming=false)\n'
-  const outgoing = 'outgoing messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n'
-  return table + (answer.verifyIncoming ? '' : incoming) + (answer.verifyOutgoing ? '' : outgoing)
-}

@@ -1,8 +1,10 @@
 /** The client of a daemon's HTTP API. */
-import { savedTokens, TOKEN_ID_HEADER, tokenId } from '@hearsay/admin/internal'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { savedTokens, TOKEN_ID_HEADER, tokenId } from '@hearsay/admin/internal/client'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 import { type ServerEvent, serverEvents } from './server-events.ts'
+import { sendRequest } from './system.ts'
 
 /** Timeout for a request to the daemon. For an event stream, it ends when the headers arrive. */
 const RESPONSE_TIMEOUT_MS = 10_000
@@ -13,6 +15,12 @@ interface RequestOptions {
   readonly body?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal
+}
+
+/** A complete response with a status of 2xx. */
+export interface Reply {
+  readonly headers: IncomingHttpHeaders
+  readonly text: string
 }
 
 /** Where requests are sent, and with which token. */
@@ -62,39 +70,24 @@ export class Client {
   }
 
   /** Sends a request and resolves with the response. Rejects unless the status is 2xx. */
-  async request(path: string, options: RequestOptions = {}): Promise<Response> {
+  async request(path: string, options: RequestOptions = {}): Promise<Reply> {
     const signal = options.signal ?? AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
-    this.#target ??= await this.#findTarget(signal)
-    const { base, token } = this.#target
-    const response = await fetch(base + path, {
-      ...options,
-      headers: {
-        accept: 'application/json',
-        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-        ...(options.body === undefined ? {} : { 'content-type': 'application/json' }),
-        ...options.headers,
-      },
-      redirect: 'error',
-      signal,
-    }).catch((error: unknown) => {
-      throw this.#unreachable(error, options.method ?? 'GET')
+    const response = await this.#open(path, options, signal)
+    const text = await textOf(response).catch((cause: unknown) => {
+      const reason = hasTimedOut(signal) ? 'timed out' : 'the connection was closed'
+      const message = `${this.#base} accepted the request, but its response is incomplete (${reason})`
+      throw new CommandError(message, exitCodes.failed, { cause })
     })
-    if (!response.ok) throw await this.#refused(response)
-    return response
+    return { headers: response.headers, text }
   }
 
   /** Sends a request and resolves with the parsed JSON body. */
   async json<T>(path: string, options: RequestOptions = {}): Promise<T> {
-    return this.body(await this.request(path, options))
+    return this.parse(await this.request(path, options))
   }
 
-  /** Reads and parses the JSON body of a response. */
-  async body<T>(response: Response): Promise<T> {
-    const text = await response.text().catch((cause: Error) => {
-      const reason = cause.name === 'TimeoutError' ? 'timed out' : 'the connection was closed'
-      const message = `${this.#base} accepted the request, but its response is incomplete (${reason})`
-      throw new CommandError(message, exitCodes.failed, { cause })
-    })
+  /** Parses the JSON body of a response. */
+  parse<T>({ text }: Reply): T {
     try {
       return JSON.parse(text) as T
     } catch (error) {
@@ -107,7 +100,7 @@ export class Client {
   async *events(path: string, signal: AbortSignal, lastId?: string): AsyncGenerator<ServerEvent> {
     try {
       const response = await this.#openStream(path, signal, lastId)
-      yield* serverEvents(response.body ?? [], this.#base)
+      yield* serverEvents(response, this.#base)
     } catch (error) {
       if (error instanceof CommandError && !signal.aborted) throw error
     }
@@ -115,33 +108,58 @@ export class Client {
       throw new CommandError(`${this.#base} closed the stream; check that hearsayd is running, and repeat the command`)
   }
 
+  /** Resolves when the headers of a response with a status of 2xx have arrived. */
+  async #open(
+    path: string,
+    { method = 'GET', body, ...options }: RequestOptions,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage> {
+    this.#target ??= await this.#findTarget(signal)
+    const { base, token } = this.#target
+    const headers = {
+      accept: 'application/json',
+      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+      ...(body === undefined ? {} : { 'content-type': 'application/json' }),
+      ...options.headers,
+    }
+    const response = await sendRequest(new URL(base + path), { method, headers, signal }, body).catch(
+      (error: unknown) => {
+        throw this.#unreachable(error, method, signal)
+      },
+    )
+    const { statusCode = 0 } = response
+    if (statusCode < 200 || statusCode > 299) throw await this.#refused(statusCode, response)
+    return response
+  }
+
   /** A saved token is used only if the server identifies it as its own: another program may have taken the port. */
   async #findTarget(signal: AbortSignal): Promise<Target> {
     for (const { origin, token } of this.#token === undefined ? savedTokens(this.#base) : []) {
-      const response = await fetch(origin, { method: 'HEAD', redirect: 'manual', signal }).catch((error: unknown) => {
-        if (signal.aborted) throw this.#unreachable(error, 'GET')
+      const response = await sendRequest(new URL(origin), { method: 'HEAD', signal }).catch((error: unknown) => {
+        if (signal.aborted) throw this.#unreachable(error, 'GET', signal)
       })
-      if (response?.headers.get(TOKEN_ID_HEADER) === tokenId(token)) return { base: origin, token }
+      if (response?.resume().headers[TOKEN_ID_HEADER] === tokenId(token)) return { base: origin, token }
     }
     return { base: this.#base, token: this.#token }
   }
 
-  async #openStream(path: string, signal: AbortSignal, lastId: string | undefined): Promise<Response> {
+  async #openStream(path: string, signal: AbortSignal, lastId: string | undefined): Promise<IncomingMessage> {
     const opening = new AbortController()
     const timeout = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
     const onTimeout = () => opening.abort(timeout.reason)
     timeout.addEventListener('abort', onTimeout)
     signal.addEventListener('abort', () => opening.abort(), { once: true })
     signal.throwIfAborted()
-    return this.request(path, {
-      headers: { accept: 'text/event-stream', ...(lastId === undefined ? {} : { 'last-event-id': lastId }) },
-      signal: opening.signal,
-    }).finally(() => timeout.removeEventListener('abort', onTimeout))
+    const headers = { accept: 'text/event-stream', ...(lastId === undefined ? {} : { 'last-event-id': lastId }) }
+    return this.#open(path, { headers }, opening.signal).finally(() => timeout.removeEventListener('abort', onTimeout))
   }
 
-  async #refused(response: Response): Promise<CommandError> {
-    const { status } = response
-    const problem = Object(await response.json().catch(() => ({}))) as Readonly<Record<string, unknown>>
+  async #refused(status: number, response: IncomingMessage): Promise<CommandError> {
+    const problem = Object(
+      await textOf(response)
+        .then(JSON.parse)
+        .catch(() => ({})),
+    ) as Readonly<Record<string, unknown>>
     const message = problem.detail ?? problem.title
     if (message === undefined)
       return new CommandError(
@@ -156,10 +174,9 @@ export class Client {
     return new RefusedError(printable(text), status, kind, problem)
   }
 
-  #unreachable(error: unknown, method: string): CommandError {
-    const { name, cause = error } = error as Error
-    // Node.js puts the system's code into `cause`, Bun into the error itself. Deno has only a message.
-    const { code, message } = cause as { code?: unknown; message?: string }
+  #unreachable(error: unknown, method: string, signal: AbortSignal): CommandError {
+    // Deno's errors may have only a message.
+    const { code, message } = error as { code?: unknown; message?: string }
     if (code === 'ERR_ACCESS_DENIED')
       return new CommandError(
         `cannot reach a daemon at ${this.#base}: the permission model of Node.js denies access; start Node.js with --allow-net`,
@@ -167,14 +184,22 @@ export class Client {
         { cause: error },
       )
     const isRefused = code === 'ECONNREFUSED' || /connection refused/i.test(`${message}`)
-    const reason = name === 'TimeoutError' ? 'timed out' : isRefused ? 'connection refused' : (code ?? message)
-    const mayHaveArrived = name === 'TimeoutError' || code === 'UND_ERR_SOCKET' || code === 'ECONNRESET'
+    const reason = hasTimedOut(signal) ? 'timed out' : isRefused ? 'connection refused' : (code ?? message)
+    const mayHaveArrived = hasTimedOut(signal) || code === 'ECONNRESET' || code === 'EPIPE'
     const text =
       method !== 'GET' && mayHaveArrived
         ? `no response from ${this.#base} (${reason}); the change may have been made, so check before you retry`
         : `cannot reach a daemon at ${this.#base} (${reason}); start hearsayd, or pass its address with --http URL`
     return new CommandError(printable(text), exitCodes.failed, { cause: error })
   }
+}
+
+const hasTimedOut = (signal: AbortSignal): boolean => Object(signal.reason).name === 'TimeoutError'
+
+async function textOf(response: IncomingMessage): Promise<string> {
+  let text = ''
+  for await (const chunk of response.setEncoding('utf8')) text += chunk
+  return text
 }
 
 function baseUrl(text: string): string {

@@ -1,10 +1,11 @@
 /** `hearsay kv backup` and `hearsay kv restore`. */
 
-import { type BackupJson, counted, type RestoreJson } from '@hearsay/admin/internal'
+import { type BackupJson, counted, MAX_BACKUP_BYTES, type RestoreJson } from '@hearsay/admin/internal'
 import { printableJson } from '@hearsay/runtime/internal'
 import type { Client } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { jsonLine, printable, type View } from './output.ts'
+import { readInput } from './system.ts'
 
 /** Timeout for a backup or a restore, whose duration grows with the store. */
 const BACKUP_TIMEOUT_MS = 600_000
@@ -19,6 +20,9 @@ export async function kvBackup(client: Client, view: View): Promise<string> {
   const text = `${printableJson(header).slice(0, -1)},"keys":{${lines.join()}\n}}\n`
   return text.replace(/[\u007f-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
+
+/** Reads a backup from a file, or from standard input if it is `-`. In UTF-16 it takes twice the space. */
+export const readBackup = (file: string): string => readInput(file === '-' ? 0 : file, 2 * MAX_BACKUP_BYTES)
 
 /** Restores the backup in `text`, and returns the output. */
 export async function kvRestore(client: Client, text: string, view: View): Promise<string> {

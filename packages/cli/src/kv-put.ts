@@ -1,8 +1,8 @@
 /** `hearsay kv put`: writes a plain value, or with a flag the stored form of any type. */
 import type { WriteJson } from '@hearsay/admin/internal'
-import { parseDuration } from '@hearsay/config/internal'
-import { counter, lastWriterMap, orSet, register } from '@hearsay/kv'
+import { parseDuration } from '@hearsay/config/internal/client'
 import { type Client, isUsableKey, keyPath, RefusedError } from './client.ts'
+import { codecIds } from './codec-ids.ts'
 import { commandLine, type Options } from './doctor/shell.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { jsonLine, printable, type View } from './output.ts'
@@ -46,13 +46,13 @@ export async function kvPut(client: Client, put: Put, view: View): Promise<strin
       const message = error instanceof RefusedError && explain(error, put, json)
       throw message ? new CommandError(printable(message), (error as RefusedError).exitCode) : error
     })
-  const answer = await client.body<WriteJson>(response)
+  const answer = client.parse<WriteJson>(response)
   if (view.json) return jsonLine(answer)
   const key = printable(put.key)
   if (!answer.changed) return `${key}: no change, still version ${answer.version}\n`
-  const etag = response.headers.get('etag')
+  const etag = response.headers.etag
   const note = answer.staysHere ? '; it is not replicated, because that member has no store traffic' : ''
-  return `${key}: version ${answer.version}${etag === null ? '' : `, tag ${printable(etag)}`}${note}\n`
+  return `${key}: version ${answer.version}${etag === undefined ? '' : `, tag ${printable(etag)}`}${note}\n`
 }
 
 const isStored = ({ stored, codec }: Put): boolean => stored === true || codec !== undefined
@@ -86,8 +86,8 @@ function storedWrite({ text, codec, ttl }: Put): Write {
 function plainWrite(put: Put, json: unknown): Write {
   const body = asRegister(put)
   const codec = printedCodec(Object(json))
-  if (codec === undefined) return { body, codec: register.codecId }
-  const whole = commandFor({ ...put, ttl: undefined, codec: register.codecId }, body, '{"value":JSON}')
+  if (codec === undefined) return { body, codec: codecIds.register }
+  const whole = commandFor({ ...put, ttl: undefined, codec: codecIds.register }, body, '{"value":JSON}')
   throw usage(
     `the value is the stored form of a ${codec}, as hearsay kv get prints it. To store it as a plain object, run: ${whole} ; to write the ${codec}, run: ${commandFor({ ...put, ttl: undefined, codec }, put.text)}`,
   )
@@ -119,10 +119,10 @@ function printedCodec(json: Json): string | undefined {
     return all.length === 0 || all.some((entry) => has(entry, ...stamps))
   }
   const fields = Object.keys(json).sort().join()
-  if (has(json, 'value', 'timestampMs', 'writer')) return register.codecId
-  if (fields === 'entries' && each('entries', 'timestampMs', 'writer')) return lastWriterMap.codecId
-  if (fields === 'elements' && each('elements', 'additions')) return orSet.codecId
-  if (fields === 'counts,value' && each('counts', 'epochMs')) return counter.codecId
+  if (has(json, 'value', 'timestampMs', 'writer')) return codecIds.register
+  if (fields === 'entries' && each('entries', 'timestampMs', 'writer')) return codecIds.lastWriterMap
+  if (fields === 'elements' && each('elements', 'additions')) return codecIds.orSet
+  if (fields === 'counts,value' && each('counts', 'epochMs')) return codecIds.counter
   if (fields === 'ingesters' && each('ingesters', 'timestamp')) return 'ringDesc'
   if (/^(owners,)?partitions$/.test(fields) && each('partitions', 'stateTimestamp')) return 'partitionRingDesc'
   return undefined
@@ -155,13 +155,13 @@ function storedForm(codec: string, json: unknown, put: Put): string | undefined 
     `{"${field}":{${entries.map(([name, entry]) => `${JSON.stringify(name)}:${entry}`).join()}}}`
   // The text may differ from its parsed value, as for a large integer.
   if (put.text.replace(/\s/g, '') !== JSON.stringify(json).replace(/\s/g, '')) return undefined
-  if (codec === counter.codecId && typeof json === 'number') return `{${[`"add":${json}`, ...ttlField(put)].join()}}`
-  if (codec === orSet.codecId && Array.isArray(json))
+  if (codec === codecIds.counter && typeof json === 'number') return `{${[`"add":${json}`, ...ttlField(put)].join()}}`
+  if (codec === codecIds.orSet && Array.isArray(json))
     return named(
       'elements',
       json.map((value, index) => [String(index), entryOf(JSON.stringify(value), put)]),
     )
-  if (codec === lastWriterMap.codecId && isObject(json) && !has(json, 'entries'))
+  if (codec === codecIds.lastWriterMap && isObject(json) && !has(json, 'entries'))
     return named(
       'entries',
       Object.entries(json).map(([name, value]) => [name, entryOf(JSON.stringify(value), put)]),

@@ -11,9 +11,10 @@ import {
   ringDesc,
   type ValueType,
 } from '@hearsay/node'
-import { keyColumns, membersTable, ringTable } from './api-commands.ts'
+import { keyColumns, ringTable } from './api-commands.ts'
 import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
+import { membersTable } from './members.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
 import { evaluateRings } from './ring-settings.ts'
 import { assertPrimaryKnown, readStored, type Stored } from './stored-rings.ts'

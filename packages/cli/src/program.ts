@@ -1,37 +1,34 @@
-/** Defines the commands and options of `hearsay`, parses the arguments and returns the exit status. */
+/**
+ * Defines the commands and options of `hearsay`, parses the arguments and returns the exit status. A command that needs
+ * more than the HTTP client is imported when it runs, so that the others start quickly.
+ */
 
-import { MAX_BACKUP_BYTES } from '@hearsay/admin/internal'
-import { productNames, profileNames, readToken } from '@hearsay/config/internal'
+import { productNames, profileNames, readToken } from '@hearsay/config/internal/client'
 import { printableLines } from '@hearsay/runtime/internal'
 import { Argument, Command, CommanderError, Option } from 'commander'
 import {
   followEvents,
   keyActions,
-  keys,
   kvDelete,
   kvGet,
   kvList,
   kvWatch,
   type LookupOptions,
   lookup,
-  members,
   pastEvents,
   ringList,
   ringShow,
 } from './api-commands.ts'
 import { Client } from './client.ts'
-import { complete, shellScripts, shells } from './completion.ts'
-import { type ConnectionFlags, connectionOf } from './connection.ts'
-import { type DecodeFlags, decode } from './decode.ts'
-import { type DoctorFlags, doctor } from './doctor/doctor.ts'
-import { forget, forgetThroughDaemon, forgottenText } from './doctor/forget.ts'
+import type { Connection, ConnectionFlags } from './connection.ts'
+import type { DecodeFlags } from './decode.ts'
+import type { DoctorFlags } from './doctor/doctor.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import type { CliIo } from './io.ts'
-import { kvBackup, kvRestore } from './kv-backup.ts'
 import { kvPut, type PutOptions } from './kv-put.ts'
-import { observeCommand } from './observe.ts'
 import { jsonLine, printable, type View } from './output.ts'
-import { randomKey, readInput, readStdin } from './system.ts'
+import { shellScripts, shells } from './shell-scripts.ts'
+import { randomKey, readStdin } from './system.ts'
 
 /** Runs one command and resolves with its exit status. Failures are reported as one line on stderr. */
 export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {
@@ -102,7 +99,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .commandsGroup('With a daemon:')
     .command('members')
     .description('list the members of the cluster')
-    .action(api(members))
+    .action(api(async (client, view) => (await import('./members.ts')).members(client, view)))
   program
     .command('events [member]')
     .description('show membership events and their causes')
@@ -141,7 +138,12 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .description('list encryption keys by fingerprint, or add, use or remove one and save the key file')
     .addArgument(keyAction())
     .argument('[secret]', 'a base64 key, or - for standard input; use and remove also accept a fingerprint')
-    .action(api((client, view, [action, key]) => keys(client, action!, key, io.stdin ?? readStdin, view)))
+    .action(
+      api(async (client, view, [action, key]) => {
+        const { keys } = await import('./encryption-keys.ts')
+        return keys(client, action!, key, io.stdin ?? readStdin, view)
+      }),
+    )
 
   program
     .commandsGroup('Without a daemon:')
@@ -171,7 +173,10 @@ function build(io: CliIo, end: (status: number) => void): Command {
         (name) => name.toLowerCase(),
       ),
     )
-    .action((hex: string[], _: object, self: Command) => end(decode(hex, self.optsWithGlobals<DecodeFlags>(), io)))
+    .action(async (hex: string[], _: object, self: Command) => {
+      const { decode } = await import('./decode.ts')
+      end(decode(hex, self.optsWithGlobals<DecodeFlags>(), io))
+    })
   program
     .command('keygen')
     .description('print a new encryption key in base64')
@@ -225,15 +230,13 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
     })
   kv.command('backup')
     .description('print a backup of the store, without rings and published state')
-    .action(api(kvBackup))
+    .action(api(async (client, view) => (await import('./kv-backup.ts')).kvBackup(client, view)))
   kv.command('restore [file]')
     .description('replace the value of each key in a backup; reads standard input if the file is - or omitted')
     .action(
-      api((client, view, [file = '-']) => {
-        // UTF-16 takes twice the space.
-        const text =
-          (file === '-' ? io.stdin?.() : undefined) ?? readInput(file === '-' ? 0 : file, 2 * MAX_BACKUP_BYTES)
-        return kvRestore(client, text, view)
+      api(async (client, view, [file = '-']) => {
+        const { kvRestore, readBackup } = await import('./kv-backup.ts')
+        return kvRestore(client, (file === '-' ? io.stdin?.() : undefined) ?? readBackup(file), view)
       }),
     )
 }
@@ -245,6 +248,8 @@ function addClusterCommands(
   viewOf: (options: GlobalOptions) => View,
   end: (status: number) => void,
 ): void {
+  const connect = async (seeds: string[], flags: ConnectionFlags): Promise<Connection> =>
+    (await import('./connection.ts')).connectionOf(seeds, flags, io.environment)
   withConnection(program.command('doctor [seed...]'), '3s')
     .description('query every member of a cluster without joining it, and report faults with their remedies')
     .option('--ring <key>', 'a ring that must exist; repeatable', collect)
@@ -255,11 +260,8 @@ function addClusterCommands(
     .addHelpText('after', doctorHelp)
     .action(async (seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<DoctorFlags & GlobalOptions>()
-      const { output, status } = await doctor(
-        await connectionOf(seeds, options, io.environment),
-        options,
-        viewOf(options),
-      )
+      const { doctor } = await import('./doctor/doctor.ts')
+      const { output, status } = await doctor(await connect(seeds, options), options, viewOf(options))
       io.stdout(output)
       end(status)
     })
@@ -268,13 +270,15 @@ function addClusterCommands(
     .addHelpText('after', observeHelp)
     .action(async (seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions>()
-      io.stdout(await observeCommand(await connectionOf(seeds, options, io.environment), viewOf(options)))
+      const { observeCommand } = await import('./observe.ts')
+      io.stdout(await observeCommand(await connect(seeds, options), viewOf(options)))
     })
   withConnection(program.command('forget <ring> <instance> [seed...]'), '3s')
     .description('remove a permanently stopped instance from a ring; uses a daemon unless a seed or --config is given')
     .option('--force', 'remove the instance even if it is healthy or its member is alive')
     .action(async (ring: string, instance: string, seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions & { readonly force?: boolean }>()
+      const { forget, forgetThroughDaemon, forgottenText } = await import('./doctor/forget.ts')
       const request = { ring, instance, force: options.force ?? false }
       // Any connection option selects direct mode, so that omitting the seed by mistake cannot send the removal to a
       // local daemon.
@@ -282,7 +286,7 @@ function addClusterCommands(
         seeds.length > 0 ||
         Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
       if (isDirect) warnOfDaemonOptions(program, 'forget with a seed or a connection option', io)
-      if (isDirect) await forget(await connectionOf(seeds, options, io.environment), request)
+      if (isDirect) await forget(await connect(seeds, options), request)
       else await forgetThroughDaemon(clientOf(options, io), request)
       io.stdout(forgottenText(request, viewOf(options)))
     })
@@ -329,6 +333,7 @@ function addCompletion(program: Command, io: CliIo): void {
     .command('complete <shell> <line>', { hidden: true })
     .action(async (shell: (typeof shells)[number], line: string) => {
       const client = (options: object) => clientOf({ ...program.opts<GlobalOptions>(), ...options }, io)
+      const { complete } = await import('./completion.ts')
       io.stdout(await complete(program, shell, line, client))
     })
 }

@@ -1,13 +1,14 @@
-/** Host access for the commands: standard input, files, time and random numbers. */
+/** Host access for the commands: standard input, files, HTTP requests, time and random numbers. */
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import type { IncomingMessage, RequestOptions } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
-import { asUnixMs, type UnixMs } from '@hearsay/kv'
+import type { UnixMs } from '@hearsay/kv'
 import { decodeText, NotTextError, readAtMost } from '@hearsay/runtime/internal/files'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 
-export const wallNow = (): UnixMs => asUnixMs(Date.now())
+export const wallNow = (): UnixMs => Date.now() as UnixMs
 
 export const sleep = (ms: number): Promise<void> => setTimeout(ms)
 
@@ -36,3 +37,15 @@ export const fileExists = (path: string): boolean => existsSync(path)
 
 /** Generates an encryption key in base64. */
 export const randomKey = (sizeBytes: number): string => randomBytes(sizeBytes).toString('base64')
+
+/**
+ * Sends a request and resolves when the headers of its response arrive. It avoids `fetch`, whose start takes longer
+ * than a whole command. An `import` of `node:http` would load `fetch` too, through the getter of `WebSocket`.
+ */
+export async function sendRequest(url: URL, options: RequestOptions, body?: string): Promise<IncomingMessage> {
+  const { request } =
+    url.protocol === 'https:'
+      ? await import('node:https')
+      : (process.getBuiltinModule?.('node:http') ?? (await import('node:http')))
+  return new Promise((resolve, reject) => void request(url, options, resolve).on('error', reject).end(body))
+}

@@ -28,15 +28,17 @@ import {
   type Source,
   yamlPath,
 } from './flags/flag.ts'
-import { flags, isFromFile, profileNames, type Values } from './flags/flags.ts'
+import { flags, isFromFile, type Values } from './flags/flags.ts'
 import { kvstoreFlags } from './flags/kvstore.ts'
 import { tlsVersions } from './flags/memberlist.ts'
+import { profileNames } from './flags/profile-names.ts'
 import { withServerJoining } from './joining.ts'
 import { kvstoreNote, readKvstores } from './kvstore.ts'
 import { componentRings, isFlagOfMimir, mayQuoteLoki, otherNames, serverSettings } from './mimir.ts'
 import type { Config } from './resolved-config.ts'
-import { configuredKeys, readToken, withoutKey } from './secrets.ts'
+import { configuredKeys, withoutKey } from './secrets.ts'
 import { hostName, randomSuffix } from './system.ts'
+import { readToken } from './token-file.ts'
 
 /** The action that a command line requests. */
 export type Request =

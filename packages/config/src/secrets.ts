@@ -1,4 +1,4 @@
-/** Reads secrets from flags and files: the API's bearer token, and the encryption keys. */
+/** Reads the encryption keys from flags and files. */
 
 import { decodeKey, keyProblem, MAX_KEYS } from '@hearsay/node/internal'
 import { codeOf } from '@hearsay/runtime/internal'
@@ -13,9 +13,6 @@ export const MAX_KEY_FILE_BYTES = 64 * 1024
 
 /** Maximum number of invalid lines reported for a key file. */
 const MAX_SHOWN_LINES = 8
-
-/** Maximum length of the API token. A longer one most likely comes from the wrong file. */
-const MAX_TOKEN_BYTES = 4096
 
 /** Returns an error message for each invalid key, identifying the key by its position. */
 export const keyProblems = (keys: readonly string[]): readonly string[] =>
@@ -107,28 +104,5 @@ export function configuredKeys(
       ...problems.map((message) => ({ flag: '-memberlist.encryption-key-file', message })),
       ...(problem === undefined ? [] : [{ flag: '-memberlist.encryption-key', message: `there are ${problem}` }]),
     ],
-  }
-}
-
-/**
- * Reads and trims the bearer token in `file`, which is `''` if there is none. Error messages never contain the token.
- */
-export function readToken(file: string): {
-  readonly value: string | undefined
-  readonly problems: readonly FlagProblem[]
-} {
-  const wrong = (message: string) => ({ value: undefined, problems: [{ flag: '-server.api-token-file', message }] })
-  if (file === '') return { value: undefined, problems: [] }
-  try {
-    const value = decodeText(readAtMost(file, MAX_KEY_FILE_BYTES)).trim()
-    if (value === '') return wrong(`${file} is empty; it must hold the token`)
-    if (value.length > MAX_TOKEN_BYTES || /[^\x21-\x7e]/.test(value))
-      return wrong(`${file} must hold one token of at most ${MAX_TOKEN_BYTES} visible ASCII characters`)
-    return { value, problems: [] }
-  } catch (error) {
-    // The name is not repeated, because it may be the token itself.
-    if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ENAMETOOLONG')
-      return wrong('no such file; pass the path of a file that holds the token, not the token itself')
-    return wrong(whyUnreadable(error, file))
   }
 }

@@ -1,0 +1,30 @@
+// Tests how much code `hearsay` loads before a command that only calls the HTTP API can run.
+import { fileURLToPath } from 'node:url'
+import { build } from 'esbuild'
+import { expect, it } from 'vitest'
+
+it('hearsay kv get loads a tenth of the bundle at most, and nothing of a member or a server', async () => {
+  const { metafile } = await build({
+    absWorkingDir: fileURLToPath(new URL('..', import.meta.url)),
+    entryPoints: ['src/hearsayd.ts', 'src/hearsay.ts'],
+    outdir: 'dist',
+    bundle: true,
+    splitting: true,
+    platform: 'node',
+    format: 'esm',
+    conditions: ['@hearsay/source'],
+    metafile: true,
+    write: false,
+  })
+  const { outputs } = metafile
+  const loaded = new Set(['dist/hearsay.js'])
+  for (const file of loaded)
+    for (const { path, kind, external } of outputs[file]!.imports)
+      if (kind === 'import-statement' && !external) loaded.add(path)
+  const sizeOf = (files: Iterable<string>): number => [...files].reduce((sum, file) => sum + outputs[file]!.bytes, 0)
+  const sources = [...loaded].flatMap((file) => Object.keys(outputs[file]!.inputs))
+
+  expect(sources).toContainEqual(expect.stringContaining('cli/src/api-commands.ts'))
+  expect(sources.filter((source) => /\/(membership|kv|ring|hono|yaml|prom-client)\//.test(source))).toEqual([])
+  expect(sizeOf(loaded)).toBeLessThan(sizeOf(Object.keys(outputs)) / 10)
+})
