@@ -264,11 +264,26 @@ export class DirectReplicator {
     return links.find(member)?.isUsable ?? !links.hasGossipOnlyMember
   }
 
-  /** Requests confirmation from members that they have merged a pair. One that is too large is left to push/pulls. */
-  requestConfirmation(members: readonly string[], pair: PairToConfirm, onSettled: OnSettled): void {
-    if (!this.#options.maySend(pair.codecId)) return
-    if (pair.payload.length > MAX_PAIR_BYTES) this.dissemination.hasOversizedValue = true
+  /**
+   * Requests confirmation from members that they have merged a pair. One that is too large is left to push/pulls.
+   * Returns false if the pair cannot be sent.
+   */
+  requestConfirmation(members: readonly string[], pair: PairToConfirm, onSettled: OnSettled): boolean {
+    if (!this.#options.maySend(pair.codecId)) return false
+    const isOversized = pair.payload.length > MAX_PAIR_BYTES
+    if (isOversized) this.dissemination.hasOversizedValue = true
     else this.dissemination.requestConfirmation(members, pair, onSettled)
+    return !isOversized
+  }
+
+  /** Whether the host identifies its connections. */
+  get hasConnectionIds(): boolean {
+    return this.#options.peers.connectionId !== undefined
+  }
+
+  /** Identifies the open connection to a member, if there is one. */
+  connectionId(member: string): number | undefined {
+    return this.#options.peers.connectionId?.(member)
   }
 
   /** Handles a message from a member. `payload` is borrowed. */

@@ -10,11 +10,9 @@ import type { KvHost } from '../contract/delegate.ts'
 import { KvError, type Propagation } from '../contract/errors.ts'
 import type { Remedies } from '../contract/remedies.ts'
 import type { KvSystem, UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
-import { encodePair } from '../replica/codec.ts'
 import type { MemberReport } from '../replica/inputs-effects.ts'
 import { rulesOf } from '../rules/resolve.ts'
-import { NEVER } from '../rules/type-rules.ts'
+import { ConfirmationRequests, type ConfirmingPeers, type Wanted } from './confirmation-requests.ts'
 import type { DirectReplicator } from './direct-replicator.ts'
 
 /**
@@ -63,16 +61,6 @@ export interface PropagationOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** The value whose propagation is being awaited. */
-interface Wanted {
-  readonly key: string
-  readonly type: AnyValueType
-  readonly state: unknown
-  readonly deleted: boolean
-  /** When the key was last deleted, if ever. */
-  readonly deletedAt: UnixMs | undefined
-}
-
 interface Wait {
   readonly wanted: Wanted
   readonly fraction: number
@@ -114,6 +102,7 @@ export class Propagations {
   readonly #remedies: Remedies
   readonly #isOnlyForHearsay: (codecId: string) => boolean
   readonly #waits = new Set<Wait>()
+  readonly #requests: ConfirmationRequests
   /** The current round. It advances only while there are waits. */
   #round = 0
   /** The last state request to each process. Cleared when no wait is left. */
@@ -125,7 +114,7 @@ export class Propagations {
   #disarm: Disarm | undefined
   host: KvHost | undefined
   /** Direct replication, used to request confirmations over connections. */
-  peers: Pick<DirectReplicator, 'requestConfirmation' | 'isReplicatedDirectly'> | undefined
+  peers: (ConfirmingPeers & Pick<DirectReplicator, 'isReplicatedDirectly'>) | undefined
 
   /** Whether other members are meant to have this member's writes, even if none is listed. */
   expectsOthers: (isOnlyForHearsay: boolean) => boolean = () => false
@@ -134,6 +123,7 @@ export class Propagations {
     this.#isOnlyForHearsay = isOnlyForHearsay
     this.#remedies = remedies
     this.#system = system
+    this.#requests = new ConfirmationRequests(system)
   }
 
   /**
@@ -253,6 +243,7 @@ export class Propagations {
   /** Rejects all waits. */
   close(cause: unknown): void {
     for (const wait of [...this.#waits]) wait.abort(cause)
+    this.#requests.close()
     this.#disarm?.()
     this.#disarm = undefined
   }
@@ -325,7 +316,6 @@ export class Propagations {
   #requestConfirmations(wait: Wait): void {
     const { peers } = this
     if (peers === undefined) return
-    const { key, type, state, deleted, deletedAt } = wait.wanted
     const requested = (this.host?.memberNames?.() ?? []).filter((name) => {
       const process = this.processOf(name)
       const isDue = (wait.retryAtRound.get(process) ?? 0) <= this.#round
@@ -336,14 +326,7 @@ export class Propagations {
     // A member may restart between its receipt and the callback.
     const processes = new Map(requested.map((name) => [name, this.processOf(name)]))
     for (const process of processes.values()) wait.retryAtRound.set(process, Number.POSITIVE_INFINITY)
-    let payload: Uint8Array
-    try {
-      const updateTimeMs = deletedAt ?? NEVER
-      payload = encodePair({ key, value: type.encode(state), codecId: type.codecId, deleted, updateTimeMs })
-    } catch {
-      return
-    }
-    peers.requestConfirmation(requested, { key, codecId: type.codecId, payload }, (member, isAccepted) => {
+    this.#requests.request(peers, wait.wanted, requested, (member, isAccepted) => {
       const process = processes.get(member) ?? this.processOf(member)
       if (!this.#waits.has(wait)) return
       if (isAccepted) this.#prove(wait, process)

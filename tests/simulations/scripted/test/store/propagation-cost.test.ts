@@ -1,0 +1,73 @@
+// Goal: the traffic of `whenPropagated(key)` follows the change, and a member that lacks the rest of the value never
+// confirms it. Method: whole nodes on virtual time, whose stores count the bytes that they receive.
+import { lastWriterMap } from '@hearsay/node'
+import { describe, expect, it } from 'vitest'
+import { type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
+
+const ENTRIES = 5000
+const UPDATES = 300
+
+async function withLargeMap() {
+  const members = await trio()
+  const { cluster, a } = members
+  const { kv } = a.node
+  await kv.update('k', lastWriterMap, (map) => upTo(ENTRIES).reduce((all, at) => all.set(`entry ${at}`, at), map))
+  await cluster.wait(2000)
+  const write = async (at: number) => {
+    await kv.update('k', lastWriterMap, (map) => map.set(`entry ${at}`, -at))
+    return kv.whenPropagated('k')
+  }
+  return { ...members, write, sizeBytes: kv.entry('k')!.sizeBytes }
+}
+
+const receivedBytes = ({ node }: Member): number => node.kv.metrics().peerMessagesReceivedBytes
+const mapOn = ({ node }: Member) => node.kv.get('k', lastWriterMap)
+
+describe(`whenPropagated(key) for a map of ${ENTRIES} entries`, () => {
+  it.each(['in turn', 'at once'])(`sends the map once for ${UPDATES} updates that are awaited %s`, async (order) => {
+    const { cluster, b, c, write, sizeBytes } = await withLargeMap()
+    const before = receivedBytes(b)
+    const checked = async (at: number) => {
+      expect((await write(at)).proven).toHaveLength(2)
+      for (const member of [b, c]) expect(mapOn(member)?.get(`entry ${at}`)).toBe(-at)
+    }
+    const updates = upTo(UPDATES).map((at) => at + 1)
+    if (order === 'at once') await cluster.finish(Promise.all(updates.map(checked)))
+    else for (const at of updates) await cluster.finish(checked(at))
+    expect(receivedBytes(b) - before).toBeLessThan(sizeBytes + 300 * UPDATES)
+  })
+
+  it('sends nothing if the members have confirmed the same value', async () => {
+    const { cluster, a, b, write } = await withLargeMap()
+    await cluster.finish(write(1))
+    const before = receivedBytes(b)
+    expect((await cluster.finish(a.node.kv.whenPropagated('k'))).proven).toHaveLength(2)
+    expect(receivedBytes(b) - before).toBeLessThan(1000)
+  })
+
+  it('waits for the entries that another member has written since the last confirmation', async () => {
+    const { cluster, a, b, c, write } = await withLargeMap()
+    await cluster.finish(write(1))
+    cluster.isolate(c, [a, b])
+    await b.node.kv.update('k', lastWriterMap, (map) => map.set('of b', 1))
+    await cluster.wait(100)
+    let isConfirmed = false
+    void a.node.kv.whenPropagated('k').then(
+      () => (isConfirmed = true),
+      () => {},
+    )
+    await cluster.wait(1000)
+    expect([mapOn(a)?.get('of b'), isConfirmed]).toEqual([1, false])
+  })
+
+  it('sends the whole map to a member that has restarted with an empty store', async () => {
+    const { cluster, b, write } = await withLargeMap()
+    await cluster.finish(write(1))
+    cluster.crash(b.node.name)
+    // Without a seed, the new process receives no state, and the writer still lists its predecessor.
+    const restarted = await cluster.start(b.node.name)
+    const { proven } = await cluster.finish(write(2))
+    expect(proven).toContain(b.node.name)
+    expect(mapOn(restarted)?.size).toBe(ENTRIES)
+  })
+})
