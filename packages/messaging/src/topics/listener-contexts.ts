@@ -5,11 +5,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal'
 
-/**
- * Maximum number of cached async contexts. They are reused because creating one costs more than delivering a message.
- */
-const CACHED_CONTEXTS = 4096
-
 /** The subscription whose listener calls `publish`. */
 export interface Origin {
   readonly topic: string
@@ -24,7 +19,8 @@ export interface Origin {
 const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly origin: Origin }>()
 
 export class ListenerContexts {
-  readonly #cached = new Map<Origin, Detached>()
+  /** The context of each subscription that has had a delivery. Creating one costs more than delivering a message. */
+  readonly #cached = new WeakMap<Origin, Detached>()
   /**
    * Whether the node has published. Until then, listeners run in an empty context, which avoids the cost of
    * `AsyncLocalStorage`.
@@ -41,14 +37,9 @@ export class ListenerContexts {
     if (!this.isPublishing) return detached
     let context = this.#cached.get(origin)
     if (context === undefined) {
-      if (this.#cached.size >= CACHED_CONTEXTS) this.#cached.clear()
       context = detachedWith(storage, { owner: this, origin })
       this.#cached.set(origin, context)
     }
     return context
-  }
-
-  delete(origin: Origin): void {
-    this.#cached.delete(origin)
   }
 }

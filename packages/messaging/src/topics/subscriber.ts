@@ -226,7 +226,6 @@ export class Subscriber implements Watched, PausingQueue, Origin {
 
   end(): void {
     this.#isEnded = true
-    this.#host.contexts.delete(this)
     this.#becomeIdle()
   }
 
