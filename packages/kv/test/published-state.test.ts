@@ -9,6 +9,11 @@ import { Stores } from './stores.ts'
 const MINUTE = 60_000
 const KEY = `${PUBLISHED_PREFIX}load`
 
+const listing = (members: () => { name: string; status: string }[]) => ({
+  members,
+  member: (wanted: string) => members().find(({ name }) => name === wanted),
+})
+
 /** Starts two members, of which `a` has published the value 1. */
 async function setUp() {
   const stores = new Stores()
@@ -17,7 +22,7 @@ async function setUp() {
   const start = (name: string, bootId = name) => {
     const kv = stores.start(bootId)
     const members = () => [name === 'a' ? { name, status: 'alive' } : member, { name: 'b', status: 'alive' }]
-    const state = new PublishedState({ name, bootId, kv, members }, system)
+    const state = new PublishedState({ name, bootId, kv, ...listing(members) }, system)
     kv.on('change', (change) => state.storeChanged(change))
     return { kv, state, read: () => Object.fromEntries(state.published('load')) }
   }
@@ -56,7 +61,7 @@ describe('published state', () => {
     await b.state.publish('load', 2)
     await stores.send(b.kv, a.kv)
     const members = () => ['b', 'a'].map((name) => ({ name, status: 'alive' }))
-    const reader = new PublishedState({ name: 'c', bootId: 'c', kv: a.kv, members }, stores.system)
+    const reader = new PublishedState({ name: 'c', bootId: 'c', kv: a.kv, ...listing(members) }, stores.system)
     expect([...reader.published('load').keys()]).toEqual(['a', 'b'])
   })
 

@@ -45,7 +45,13 @@ export function startPublishing(
   receiver: 'node' | 'replication',
 ): Publishing {
   const { name, asNode } = memberlist
-  const publisher = { name, bootId: asNode.bootId, kv, members: () => memberlist.members() }
+  const publisher = {
+    name,
+    bootId: asNode.bootId,
+    kv,
+    members: () => memberlist.members(),
+    member: (other: string) => memberlist.member(other),
+  }
   const state = new PublishedState(publisher, memberlist.storeSupport().system)
   memberlist.on('member', () => state.memberChanged())
   kv.on(

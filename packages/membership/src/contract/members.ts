@@ -104,6 +104,8 @@ export interface PeerRecord {
 export interface PeerTable {
   /** Index of the local member, whose record is never removed. */
   readonly selfIndex: PeerIndex
+  /** Returns a reader of frozen snapshots, which reuses a record's snapshot while the record is unchanged. */
+  sharedSnapshots?(): (index: PeerIndex) => Member
   /**
    * Number of records, including the local member and dead or left members. Used in formulas that scale with cluster
    * size.

@@ -60,6 +60,7 @@ import { MemberProblems } from './member-problems.ts'
 import { Shutdown } from './shutdown.ts'
 import { Startup } from './startup.ts'
 import { type StoreSupport, storeSupport } from './store-support.ts'
+import { withTags } from './tagged-members.ts'
 
 const DEFAULT_META_TIMEOUT_MS = 10_000
 /** Minimum event loop lag that counts as a pause. It is below the 3 s for which senders wait for an acknowledgement. */
@@ -349,7 +350,7 @@ export class Memberlist {
     return this.#tagged(this.#running().self)
   }
 
-  /** Returns a snapshot of every known member, including dead and left members until they are reaped. */
+  /** Returns a frozen snapshot of every known member, including dead and left members until they are reaped. */
   members(): readonly TaggedMember[]
   members(filter?: unknown): readonly TaggedMember[] {
     if (filter !== undefined) assertNoMemberFilter('memberlist', filter)
@@ -949,7 +950,7 @@ export class Memberlist {
     return droppable((async () => ask(this.#running()))())
   }
 
-  readonly #tagged = (member: Member): TaggedMember => ({ ...member, tags: this.#settings.decodeTags(member.meta) })
+  readonly #tagged = withTags((meta) => this.#settings.decodeTags(meta))
 
   get #isAlone(): boolean {
     return this.members().every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')

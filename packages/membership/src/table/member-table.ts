@@ -65,6 +65,11 @@ export class PeerColumns implements PeerTable {
   // Invariant: `#liveCount` is the number of alive and suspect records.
   #liveCount = 0
   #liveHash = 0
+  /**
+   * The snapshots of unchanged records. They take more memory than the table itself, so the garbage collector may drop
+   * them.
+   */
+  #snapshots: WeakRef<Map<PeerIndex, Member>> | undefined
 
   /** `nameKeys` are the secret keys of the name hash. */
   constructor(self: PeerRecord, nameKeys: Int32Array = secretKeys(NAME_KEYS)) {
@@ -177,6 +182,20 @@ export class PeerColumns implements PeerTable {
     return Number.isNaN(rttMs) ? undefined : rttMs
   }
 
+  sharedSnapshots(): (index: PeerIndex) => Member {
+    const known = this.#snapshots?.deref()
+    const snapshots = known ?? new Map<PeerIndex, Member>()
+    if (known === undefined) this.#snapshots = new WeakRef(snapshots)
+    return (index) => {
+      const last = snapshots.get(index)
+      // Bytes cannot be frozen, so a reader may have changed them.
+      if (last && (last.meta.length === 0 || this.hasMeta(index, last.meta))) return last
+      const member = Object.freeze(snapshot(this, index))
+      snapshots.set(index, member)
+      return member
+    }
+  }
+
   add(record: PeerRecord): PeerIndex {
     const index = this.#free.pop() ?? this.#used++
     if (index >= this.#statuses.length) this.#resize(capacityFor(index))
@@ -196,6 +215,7 @@ export class PeerColumns implements PeerTable {
   }
 
   setIncarnation(index: PeerIndex, incarnation: number): void {
+    this.#changed(index)
     this.#incarnations[index] = incarnation
   }
 
@@ -204,6 +224,7 @@ export class PeerColumns implements PeerTable {
   }
 
   setStatus(index: PeerIndex, status: MemberStatus, now: number): void {
+    this.#changed(index)
     const before = this.#statuses[index]!
     const after = StateNumber[status]
     if (before === after) return
@@ -213,6 +234,7 @@ export class PeerColumns implements PeerTable {
   }
 
   setEndpoint(index: PeerIndex, address: Uint8Array, port: number): void {
+    this.#changed(index)
     const change = Number(this.#statuses[index]! <= StateNumber.suspect)
     this.#countLive(index, -change)
     this.#byEndpoint.remove(index)
@@ -223,19 +245,23 @@ export class PeerColumns implements PeerTable {
   }
 
   setMeta(index: PeerIndex, meta: Uint8Array): void {
+    this.#changed(index)
     this.#metas.set(index, meta)
   }
 
   setVersions(index: PeerIndex, versions: Versions | null): void {
+    this.#changed(index)
     this.#pool.drop(this.#versions[index]!)
     this.#versions[index] = this.#pool.put(versions)
   }
 
   setRtt(index: PeerIndex, rttMs: number): void {
+    this.#changed(index)
     this.#rtts[index] = rttMs
   }
 
   remove(index: PeerIndex): void {
+    this.#changed(index)
     if (index === this.selfIndex || !this.has(index)) return
     if (this.#statuses[index]! <= StateNumber.suspect) this.#countLive(index, -1)
     this.#byEndpoint.remove(index)
@@ -256,6 +282,10 @@ export class PeerColumns implements PeerTable {
 
   news(states: NodeStates): Iterable<NodeState> {
     return states
+  }
+
+  #changed(index: PeerIndex): void {
+    this.#snapshots?.deref()?.delete(index)
   }
 
   #countLive(index: PeerIndex, change: number): void {
