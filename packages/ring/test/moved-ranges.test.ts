@@ -2,6 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import { InstanceDesc } from '../src/instances/instance-desc.ts'
+import { RingDesc } from '../src/instances/ring-desc.ts'
 import { movedRanges } from '../src/lookup/key-ranges.ts'
 import { RingChange } from '../src/lookup/ring-changes.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
@@ -27,6 +29,38 @@ describe('moved ranges', () => {
           expect(range.end).toBeGreaterThanOrEqual(range.start)
           if (index > 0) expect(range.start).toBeGreaterThan(moved[index - 1]!.end)
         }
+      }),
+      { numRuns: runs(2000) },
+    )
+  })
+
+  it('are the same if only the tokens around the changed instances are compared', () => {
+    const entry = fc.record({
+      tokens: fc.uniqueArray(fc.oneof(fc.nat(60), fc.constant(2 ** 32 - 1)), { maxLength: 4 }),
+      state: fc.constantFrom(0, 0, 0, 1),
+    })
+    const ringOf = (entries: readonly ({ tokens: number[]; state: number } | null)[]) =>
+      RingDesc.of(
+        entries.flatMap((each, at) =>
+          each
+            ? [
+                [
+                  `i${at}`,
+                  new InstanceDesc({ ...each, tokens: Uint32Array.from(each.tokens).sort(), timestamp: 1000 }),
+                ] as const,
+              ]
+            : [],
+        ),
+      )
+    const edits = fc.array(fc.tuple(fc.nat(11), fc.option(entry, { freq: 3 })), { maxLength: 3 })
+    fc.assert(
+      fc.property(fc.array(entry, { minLength: 10, maxLength: 10 }), edits, fc.nat(20), (entries, changes, dead) => {
+        const edited = Object.assign([...entries], Object.fromEntries(changes))
+        const [before, after] = [new RingView(ringOf(entries), at(1000)), new RingView(ringOf(edited), at(1000))]
+        const { instances } = after.without(new Set([`i${dead}`]))
+        expect(movedRanges(before.instances, instances, after.roster.topology)).toEqual(
+          movedRanges(before.instances, instances),
+        )
       }),
       { numRuns: runs(2000) },
     )

@@ -4,6 +4,7 @@
  */
 
 import { invalidCall } from '../arguments.ts'
+import { sameTokens } from '../instances/instance-desc.ts'
 import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from '../instances/token-index.ts'
 import type { InstanceView } from './instance-view.ts'
 import { takesWork } from './operations.ts'
@@ -131,11 +132,58 @@ export interface MovedRange extends KeyRange {
   readonly to: string | undefined
 }
 
+/** An instance that accepts work, with some or all of its tokens. */
+type Worker = Pick<InstanceView, 'id' | 'tokens'>
+
+const working = (instances: readonly InstanceView[]): Worker[] =>
+  instances.filter((instance) => instance.serves(takesWork))
+
 /**
  * Returns the key ranges whose owner differs between two snapshots, sorted. Adjacent ranges with the same owners are
  * merged.
+ *
+ * Keys can move only between the unchanged tokens on either side of a changed one. With `topology`, which is that of a
+ * ring that includes `after`, all other tokens are left out.
  */
-export function movedRanges(before: readonly InstanceView[], after: readonly InstanceView[]): MovedRange[] {
+export function movedRanges(
+  before: readonly InstanceView[],
+  after: readonly InstanceView[],
+  topology?: Topology,
+): MovedRange[] {
+  const [old, now] = [working(before), working(after)]
+  const oldTokens = new Map(old.map(({ id, tokens }) => [id, tokens]))
+  /** For each unchanged instance, its tokens that are next to changed ones. */
+  const bounds = new Map<string, number[]>()
+  for (const { id, tokens } of now) {
+    const former = oldTokens.get(id)
+    if (former && tokens.length > 0 && sameTokens(former, tokens)) bounds.set(id, [])
+  }
+  if (!topology || 2 * bounds.size <= Math.max(old.length, now.length)) return compare(old, now)
+  const isChanged = ({ id }: Worker): boolean => !bounds.has(id)
+  const [oldChanged, nowChanged] = [old.filter(isChanged), now.filter(isChanged)]
+  const { tokens, owners, names, index } = topology
+  /** Adds the first unchanged token from `start` on in one direction, and returns it. */
+  const addBound = (start: number, step: number): number => {
+    let at = start
+    while (!bounds.has(names[owners[at]!]!)) at = (at + step + tokens.length) % tokens.length
+    bounds.get(names[owners[at]!]!)!.push(tokens[at]!)
+    return tokens[at]!
+  }
+  let boundedTo = -1
+  for (const token of ownedTokens([...oldChanged, ...nowChanged].map((worker) => worker.tokens)).tokens) {
+    if (token < boundedTo) continue
+    const next = index.after(token)
+    addBound((next + tokens.length - 1) % tokens.length, -1)
+    const bound = addBound(next, 1)
+    boundedTo = bound > token ? bound : RING_SIZE
+  }
+  const unchanged = [...bounds].flatMap(([id, own]) =>
+    own.length > 0 ? { id, tokens: Uint32Array.from(new Set(own)).sort() } : [],
+  )
+  return compare([...oldChanged, ...unchanged], [...nowChanged, ...unchanged])
+}
+
+function compare(before: readonly Worker[], after: readonly Worker[]): MovedRange[] {
   const [old, now] = [new WorkRing(before), new WorkRing(after)]
   const moved: MovedRange[] = []
   for (let start = 0; start < RING_SIZE; ) {
@@ -159,10 +207,9 @@ class WorkRing {
   readonly #owned: OwnedTokens
   #at = 0
 
-  constructor(instances: readonly InstanceView[]) {
-    const working = instances.filter((instance) => instance.serves(takesWork))
-    this.#ids = working.map(({ id }) => id)
-    this.#owned = ownedTokens(working.map(({ tokens }) => tokens))
+  constructor(workers: readonly Worker[]) {
+    this.#ids = workers.map(({ id }) => id)
+    this.#owned = ownedTokens(workers.map(({ tokens }) => tokens))
     this.passTo(-1)
   }
 

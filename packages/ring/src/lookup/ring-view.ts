@@ -12,7 +12,7 @@ import { type OwnershipShare, ownershipShares, replicaRanges, type TokenRanges }
 import { type Operation, operations, servesIn } from './operations.ts'
 import { ReplicaLookup, type ReplicationSet, rolesFor, servingInstances, wholeRingSet } from './replicas.ts'
 import { Roster } from './roster.ts'
-import { drawShard, ShardCache } from './shuffle-shards.ts'
+import { drawShard, MAX_DRAWN_TENANTS, ShardCache } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
 import { type ViewOptions, type ViewRules, viewRules, ZONE_AWARENESS_REQUIRED } from './view-options.ts'
 
@@ -186,9 +186,11 @@ export class RingView {
     return this.#shards.get(identifier, size, window, () => {
       assertShardArguments(identifier, size, since)
       const isZoneAware = this.#rules.zoneAwareness
-      const shards = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
+      const { shards, draws } = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
       const topology = shards.get(identifier, size, window, () => {
-        const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS })
+        const positions = draws.get(identifier, size, window, () =>
+          drawShard(this.#topology, { identifier, size, isZoneAware, sinceS }),
+        )
         return positions && this.#topology.part(positions)
       })
       return topology === undefined ? this : this.part(topology)
@@ -252,8 +254,12 @@ export class RingView {
 }
 
 // A topology has a shard cache for each kind of reader. A cached `undefined` means that the shard is the whole ring.
-const zoneAwareShards = () => new ShardCache<Topology | undefined>()
-const zonelessShards = () => new ShardCache<Topology | undefined>()
+const shardCaches = () => ({
+  shards: new ShardCache<Topology | undefined>(),
+  draws: new ShardCache<readonly number[] | undefined>(MAX_DRAWN_TENANTS),
+})
+const zoneAwareShards = () => shardCaches()
+const zonelessShards = () => shardCaches()
 
 /** Returns a key's position in the ring. Throws OPTION_INVALID for anything but a {@link RingKey}. */
 export function tokenOf(key: RingKey): number {

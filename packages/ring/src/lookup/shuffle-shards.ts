@@ -124,8 +124,10 @@ class ShardDraw {
   }
 }
 
-/** Maximum number of tenants whose shards are cached. */
+/** Maximum number of tenants whose shards are cached with their lookup tables. */
 const MAX_TENANTS = 4096
+/** Maximum number of tenants for which the choice of instances is cached, which takes far less memory than a shard. */
+export const MAX_DRAWN_TENANTS = 65_536
 /** Maximum number of shards cached per tenant, for different sizes and lookback periods. */
 const MAX_SHARDS_EACH = 8
 
@@ -138,7 +140,11 @@ interface CachedShard<Shard> {
 /** Caches the last few shards of recently used tenants. */
 export class ShardCache<Shard> {
   // Invariant: a tenant's list holds its last `MAX_SHARDS_EACH` draws, at most one for each size and window.
-  readonly #tenants = new RecentMap<string, CachedShard<Shard>[]>(MAX_TENANTS)
+  readonly #tenants: RecentMap<string, CachedShard<Shard>[]>
+
+  constructor(maxTenants: number = MAX_TENANTS) {
+    this.#tenants = new RecentMap(maxTenants)
+  }
 
   get(identifier: string, size: number, window: number, draw: () => Shard): Shard {
     const known = this.#tenants.get(identifier, noShards<Shard>)

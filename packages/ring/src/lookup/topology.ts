@@ -150,15 +150,16 @@ export class Topology implements OwnedTokens {
   /** Returns the subring of the instances at `positions`, which must be sorted. */
   part(positions: readonly number[]): Topology {
     const zones = this.zones.filter((_, zone) => positions.some((position) => this.zoneOf[position] === zone))
+    const zoneNumbers = this.zones.map((zone) => zones.indexOf(zone))
     const held = positions.map((position) => this.held[position]!)
     const columns: Columns = {
       names: positions.map((position) => this.names[position]!),
       zones,
-      zoneOf: Uint32Array.from(positions, (position) => zones.indexOf(this.zones[this.zoneOf[position]!]!)),
+      zoneOf: new Uint32Array(positions.map((position) => zoneNumbers[this.zoneOf[position]!]!)),
       held,
-      registeredAtS: Float64Array.from(positions, (position) => this.registeredAtS[position]!),
-      isReadOnly: Uint8Array.from(positions, (position) => this.isReadOnly[position]!),
-      readOnlyChangedAtS: Float64Array.from(positions, (position) => this.readOnlyChangedAtS[position]!),
+      registeredAtS: new Float64Array(positions.map((position) => this.registeredAtS[position]!)),
+      isReadOnly: new Uint8Array(positions.map((position) => this.isReadOnly[position]!)),
+      readOnlyChangedAtS: new Float64Array(positions.map((position) => this.readOnlyChangedAtS[position]!)),
     }
     return new Topology(columns, () => this.#tokensOf(positions, held), this, positions)
   }
