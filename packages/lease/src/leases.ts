@@ -290,15 +290,16 @@ export class Leases implements AsyncDisposable {
 
   /**
    * Releases all leases. Aborts the `signal` of each one and waits for work started by `run` to finish. Calls that are
-   * still waiting for a lease reject with `CLOSED`. Work that calls `close()` is not waited for, and keeps its lease
-   * until it ends.
+   * still waiting for a lease reject with `CLOSED`. Called from such work, it does not wait, and each lease is released
+   * when its work ends.
    */
   async close(): Promise<void> {
-    const own = enclosingHolds()
     this.#closing.abort()
     for (const hold of this.#holds) hold.interrupt(new LeaseError('CLOSED', 'the leases were closed'))
-    await Promise.allSettled([...this.#running].flatMap(([hold, ended]) => (own.includes(hold) ? [] : [ended])))
-    await Promise.all([...this.#holds].filter((hold) => !own.includes(hold)).map((hold) => hold.release()))
+    // Work that waited here could wait for itself, or for other work that does the same.
+    const isCalledByWork = enclosingHolds().some((hold) => this.#running.has(hold))
+    if (!isCalledByWork) await Promise.allSettled(this.#running.values())
+    await Promise.all([...this.#holds].filter((hold) => !this.#running.has(hold)).map((hold) => hold.release()))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -512,3 +512,17 @@ it.each(['run', 'runOnce'] as const)(
     await rival.hold('job', { waitMs: 1000 })
   },
 )
+
+it('lets two jobs await close() at the same time', async () => {
+  const leases = createLeases({ store: memoryLeases() })
+  const started = [deferred<void>(), deferred<void>()]
+  const jobs = started.map((own, index) =>
+    leases.run(`job-${index}`, async () => {
+      own.resolve()
+      await Promise.all(started.map(({ promise }) => promise))
+      await leases.close()
+      return index
+    }),
+  )
+  expect(await Promise.all(jobs)).toEqual([0, 1])
+})

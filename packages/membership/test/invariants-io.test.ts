@@ -1,5 +1,5 @@
-// Goal: the classes around the state machine keep the invariants that they state beside their fields, up to their bounds.
-// Method: random histories of one instance, compared with a simple model.
+// Goal: the classes around the state machine keep the invariants that they state beside their fields, up to their
+// bounds. Method: random histories of one instance, compared with a simple model.
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
 import fc from 'fast-check'
