@@ -243,7 +243,8 @@ export class Cluster {
     // The network may have changed, and the seed may have been killed, while this member was starting.
     this.#cutNetwork()
     if (up.report.members.length === 1 || member.side !== side) this.#joinOthers(member)
-    this.#log.add(`${name} is up${seed ? ` and joins through ${seed.name}` : ' and starts a new cluster'}`)
+    const contact = seed ?? this.#listening().find((other) => other !== member && other.side === member.side)
+    this.#log.add(`${name} is up and ${contact ? `joins through ${contact.name}` : 'starts a new cluster'}`)
     this.#log.expect(`all members know ${name}`, () => this.#haveAllStatus(name, 'alive'))
     // A failure is logged by `#follow`.
     member.whenRegistered = process.request({ do: 'register', tokens: 64 }).catch(() => {})
@@ -308,8 +309,11 @@ export class Cluster {
     const { spread } = this
     if (!spread || spread.isComplete) return
     spread.stored(name, notice)
-    if (spread.isComplete && spread.lastAfterMs !== undefined)
-      this.#log.add(`all members have the ring change after ${duration(spread.lastAfterMs)}`)
+    const { lastAfterMs, arrivals } = spread
+    if (lastAfterMs === undefined) return
+    const holders = arrivals.filter(({ route }) => route !== 'killed').length
+    const who = holders === this.#members.length ? 'all' : `${holders} of ${this.#members.length}`
+    this.#log.add(`${who} members have the ring change after ${duration(lastAfterMs)}`)
   }
 
   /** Gives a member the addresses of its side as seeds. */
