@@ -52,7 +52,7 @@ export function drawRoutineCase(seed: number): RoutineCase {
   const basic = drawBasicCase(seed)
   if (seed % BASIC_EVERY === 1) return basic
   const random = randomFrom(seedOf('routine restarts', seed))
-  return {
+  const varied: RoutineCase = {
     ...basic,
     names: pick(random, ['default', 'default', 'fixed']),
     startSpreadMs: seed % SLOW_START_EVERY === 5 ? 55_000 : basic.startSpreadMs,
@@ -61,6 +61,9 @@ export function drawRoutineCase(seed: number): RoutineCase {
     seedKind: random() < 0.3 && basic.size === 2 ? 'static with one seed' : basic.seedKind,
     steps: basic.steps.map((step) => (random() < 0.35 ? pick(random, restartKinds) : step)),
   }
+  // As in a StatefulSet, a fixed name returns at a new address. Static seeds cannot move.
+  const mayMove = varied.names === 'fixed' && !varied.seedKind.startsWith('static')
+  return { ...varied, steps: varied.steps.map((step) => (mayMove && step === 'crash' ? 'crash and move' : step)) }
 }
 
 function drawBasicCase(seed: number): RoutineCase {
