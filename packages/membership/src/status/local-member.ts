@@ -165,6 +165,8 @@ export class LocalMember {
   }
 
   #raise(incarnation: number): void {
+    // Only a previous process can have used the incarnations that are skipped, so their deaths are not news.
+    if (incarnation > this.incarnation + 1) this.#firstUnknownDeath = incarnation
     const { table } = this.#context
     table.setIncarnation(table.selfIndex, Math.min(incarnation, MAX_INCARNATION))
     table.setEvidence(table.selfIndex, Math.max(table.evidence(table.selfIndex), this.incarnation))
