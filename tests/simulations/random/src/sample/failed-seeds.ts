@@ -136,6 +136,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   },
   { command: 'zones --seed SEED', seeds: [151], reason: 'a search ignored the relays to other members of the zone' },
   { command: 'routine --seed SEED', seeds: [151], reason: 'a last join soon after the first one sent no store' },
+  { command: 'routine --seed SEED', seeds: [14], reason: "a successor took its predecessor's death for its own" },
   {
     command: 'durability --level memory --seed SEED',
     seeds: [507],
