@@ -79,6 +79,7 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'ring-keys' },
   { changeset: 'ring-objects-share-the-registration' },
   { changeset: 'ring-settings-that-cannot-work' },
+  { changeset: 'zone-aware-rings-need-a-zone' },
   { changeset: 'failed-ring-hooks-reject' },
   { changeset: 'member-settings-that-cannot-work' },
   {

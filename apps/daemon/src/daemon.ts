@@ -252,6 +252,7 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config, hasH
     hasHostId,
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
     zone,
+    isZoneOptional: true,
     replicationFactor,
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],

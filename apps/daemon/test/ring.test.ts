@@ -77,6 +77,11 @@ describe("the settings of a ring's instances", () => {
     expect(reader.io.err).not.toContain('HEARSAY_RING_SETTINGS_DIFFER')
   })
 
+  it('may have zone awareness without a zone, as in dskit', async () => {
+    const { get } = await instance('a', '', '-ring.zone-awareness-enabled=true')
+    await soon(async () => (await get('/api/v1/rings/app')).instances).toMatchObject([{ id: 'a', zone: '' }])
+  })
+
   it('must state zone awareness if they have a zone and replicas', async () => {
     const { done, io } = await instance('a', 'east', '-ring.replication-factor=3')
     expect(await done).not.toBe(0)

@@ -105,8 +105,8 @@ export interface HearsayNode extends MessagingMethods, Publishing {
    * Returns the hash ring stored under `key`. Lookups need no registration; call `ring.join()` to register this node as
    * an instance.
    *
-   * The same key and options return the same object. Without options, it returns the ring with this key that the node
-   * has joined, or else the most recently created one.
+   * The same key and options return the same object until it is closed. Without options, it returns the ring with this
+   * key that the node has joined, or else the most recently created one.
    */
   ring(key: string, options?: RingOptions): Ring
   /** Returns the keys of the hash rings in the store. */

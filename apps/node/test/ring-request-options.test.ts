@@ -27,6 +27,7 @@ const VALUES: { readonly [Name in keyof RingOptions]-?: readonly RingOptions[Nam
   tokensFile: ['unused.json'],
   hasDefaultId: [true],
   hasHostId: [true],
+  isZoneOptional: [true],
 }
 const CASES = Object.entries(VALUES).flatMap(([name, values]) => values.map((value) => ({ name, value })))
 

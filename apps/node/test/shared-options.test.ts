@@ -152,6 +152,7 @@ describe('options shared with createNode are accepted by', () => {
     const options: Shared<RingOptions, Init<typeof Ring>> = {
       replicationFactor: 2,
       zoneAwareness: true,
+      isZoneOptional: true,
       excludedZones: ['b'],
       heartbeatPeriodMs: 1000,
       heartbeatTimeoutMs: 5000,

@@ -10,7 +10,7 @@ import {
   type SpanProcessor,
 } from '@opentelemetry/sdk-trace-node'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { defineRequest } from '../src/index.ts'
+import { defineRequest, defineRing } from '../src/index.ts'
 import { soon, start } from './nodes.ts'
 
 function registerSdk(...more: SpanProcessor[]) {
@@ -50,7 +50,8 @@ it.each(['quorum', 'batch', 'all'] as const)('continues a trace from %s() into e
   const seen: unknown[] = []
   for (const node of [a, b]) {
     node.rpc(push).handle((_, { instance }) => void seen.push([instance, active().traceId, active().user]))
-    await node.ring('ingesters', { replicationFactor: 3, instanceId: `on-${node.name}` }).join({ tokens: 1 })
+    const ring = node.ring(defineRing('ingesters', { replicationFactor: 3 }), { instanceId: `on-${node.name}` })
+    await ring.join({ tokens: 1, keepOnLeave: false })
   }
   await soon(() => expect(a.ring('ingesters').working()).toHaveLength(2))
   const rpc = a.ring('ingesters').rpc(push)

@@ -58,6 +58,11 @@ export type RingErrorCode =
   | 'STATE_CHANGE_REFUSED'
   /** A wait timed out; the message names the condition. Fix: increase the timeout. */
   | 'WAIT_TIMED_OUT'
+  /**
+   * A request to replicas was not sent, because a running instance has neither asked for replicas nor joined with
+   * `keepOnLeave`. Fix: share one `defineRing()` between all programs, and join with `keepOnLeave: true`.
+   */
+  | 'INSTANCE_NOT_KEPT'
   /** The ring was closed. Fix: no action is needed. */
   | 'CLOSED'
   /** One or more options are invalid. Fix: correct the options named in the message. */

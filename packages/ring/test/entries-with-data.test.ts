@@ -39,7 +39,7 @@ describe('a stopped instance', () => {
     ['crashed with keepOnLeave', kept],
     ['crashed with keepOnLeave in an external store', { ...kept, isExternal: true }],
     ['asked for replicas', { stopped: { replicationFactor: 3 } }],
-    ['asked for zone awareness', { stopped: { zoneAwareness: true } }],
+    ['asked for zone awareness', { stopped: { zoneAwareness: true, zone: 'east' } }],
     ['is in a ring whose other program asks for replicas', { survivor: { replicationFactor: 2 } }],
   ])('stays until it is forgotten on request if it %s', async (_, outage) => {
     const { members, ring } = await afterOutage(outage)

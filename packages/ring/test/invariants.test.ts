@@ -351,7 +351,7 @@ it("ShardCache draws a shard only if it is not among the tenant's last 8 draws",
 it('RingCache creates one ring for each key and set of options, and lists each once', () => {
   fc.assert(
     fc.property(history('a', 'b'), (steps) => {
-      const cache = new RingCache()
+      const cache = new RingCache(() => expect.unreachable())
       const model = new Map<string, Ring>()
       const newest = new Map<string, Ring>()
       for (const { action: key, pick } of steps) {

@@ -2,12 +2,14 @@
 // zones. Method: real members on virtual time, whose handlers record their calls and fail or hang on demand.
 import { defineRequest } from '@hearsay/messaging'
 import { describe, expect, expectTypeOf, it } from 'vitest'
-import { doBatch, type Ring, type RingError, ringDesc } from '../src/index.ts'
+import { defineRing, doBatch, type Ring, type RingError, ringDesc } from '../src/index.ts'
 import { type MemberSettings, Members } from './members.ts'
 import { I } from './rings.ts'
 
 const push = defineRequest<string[], string>('push')
-const zoned = { replicationFactor: 3, zoneAwareness: true }
+const ingesters = defineRing('ingesters', { replicationFactor: 3, zoneAwareness: true })
+const single = defineRing('single', { replicationFactor: 1 })
+const neverForget = { autoForgetAfterMs: Number.POSITIVE_INFINITY }
 const keys = Array.from({ length: 40 }, (_, index) => `series-${index}`)
 const ids = (instances: readonly { readonly id: string }[]): string[] => instances.map(({ id }) => id).sort()
 
@@ -30,13 +32,13 @@ async function start(layout = [['a1'], ['b1'], ['c1']], settings?: (members: Mem
     })
     const address = `host-${index}.internal:9095`
     for (const instanceId of own) {
-      const ring = member.rings.get('ingesters', { ...zoned, instanceId, address, zone: instanceId[0]! })
+      const ring = member.rings.get(ingesters, { instanceId, address, zone: instanceId[0]! })
       joined.set(instanceId, ring)
-      await members.finish(ring.join({ tokens: 16 }))
+      await members.finish(ring.join({ tokens: 16, keepOnLeave: false }))
     }
   }
   const caller = await members.start('caller', shared)
-  const ring = caller.rings.get('ingesters', zoned)
+  const ring = caller.rings.get(ingesters)
   await members.wait(2000)
   const failure = (call: Promise<unknown>) =>
     members.finish(call.then(undefined, (error) => error)) as Promise<RingError>
@@ -50,12 +52,37 @@ const twoPerMember = [
   ['c1', 'c2'],
 ]
 
-it('refuses requests to the replicas of a ring that has not asked for any', async () => {
+/** Each kind of request to replicas, on a ring and on a shard. */
+const everyCall = (ring: Ring): (() => Promise<unknown>)[] =>
+  [ring.rpc(push), ring.shard('tenant', 3).rpc(push)].flatMap((rpc) => [
+    () => rpc.quorum('k', ['k']),
+    () => rpc.batch(['k'], { key: String }),
+    () => rpc.all([]),
+  ])
+
+it('refuses requests to the replicas of a ring that is not defined, or forgets instances by default', async () => {
   const { caller, calls, failure } = await start()
-  const ring = caller.rings.get('ingesters', { heartbeatTimeoutMs: 60_000 })
-  for (const rpc of [ring.rpc(push), ring.shard('tenant', 3).rpc(push)])
-    for (const call of [() => rpc.quorum('k', ['k']), () => rpc.batch(['k'], { key: String }), () => rpc.all([])])
-      expect(await failure(call())).toMatchObject({ code: 'OPTION_INVALID' })
+  const refused: [Ring, RegExp][] = [
+    [caller.rings.get('ingesters', ingesters.settings), /need a ring from defineRing/],
+    [caller.rings.get(defineRing('ingesters')), /forgets/],
+    [caller.rings.get(defineRing('ingesters', { replicationFactor: 1 })), /forgets/],
+    [caller.rings.get(defineRing('ingesters', { replicationFactor: 1, zoneAwareness: true })), /forgets/],
+  ]
+  for (const [ring, message] of refused)
+    for (const call of everyCall(ring))
+      expect(await failure(call())).toMatchObject({ code: 'OPTION_INVALID', message: expect.stringMatching(message) })
+  expect(calls).toEqual([])
+})
+
+it.each([
+  ['replicas', defineRing('single', { replicationFactor: 3 }), {}, defineRing('single')],
+  ['that nothing is forgotten', single, neverForget, single],
+])('refuses requests to replicas if only the caller has stated %s', async (_, ofCaller, options, ofInstances) => {
+  const { members, hosts, caller, calls, failure } = await start([[], [], []])
+  for (const { rings } of hosts) await members.finish(rings.get(ofInstances).join({ tokens: 1 }))
+  await members.wait(2000)
+  for (const call of everyCall(caller.rings.get(ofCaller, options)))
+    expect(await failure(call())).toMatchObject({ code: 'INSTANCE_NOT_KEPT' })
   expect(calls).toEqual([])
 })
 
@@ -128,13 +155,12 @@ describe('quorum', () => {
 
   it('reaches an instance whose entry arrives before its member is known', async () => {
     const { members, caller } = await start([])
-    const single = { replicationFactor: 1 }
     const late = await members.start('late', { isAlone: true })
     late.messaging.handle('push', () => 'late')
-    await members.finish(late.rings.get('single', { ...single, instanceId: 'x' }).join())
+    await members.finish(late.rings.get(single, { instanceId: 'x' }).join({ keepOnLeave: true }))
     const entry = late.store.get('single', ringDesc)!.get('x')
     await members.finish(caller.store.update('single', ringDesc, (ring) => ring.with([['x', entry]])))
-    const call = caller.rings.get('single', single).rpc(push).quorum('key', [])
+    const call = caller.rings.get(single, neverForget).rpc(push).quorum('key', [])
     await members.wait(200)
     await members.finish(late.memberlist.join([caller.memberlist.address]))
     expect(await members.finish(call)).toEqual(['late'])
@@ -231,12 +257,12 @@ describe('requests to replicas', () => {
       const members = new Members()
       const settings = { node: { ringStore: members.externalStore() } }
       const caller = await members.start('caller', settings)
-      const rpc = caller.rings.get('single', { replicationFactor: 1 }).rpc(push)
+      const rpc = caller.rings.get(single, neverForget).rpc(push)
       for (const name of ['first', 'second']) {
         const { messaging, rings, process } = await members.start(name, settings)
         messaging.rpc(push).handle(() => name)
-        const own = rings.get('single', { replicationFactor: 1, instanceId: 'x', address: 'x.internal:9095' })
-        await members.finish(own.join({ lifecycler, tokens: 1 }))
+        const own = rings.get(single, { instanceId: 'x', address: 'x.internal:9095' })
+        await members.finish(own.join({ lifecycler, tokens: 1, keepOnLeave: true }))
         await members.wait(1000)
         expect(await members.finish(rpc.quorum('key', []))).toEqual([name])
         await members.finish(own.leave({ keepEntry: true }))
@@ -290,6 +316,11 @@ describe('requests to replicas', () => {
       })
     expect(calls).toEqual([])
   })
+})
+
+it('doBatch does not take a string for a list of keys', async () => {
+  const { ring } = await start([['a1'], ['b1']])
+  await expect(doBatch({ ring, keys: 'abc' as never, send() {} })).rejects.toThrow(/keys: must be a list/)
 })
 
 it('doBatch takes a ring or a shard', async () => {

@@ -2,7 +2,7 @@
 // on a network in memory.
 
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createNode, defineRequest, memoryNetwork, type RingOptions } from '../../../apps/node/src/index.ts'
+import { createNode, defineRequest, defineRing, memoryNetwork, type RingOptions } from '../../../apps/node/src/index.ts'
 import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { MixedCluster, type Version } from '../mixed-cluster.ts'
 
@@ -80,10 +80,11 @@ it('members of the release answer as replicas, and can forward the headers that 
       pushed.push(...items.map((item) => `${item} on ${name}`))
       return node.request('gateway', 'audit', undefined, { headers })
     })
-    await cluster.finish(node.ring('ingesters', { instanceId: `ingester-${name}`, address: 'ingester:9095' }).join())
+    const options = { replicationFactor: 3, instanceId: `ingester-${name}`, address: 'ingester:9095' }
+    await cluster.finish(node.ring('ingesters', options).join())
   }
   await cluster.wait(1000)
-  const rpc = gateway.ring('ingesters', { replicationFactor: 3 }).rpc(push)
+  const rpc = gateway.ring(defineRing('ingesters', { replicationFactor: 3 })).rpc(push)
   expect(await cluster.finish(rpc.quorum('key', ['one']))).toEqual(['none', 'none'])
   await cluster.finish(rpc.batch(['two'], { key: String }))
   expect(await cluster.finish(rpc.all([]))).toEqual(['none', 'none'])

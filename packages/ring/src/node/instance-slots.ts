@@ -32,5 +32,7 @@ export class InstanceSlots {
 export interface RingHandles {
   /** Whether the id of this object's instance was left to its default. */
   readonly hasDefaultId: boolean
+  /** The fields of the instance that were left to their defaults. A join takes them from the id's previous join. */
+  readonly omitted: readonly ('zone' | 'address')[]
   readonly slots: InstanceSlots
 }

@@ -29,6 +29,7 @@ import type { AskInstance } from '../options/ask-instance.ts'
 import {
   type DefinedRingOptions,
   isRingDefinition,
+  type OpenOptions,
   optionsOfDefinition,
   type RingDefinition,
 } from '../options/ring-definition.ts'
@@ -36,6 +37,7 @@ import type { NodeRingOptions, RingOptions, RingStore } from '../options/ring-op
 import { partitionRingDesc } from '../partitions/merge-and-tombstones.ts'
 import { PartitionRing } from '../partitions/partition-ring.ts'
 import type { TokenStore } from '../tokens/tokens.ts'
+import type { RingHandles } from './instance-slots.ts'
 import { leaveRing } from './leave-within.ts'
 import { OwnedKeys, type RequestKey } from './owned-keys.ts'
 import { Ring } from './ring.ts'
@@ -47,6 +49,9 @@ const RANDOM_ID_IN_FILES = '(default)'
 type RingInit = ConstructorParameters<typeof Ring>[0]
 
 const omitsId = ({ instanceId, instance }: NodeRingOptions): boolean => (instanceId ?? instance?.id) === undefined
+
+const omittedIn = (options: NodeRingOptions): RingHandles['omitted'] =>
+  (['zone', 'address'] as const).filter((field) => (options[field] ?? options.instance?.[field]) === undefined)
 
 function unreachable(instance: InstanceView): RingError {
   const reason =
@@ -133,7 +138,7 @@ export class MemberRings {
   readonly #captureBody: RingOptions['captureBody']
   readonly #requestOwner: RequestOwner | undefined
   // Invariant: `#ownedKeys` has exactly these rings.
-  readonly #rings = new RingCache()
+  readonly #rings = new RingCache((ring) => this.#ownedKeys.remove(ring))
   // Invariant: a key keeps its ring.
   readonly #partitionRings = new Map<string, PartitionRing>()
 
@@ -188,7 +193,7 @@ export class MemberRings {
     return this.#rings.usual(ring, options) ?? this.#open(ring, options)
   }
 
-  #open(key: string, options: NodeRingOptions): Ring {
+  #open(key: string, options: OpenOptions): Ring {
     return this.#rings.get(key, options, () => {
       const request = this.#requestOwner
       const ask: AskInstance | undefined =
@@ -201,7 +206,8 @@ export class MemberRings {
           return request(member, name, body, time, this.#ownedKeys.instanceKey(ring, instance))
         })
       const full = { ...this.#withDefaults(key, options), ask, captureBody: this.#captureBody }
-      const ring: Ring = new Ring(full, { hasDefaultId: omitsId(options), slots: this.#rings.slotsOf(key) })
+      const handles = { hasDefaultId: omitsId(options), omitted: omittedIn(options), slots: this.#rings.slotsOf(key) }
+      const ring: Ring = new Ring(full, handles)
       return this.#ownedKeys.add(ring, full)
     })
   }
@@ -230,14 +236,14 @@ export class MemberRings {
   /** Closes every ring without leaving it, and stops following the memberlist. */
   async close(): Promise<void> {
     this.#deaths.close()
-    for (const ring of this.#rings.all()) await ring.close()
+    await this.#rings.close()
   }
 
   /** Whether other programs may have ring entries: true if the ring store is external or the cluster has Go members. */
   readonly #sharesRings = (): boolean =>
     this.#isExternal || this.#options.memberlist.members().some(({ incarnation }) => !runsHearsay(incarnation))
 
-  #withDefaults(key: string, options: NodeRingOptions): RingInit {
+  #withDefaults(key: string, options: OpenOptions): RingInit {
     const { memberlist, logger, system, node } = this.#options
     const { isDskitTransport, hasRandomName } = memberlist.storeSupport()
     // Go programs can register in a ring only through etcd, Consul, or gossip over dskit's transport.
@@ -259,6 +265,7 @@ export class MemberRings {
       ...rest,
       isPartOfNode: true,
       hasRandomId,
+      isZoneOptional: options.isZoneOptional ?? (node?.followsMimir && !options.isDefined),
       isNamedAfterHost: hasHostId,
       sharesRing: (hasDefaultId || isNamedAfterMember) && isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,

@@ -3,6 +3,7 @@ import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { SETTINGS_COMPONENT } from '../instances/marks.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import {
+  asksForReplicas,
   DEFAULT_HEARTBEAT_TIMEOUT_MS,
   DEFAULT_REPLICATION_FACTOR,
   packSettings,
@@ -51,9 +52,12 @@ export class SettingsWatch {
     const differences = (Object.keys(ours) as (keyof RingSettings)[])
       .filter((name) => ours[name] !== theirs[name])
       .map((name) => `${name} is ${ours[name]} here and ${theirs[name]} there`)
+    // The default factor places keys like a stated one, but its instances are forgotten after a crash.
+    if (differences.length === 0 && asksForReplicas(this.#options) && !asksForReplicas(unpackSettings(item)))
+      differences.push(`replicationFactor is ${ours.replicationFactor} here and not stated there`)
     if (differences.length === 0) return
     ringLoggerOf(this.#options).warn(
-      'an instance uses other settings for this ring, so the two may place keys differently. Share one defineRing() between all programs',
+      'an instance uses other settings for this ring, so the two may place keys differently or forget stopped instances. Share one defineRing() between all programs',
       { ring: key, otherInstance: id, differences: differences.join(', '), code: 'HEARSAY_RING_SETTINGS_DIFFER' },
     )
   }

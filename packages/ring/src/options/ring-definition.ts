@@ -17,6 +17,9 @@ export interface RingDefinition {
 /** The options that may differ between the programs that use a {@link RingDefinition}. */
 export type DefinedRingOptions = Omit<NodeRingOptions, keyof RingSettings>
 
+/** The options with which a member opens a ring. */
+export type OpenOptions = NodeRingOptions & { readonly isDefined?: boolean }
+
 const checks: Checks<RingSettings> = {
   replicationFactor: viewChecks.replicationFactor,
   zoneAwareness: flag,
@@ -41,9 +44,9 @@ export function defineRing(key: string, settings: RingSettings = {}): RingDefini
 export const isRingDefinition = (value: unknown): value is RingDefinition => Object(value).kind === 'ring'
 
 /** Combines a definition with a program's own options. Throws {@link RingError} OPTION_INVALID if they overlap. */
-export function optionsOfDefinition({ key, settings }: RingDefinition, options: NodeRingOptions): NodeRingOptions {
+export function optionsOfDefinition({ key, settings }: RingDefinition, options: NodeRingOptions): OpenOptions {
   for (const name of Object.keys(checks))
     if (Reflect.get(options, name) !== undefined)
       throw invalidCall('node.ring()', `takes no ${name} with a definition: set it in defineRing('${key}', …)`)
-  return { ...options, ...settings }
+  return { ...options, ...settings, isDefined: true }
 }

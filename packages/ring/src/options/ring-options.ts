@@ -103,7 +103,7 @@ export interface RingInstanceOptions {
   readonly id: string
   /** `host:port` that peers connect to. */
   readonly address: string
-  /** The availability zone. A zone-aware ring places replicas in different zones. Default: none. */
+  /** The availability zone. An instance needs one to join a zone-aware ring. Default: none. */
   readonly zone?: string | undefined
   /** Application component id to version. Default: none. */
   readonly versions?: ReadonlyMap<bigint, bigint> | undefined
@@ -154,6 +154,10 @@ export interface RingOptions extends RingViewOptions {
   readonly hasRandomId?: boolean | undefined
   /** @internal Whether the id defaults to the host name. The instance then takes over tokens saved under another id. */
   readonly isNamedAfterHost?: boolean | undefined
+  /** @internal Whether the settings come from `defineRing`. */
+  readonly isDefined?: boolean | undefined
+  /** @internal Whether the instance may join a zone-aware ring without a zone, as in dskit. */
+  readonly isZoneOptional?: boolean | undefined
 }
 
 const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
@@ -175,6 +179,8 @@ const ringChecks: Checks<RingOptions> = {
   isPartOfNode: internal(flag),
   hasRandomId: internal(flag),
   isNamedAfterHost: internal(flag),
+  isDefined: internal(flag),
+  isZoneOptional: internal(flag),
   sharesRing: internal(checkedLater),
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
@@ -196,7 +202,7 @@ export interface NodeRingOptions
   readonly instanceId?: string | undefined
   /** The `host:port` advertised in the ring. Default: the node's address. */
   readonly address?: string | undefined
-  /** The availability zone. A zone-aware ring places replicas in different zones. Default: none. */
+  /** The availability zone. An instance needs one to join a zone-aware ring. Default: none. */
   readonly zone?: string | undefined
   /**
    * While this node is in the ring, remove instances whose last heartbeat is older than this; `Infinity` disables
@@ -213,10 +219,14 @@ export interface NodeRingOptions
   readonly hasDefaultId?: boolean | undefined
   /** @internal Whether `instanceId` defaults to the host name, which is new in every container. */
   readonly hasHostId?: boolean | undefined
+  /** @internal Whether the instance may join a zone-aware ring without a zone, as in dskit. */
+  readonly isZoneOptional?: boolean | undefined
 }
 
+type InternalOption = 'hasDefaultId' | 'hasHostId' | 'isZoneOptional'
+
 /** The names that an error suggests in place of an unknown option of `node.ring`. */
-const nodeRingOptionNames: Readonly<Record<Exclude<keyof NodeRingOptions, 'hasDefaultId' | 'hasHostId'>, true>> = {
+const nodeRingOptionNames: Readonly<Record<Exclude<keyof NodeRingOptions, InternalOption>, true>> = {
   instanceId: true,
   address: true,
   zone: true,
@@ -346,6 +356,7 @@ export interface JoinOptions {
   readonly finalSleepMs?: number | undefined
   /**
    * Keep the entry in the ring as LEAVING, for the next start to take over. It is then forgotten only on request.
+   * A ring from `defineRing` accepts true only with a fixed id, and requires this option if it asks for replicas.
    * Default false.
    */
   readonly keepOnLeave?: boolean | undefined
@@ -384,6 +395,28 @@ export function checkJoinOptions(options: JoinOptions, instanceId: string): void
     throw invalidCall('ring.join()', "takes no state with lifecycler: 'classic', which ends ACTIVE: remove one of them")
   if (lifecycler !== 'classic' && joinAfterMs)
     throw invalidCall('ring.join()', "takes joinAfterMs only with lifecycler: 'classic'")
+}
+
+/** Throws {@link RingError} OPTION_INVALID if reads could miss the data of an instance that joins in this way. */
+export function assertCanJoin(ring: RingOptions, { keepOnLeave }: JoinOptions): void {
+  const { key, instance, isPartOfNode } = ring
+  const problems = new OptionProblems()
+  problems.require(
+    !ring.zoneAwareness || Boolean(instance.zone) || ring.isZoneOptional === true,
+    isPartOfNode ? 'zone' : 'instance.zone',
+    `is required to join a zone-aware ring. Pass the instance's zone to ${isPartOfNode ? 'node.ring() or MemberRings.get()' : 'new Ring()'}`,
+  )
+  problems.require(
+    keepOnLeave !== undefined || !ring.isDefined || !asksForReplicas(ring),
+    'keepOnLeave',
+    'is required to join a ring with replicas. Pass true if the instance has data and returns under the same id, so that it keeps its keys while it is stopped. Pass false if it has no data, or hands it over when it leaves',
+  )
+  problems.require(
+    !keepOnLeave || !ring.isDefined || !ring.hasRandomId,
+    'keepOnLeave',
+    "needs an id that stays the same across restarts, but this one is the member's random name. Set the member's name or instanceId",
+  )
+  throwIfAny(problems, invalidOptions(` (instance ${instance.id} of the ring ${key})`))
 }
 
 /** Throws {@link RingError} OPTION_INVALID. */

@@ -69,8 +69,9 @@ export function sendBatch<Instance>(
     try {
       const view: BatchRing<Instance> & { readonly key?: string } = viewOf(options.ring)
       if (view.instances.length === 0) throw emptyRing(view.key, 'no instances')
-      // Otherwise the batch would succeed without sending anything.
-      if (keys.length === undefined) throw new RingError('OPTION_INVALID', 'keys: must be a list, such as [...keys]')
+      // Otherwise the batch would succeed without sending anything, or take each character for a key.
+      if (keys.length === undefined || typeof keys === 'string')
+        throw new RingError('OPTION_INVALID', 'keys: must be a list, such as [key] or [...keys]')
       signal?.throwIfAborted()
       calls = callsOf(view, options, serverOf, tracker)
     } catch (error) {
