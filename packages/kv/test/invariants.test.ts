@@ -1,5 +1,6 @@
 // Goal: the invariants that the stateful classes state beside their fields hold after every step. Method: random
-// histories of a small cluster on virtual time, and of single tables with items large enough to reach their limits.
+// histories of a small cluster on virtual time, of single tables with items large enough to reach their limits,
+// and of the parts that such a cluster does not reach.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -19,14 +20,11 @@ import { UndeclaredPairs } from '../src/replica/unmerged-pairs.ts'
 import { OwnWrites } from '../src/store/own-writes.ts'
 import { PairQueue, type QueuedPair } from '../src/store/pair-queue.ts'
 import { ComposedMembers, type Member } from './composed-members.ts'
+import { choose, type Steps, subjects } from './invariant-subjects.ts'
 import { checkInvariants, checks } from './invariants.ts'
 import { START, stickyType } from './machine-peer.ts'
 
-/** The steps of a history, by name. Each takes a random number, from which it derives its arguments. */
-type Steps = Record<string, (pick: number) => unknown>
-
 const history = (length: number) => fc.array(fc.tuple(fc.nat(), fc.nat()), { maxLength: length, size: 'max' })
-const choose = <T>(items: readonly T[], pick: number): T => items[pick % items.length]!
 
 describe('a store in a cluster', () => {
   const map = lastWriterMap()
@@ -111,11 +109,19 @@ describe('a store in a cluster', () => {
         member = choose(members, step >> 8)
         await choose(Object.values(actions), step)(pick)
         await cluster.wait(choose([0, 1, 3, 50, 700, 5000], step >> 12))
-        checkInvariants(choose([member, ...members], step >> 16).store, checked)
+        checkInvariants(choose([member, ...members], step >> 16).replication, checked)
+      }
+      // Few random steps fall within a handover, so each history ends with one.
+      burst(setup)
+      attempt(member.replication.leave())
+      for (const waitMs of [1, 20, 1000]) {
+        await cluster.wait(waitMs)
+        checkInvariants(member.replication, checked)
       }
     })
     await fc.assert(property, { numRuns: runs(50, 5), endOnFailure: true })
-    expect(Object.keys(checks).filter((name) => !checked.has(name))).toEqual([])
+    const elsewhere = Object.keys(subjects).flatMap((names) => names.split(', '))
+    expect(Object.keys(checks).filter((name) => !checked.has(name) && !elsewhere.includes(name))).toEqual([])
   }, 60_000)
 })
 
@@ -312,4 +318,27 @@ describe('a table at its limits', () => {
     fc.assert(property, { numRuns: runs(80, 8) })
     expect(checked).toContain(name)
   })
+})
+
+describe('a part with stand-ins around it', () => {
+  it.each(Object.keys(subjects))(
+    'keeps the invariants of %s',
+    async (names) => {
+      const checked = new Set<string>()
+      const property = fc.asyncProperty(history(30), async (steps) => {
+        const [roots, actions] = await subjects[names]!()
+        const check = (): void => {
+          for (const root of roots()) checkInvariants(root, checked)
+        }
+        check()
+        for (const [step, pick] of steps) {
+          await choose(Object.values(actions), step)(pick)
+          check()
+        }
+      })
+      await fc.assert(property, { numRuns: runs(50, 5), endOnFailure: true })
+      expect([...checked]).toEqual(expect.arrayContaining(names.split(', ')))
+    },
+    60_000,
+  )
 })

@@ -1,13 +1,18 @@
 /** Checks of the invariants that the stateful classes state beside their fields, by recounting what they track. */
 import { deepStrictEqual as equal, ok } from 'node:assert'
+import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
+import { MAX_ACK_TIMEOUT_MS } from '../src/direct/ack-timeout.ts'
 import { MAX_DISAGREEMENTS } from '../src/direct/anti-entropy.ts'
 import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
+import { FIRST_REPAIR_RECEIPT } from '../src/direct/messages.ts'
 import { MAX_IN_FLIGHT_BYTES, MAX_QUEUED_BYTES } from '../src/direct/peer-link.ts'
 import { MAX_RECENT_BYTES } from '../src/direct/recent-changes.ts'
 import { MAX_UNAPPLIED_KEYS } from '../src/direct/unapplied-pairs.ts'
 import { MAX_LOGGED_BYTES } from '../src/direct/write-log.ts'
+import { MAX_FRAGMENT_BYTES, MAX_WRITES_MESSAGE_BYTES } from '../src/direct/write-messages.ts'
 import { MAX_WAITING_CHANGE_BYTES } from '../src/gossip/backlog.ts'
-import { encodePair, LENGTH_BYTES } from '../src/replica/codec.ts'
+import { BURST_EXCHANGES } from '../src/gossip/type-filter.ts'
+import { decodePair, encodePair, LENGTH_BYTES } from '../src/replica/codec.ts'
 import { MAX_DECODED_KEYS } from '../src/replica/decoded-states.ts'
 import { BUCKETS, bucketOf, digestOf, placeOf } from '../src/replica/digests.ts'
 import { type Entry, pairOf } from '../src/replica/entry.ts'
@@ -38,6 +43,12 @@ const disjoint = (items: Items, set: { has(item: Untyped): boolean }): void =>
     [],
   )
 const ascending = (items: Untyped[]): void => ok(items.every((item, index) => index === 0 || items[index - 1] < item))
+const neverDescending = (items: number[]): void =>
+  equal(
+    items,
+    items.toSorted((a, b) => a - b),
+  )
+const distinct = (items: Untyped[]): void => equal(list(new Set(items)), items)
 const payloadBytes = ({ payload }: Untyped): number => payload.length
 
 /** The items of a `Fifo`, oldest first. */
@@ -140,6 +151,33 @@ export const checks: Readonly<Record<string, Check>> = {
   StoreClock({ latestMs, times, now }) {
     ok(now === undefined || latestMs >= times.orderNow)
   },
+  KvMachine({ staleData, applyLogAt }) {
+    ok(staleData.pending.size === 0 || applyLogAt !== undefined)
+  },
+  LocalWriter({ name, nameSinceSetBack, setBackCount }) {
+    equal(nameSinceSetBack === name, setBackCount === 0)
+  },
+  Entry({ isPacked, pair, visible, deleted, state, sizeBytes, fallback }, entry) {
+    ok(isPacked ? pair !== undefined && visible === undefined && !deleted : state !== undefined)
+    if (pair !== undefined) equal([sizeBytes, fallback], [decodePair(entry.pair)!.value.length, undefined])
+  },
+  Restorer({ replica, unmerged, usedHints, abridged, unchecked, takenAtMs, earliestPeerStartMs }) {
+    const { now, retentionMs, types } = replica
+    if (takenAtMs === Number.NEGATIVE_INFINITY) equal(unmerged.all.length + usedHints.size + abridged.size, 0)
+    for (const { codecId } of unmerged.hints) ok(types.get(codecId)?.logs !== 'parts')
+    for (const { until } of [...usedHints.values(), ...abridged.values()]) ok(until <= now + retentionMs)
+    ok(unchecked === undefined || earliestPeerStartMs + retentionMs >= unchecked.atMs)
+  },
+  ForeignEntries({ replica, origins, edited, renewal, phase, lossCount, mayBeFromDisk }) {
+    subset(origins.keys(), replica.entries.byKey)
+    subset(edited, origins)
+    ok(phase === 'remembered' ? lossCount > 0 : renewal === undefined && edited.size === 0)
+    ok(phase !== 'current' || !mayBeFromDisk)
+  },
+  EntryOrigins({ own, local, hasLocalInstance, hasForeignOwners }) {
+    subset(local, own)
+    ok(hasLocalInstance || (local.size === 0 && hasForeignOwners === undefined))
+  },
 
   PairQueue({ turns, byKey, held, size, bytes, maxBytes }) {
     const waiting = list(byKey.values()).flatMap(itemsOf)
@@ -207,6 +245,34 @@ export const checks: Readonly<Record<string, Check>> = {
       ascending(messages.map(({ id }: Untyped) => id))
     }
   },
+  DskitServers({ options, known, turn, hasAskedPeers }) {
+    ok(known.size === 0 || options.machine.foreignEntries.isShared)
+    equal(turn !== undefined, hasAskedPeers)
+  },
+  EncodeAhead({ steps, disarm, isClosed }) {
+    ok(steps === undefined || (disarm === undefined && !isClosed))
+  },
+  PeerClocks({ peers }) {
+    ok(peers.size <= MAX_COMPARED_PEERS)
+    neverDescending(list(peers.values()).map(({ at }) => at))
+  },
+  Counters(counters) {
+    const { casSuccesses, casAttempts, broadcasts, outcomes } = counters
+    const counts = [
+      ...Object.values(counters).filter((each) => typeof each === 'number'),
+      ...Object.values(broadcasts),
+      ...Object.values<Map<string, number>>(outcomes).flatMap((byOutcome) => list(byOutcome.values())),
+    ]
+    ok(counts.every((count) => Number.isInteger(count) && count >= 0))
+    ok(casSuccesses <= casAttempts)
+  },
+  Histogram({ buckets, count }) {
+    neverDescending([0, ...buckets, count])
+  },
+  RequestTimes({ histograms }) {
+    distinct(list(histograms).map(({ operation, statusCode }) => `${operation} ${statusCode}`))
+    for (const { histogram } of histograms) ok(histogram.counts.count > 0)
+  },
 
   Backlog({ byName, bytes, newBytes, generation }) {
     const waiting = list(fields(byName).entries.values()).map(({ value }) => value)
@@ -222,6 +288,14 @@ export const checks: Readonly<Record<string, Check>> = {
     ok(gossipedCount === 0 ? gossipedBytes === 0 && queuedBytes === bytes : gossipedBytes <= queuedBytes - bytes)
     ok(byName.size === 0 || sent.isSaturated)
     ok(whenFlushed.length === 0 || queued.local > 0)
+  },
+  FullStateFallback({ members, disarm }) {
+    distinct(members)
+    ok(members.length === 0 || disarm !== undefined)
+  },
+  TypeFilter({ exchangesLeft, disarmBurst, host, disarmPeriodic }) {
+    ok(exchangesLeft >= 0 && exchangesLeft <= (disarmBurst ? BURST_EXCHANGES : 0))
+    ok(host === undefined || disarmPeriodic !== undefined)
   },
 
   DirectReplicator({ whenSent, dissemination, behind, links, repairs, isClosed }) {
@@ -281,11 +355,7 @@ export const checks: Readonly<Record<string, Check>> = {
   },
   Departures({ failed }) {
     ok(failed.size <= MAX_MISSING_MEMBERS)
-    const times = list(failed.values()).map(({ atMs }) => atMs)
-    equal(
-      times,
-      times.toSorted((a, b) => a - b),
-    )
+    neverDescending(list(failed.values()).map(({ atMs }) => atMs))
   },
   WriteLog({ deltas, start, bytes, count, latest }) {
     const kept = deltas.slice(start)
@@ -296,7 +366,76 @@ export const checks: Readonly<Record<string, Check>> = {
   Propagations({ waits, disarm }) {
     ok(waits.size === 0 || disarm !== undefined)
   },
+  AckTimeout({ peakRttMs }) {
+    ok(peakRttMs >= 0 && peakRttMs <= MAX_ACK_TIMEOUT_MS / 2)
+  },
+  BroadcastTree({ lastReceipt }) {
+    ok(lastReceipt >= 0 && lastReceipt < FIRST_REPAIR_RECEIPT)
+  },
+  Alarm({ at, disarm }) {
+    ok(at === Number.POSITIVE_INFINITY || disarm !== undefined)
+  },
+  WriteChannel({ sentCount, store, received, isAnswering }) {
+    ok(sentCount <= store.log.count)
+    ok(received === undefined || isAnswering)
+  },
+  Fragments({ parts, sizeBytes }) {
+    if (parts === undefined) return
+    equal(sizeBytes, parts.length * MAX_FRAGMENT_BYTES)
+    ok(sizeBytes <= MAX_WRITES_MESSAGE_BYTES && list(parts).every(({ length }) => length <= MAX_FRAGMENT_BYTES))
+  },
 
+  StoreReplication({ isHearsayByPeer, hasHadPeer, handover, settings: { memberlist } }) {
+    ok(!isHearsayByPeer.has(memberlist.name) && (hasHadPeer || isHearsayByPeer.size === 0))
+    ok(handover === undefined || memberlist.shutdown.isLeaving)
+  },
+  ProbedMembers({ current }) {
+    ok(current.size <= MAX_MISSING_MEMBERS)
+  },
+  StoreHandover({ codecIds, storedCodecIds, exchanges, isFinal, isWriteRejected, earlierKeeper }) {
+    subset(codecIds, new Set(storedCodecIds))
+    const all = list(exchanges)
+    neverDescending(all.map(({ atMs }) => atMs))
+    for (const { member } of all) ok(all.filter((each) => each.member === member).length <= 2)
+    ok(isFinal || (!isWriteRejected && earlierKeeper === undefined && all.every((each) => !each.isFinal)))
+  },
+  Confirmations({ records, replicator }) {
+    for (const { confirmedEdits = 0 } of records.values()) ok(confirmedEdits <= replicator.dissemination.editCount)
+  },
+  MemberRecord({ incompleteRepairs, logTransfers, shownCodecIds, shownKeys }, { confirmedEdits }) {
+    ok(confirmedEdits === undefined || incompleteRepairs === 0)
+    ok(logTransfers >= 0)
+    equal(shownCodecIds.size === 0, shownKeys.size === 0)
+  },
+  PublishedState({ node, store, own, goneSince, isSweeping, repairing, streams, closing, stopWatchingClock }) {
+    ok(goneSince.size === 0 || isSweeping)
+    if (closing.signal.aborted) return equal(streams.all.size, 0)
+    ok(own.size === 0 || stopWatchingClock !== undefined)
+    for (const key of own.keys()) ok(repairing.has(key) || store.get(key)?.get(node.name)?.boot === node.bootId)
+  },
+  MultiClient({ primary, options, switching, mirrorWrites, mirrorWriteErrors }) {
+    ok(Object.hasOwn(options.stores, primary) && !switching.signal.aborted)
+    ok(mirrorWriteErrors <= mirrorWrites)
+  },
+
+  ChunkedMap({ size, index, root, shift, slotCount }) {
+    const slotsIn = (node: Untyped, bits: number, first: number): number[] => {
+      const items = list(node.items.entries()).filter(([, item]) => item !== undefined)
+      for (const time of ['earliestExpiryMs', 'oldestTombstoneMs'])
+        equal(node[time], Math.min(...items.map(([, item]) => item[time] ?? Number.POSITIVE_INFINITY)))
+      return items.flatMap(([place, item]) =>
+        bits === 0 ? first + place : slotsIn(item, bits - 5, first + (place << bits)),
+      )
+    }
+    const slots = slotsIn(root, shift, 0)
+    equal(size, slots.length)
+    ok(slots.every((slot) => slot < slotCount && index.slots.get(index.names[slot]) === slot))
+    ok(slotCount <= 64 || size >= slotCount / 2)
+  },
+  SortedSlots({ keys, slots }) {
+    sameSet(slots, keys.keys())
+    ascending(list(slots).map((slot) => keys[slot]))
+  },
   PartMap({ parts, size, tombstoneCount, itemCount, earliestWriteMs, latestWriteMs, ...times }) {
     const all = list(parts.entries()).map(([, part]) => part)
     const least = (name: string): number => Math.min(...all.map((part) => part[name]))
@@ -320,7 +459,18 @@ export const checks: Readonly<Record<string, Check>> = {
 }
 
 /** Classes without a check of their own, through which the others are reached. */
-const containers = new Set(['KvMachine', 'ClusterLink', 'StaleData', 'Restorer', 'Counter'])
+const containers = new Set(['ClusterLink', 'StaleData', 'Counter', 'WriteTurns'])
+
+/** The stateful objects that a class keeps in a collection, by class name. */
+const collected: Readonly<Record<string, (fields: Untyped) => Items>> = {
+  PeerLinks: ({ links }) => links.values(),
+  EntryTable: ({ byKey }) => list(byKey.values()).flatMap((entry) => [entry, entry.state]),
+  ForeignEntries: ({ origins }) => origins.values(),
+  Confirmations: ({ records }) => records.values(),
+  RequestTimes: ({ histograms }) => list(histograms).map(({ histogram }) => histogram),
+  ChunkedMap: ({ index }) => [index.sorted],
+}
+
 const nameOf = ({ constructor: { name } }: object): string => (/^(LastWriterMap|OrSet)$/.test(name) ? 'PartMap' : name)
 
 /** Checks an object and the stateful objects that it owns. Adds the names of the checked classes to `checked`. */
@@ -337,8 +487,7 @@ export function checkInvariants(root: object, checked = new Set<string>()): void
     checked.add(name)
     const owned: unknown[] = Object.values(own)
     owned.push(...Object.getOwnPropertySymbols(object).map((symbol) => Reflect.get(object, symbol)))
-    if (name === 'PeerLinks') owned.push(...own.links.values())
-    if (name === 'EntryTable') owned.push(...list(own.byKey.values()).map(({ state }) => state))
+    owned.push(...(collected[name]?.(own) ?? []))
     for (const each of owned)
       if (each instanceof Object && (Object.hasOwn(checks, nameOf(each)) || containers.has(nameOf(each))))
         found.add(each)

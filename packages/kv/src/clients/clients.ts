@@ -134,6 +134,8 @@ export interface MultiClientMetrics {
  * for application data: a ring store has no `keys`, `cas`, `mergeIn`, `delete` or prefix watches.
  */
 export class MultiClient implements KvClient {
+  // Invariants: `#primary` names a store, `#switching` is not aborted, and `#mirrorWriteErrors` is at most
+  // `#mirrorWrites`.
   readonly #options: MultiClientOptions
   readonly #logger: Pick<ProblemLogger, 'warn'>
   #primary: string

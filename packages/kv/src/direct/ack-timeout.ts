@@ -19,6 +19,7 @@ const GOSSIP_BYTES_PER_MS = 50
 const HEADROOM = 2
 
 export class AckTimeout {
+  // Invariant: `#peakRttMs` is between 0 and MAX_ACK_TIMEOUT_MS / HEADROOM.
   #peakRttMs = 0
 
   /**

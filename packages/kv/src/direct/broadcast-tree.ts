@@ -62,6 +62,7 @@ interface Reroute {
 }
 
 export class BroadcastTree {
+  // Invariant: `#lastReceipt` is below FIRST_REPAIR_RECEIPT, so that no repair has the same number.
   readonly #links: PeerLinks
   readonly #hasName: boolean
   #lastReceipt: number

@@ -309,6 +309,7 @@ export class PeerLinks {
 
 /** One timer for the earliest of several deadlines. */
 class Alarm {
+  // Invariant: `#disarm` is set while `#at` is finite.
   readonly #system: KvSystem
   readonly #ring: (dueAt: number) => void
   #at = Number.POSITIVE_INFINITY

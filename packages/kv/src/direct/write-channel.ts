@@ -52,6 +52,8 @@ export interface WriteChannelStore {
 type Steps<Result = void> = Generator<Uint8Array | undefined, Result>
 
 export class WriteChannel {
+  // Invariants: `sentCount` never decreases, and is at most the count of the log. `#received` is set only while
+  // `#isAnswering`.
   /** The number of local writes that the process has merged or rejected by the time it reads the next frame. */
   sentCount = 0
   readonly #store: WriteChannelStore

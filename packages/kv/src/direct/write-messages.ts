@@ -56,6 +56,8 @@ function checkBytes(check: Check & { readonly id: number }): Uint8Array {
 
 /** Reassembles the messages of one process. */
 export class Fragments {
+  // Invariant: while there are `#parts`, `#sizeBytes` counts MAX_FRAGMENT_BYTES for each, which none exceeds, and is at
+  // most MAX_WRITES_MESSAGE_BYTES.
   #parts: Uint8Array[] | undefined
   #sizeBytes = 0
 

@@ -29,6 +29,7 @@ export interface FullStateFallbackOptions {
 }
 
 export class FullStateFallback {
+  // Invariant: `#members` has no duplicates, and is empty unless `#disarm` is set.
   readonly #options: FullStateFallbackOptions
   /** Members that have yet to be sent the full state. */
   #members: string[] = []

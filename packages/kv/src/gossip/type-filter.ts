@@ -19,7 +19,7 @@ const MAX_CHANGES_PER_ROUND = 8
 /** Maximum size of a change that is sent as a packet. A larger one is sent on a stream. */
 const MAX_PACKET_BYTES = 1024
 /** Push/pulls with each receiver after a burst. The first is skipped if an earlier one is still in flight. */
-const BURST_EXCHANGES = 2
+export const BURST_EXCHANGES = 2
 /** Interval between push/pulls with a hearsay member. Among many Go members, the periodic ones rarely select one. */
 const EXCHANGE_EVERY_MS = 30_000
 
@@ -60,6 +60,8 @@ export interface TypeFilterOptions {
 }
 
 export class TypeFilter {
+  // Invariants: `#exchangesLeft` is between 0 and BURST_EXCHANGES, and is 0 unless `#disarmBurst` is set. While there
+  // is a `#host`, `#disarmPeriodic` is set.
   /** Whether a hearsay member has sent a full state with all types. */
   hasReceivedAllTypes = false
   readonly #options: TypeFilterOptions

@@ -28,6 +28,8 @@ export interface HandoverPeers {
 
 /** What a member has done during the leave. {@link judgeCopy} describes the fields that it reads. */
 class MemberRecord {
+  // Invariants: `incompleteRepairs` is 0 while `confirmedEdits` is set, and `logTransfers` is never negative.
+  // `shownCodecIds` is empty exactly if `shownKeys` is.
   confirmedEdits: number | undefined
   incompleteRepairs = 0
   hasRejectedDeletion = false
@@ -62,6 +64,7 @@ export interface StoreCopies {
 }
 
 export class Confirmations implements HandoverObserver {
+  // Invariant: no member has confirmed more edits than this member has made.
   /**
    * The types in use at the latest request. A reply omits both equal and undeclared types, so only a reported
    * difference proves that the member has declared a type.

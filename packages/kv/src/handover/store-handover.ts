@@ -56,6 +56,8 @@ export interface Unconfirmed {
 const isBuiltIn = (codecId: string): boolean => codecId.startsWith('hearsay.')
 
 export class StoreHandover {
+  // Invariants: `#codecIds` is a subset of `#storedCodecIds`. `#exchanges` is ordered by time, and has at most ATTEMPTS
+  // per member. Final exchanges, `#isWriteRejected` and `#earlierKeeper` occur only once `#isFinal`.
   readonly #store: KvStore
   readonly #replicator: DirectReplicator
   readonly #confirmations: Confirmations

@@ -5,6 +5,7 @@
 import { MAX_MISSING_MEMBERS } from '../direct/departures.ts'
 
 export class ProbedMembers {
+  // Invariant: `#current` has at most MAX_MISSING_MEMBERS names.
   /** The members that have answered since the latest join. */
   readonly #current = new Set<string>()
 

@@ -77,6 +77,8 @@ const noConnections: KvPeers = {
 
 /** @internal Kept out of the declarations, because this package does not depend on membership and messaging. */
 export class StoreReplication implements Replication {
+  // Invariants: `#isHearsayByPeer` never has this member, and is empty unless `#hasHadPeer`. There is a `#handover`
+  // only once the leave has begun.
   readonly publish: Publishing['publish']
   readonly unpublish: Publishing['unpublish']
   readonly published: Publishing['published']

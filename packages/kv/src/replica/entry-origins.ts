@@ -17,6 +17,7 @@ export interface PartitionClaim {
 
 /** The origins of the entries of one key. */
 export class EntryOrigins {
+  // Invariants: `#local` is a subset of `#own`. `#local` and `#hasForeignOwners` are set only with `#hasLocalInstance`.
   readonly #own = new Set<string>()
   /** The entries whose updates suggest that another program uses this ring, unless they turn out to be hearsay's. */
   readonly #active = new Set<string>()

@@ -44,6 +44,8 @@ interface EntryFields {
  * while nobody uses it, because the encoding takes a fraction of the memory.
  */
 export class Entry implements EntryFields {
+  // Invariants: a packed entry has a `#pair` and no `#visible`, and is not deleted. Only a packed entry may lack its
+  // `#state`. With a `#pair`, `#sizeBytes` is the size of its value and there is no `#fallback`.
   /** Defines `state` as an own enumerable getter, so that a spread copy of the entry includes it. */
   static readonly #stateProperty: PropertyDescriptor = {
     enumerable: true,

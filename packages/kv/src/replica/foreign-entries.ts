@@ -27,6 +27,8 @@ interface LocalEntries {
 }
 
 export class ForeignEntries {
+  // Invariants: `#origins` has only stored keys, and `#edited` is a subset of them. `#renewal` and `#edited` are empty
+  // unless the phase is `remembered`, which `lossCount` has counted. `#mayBeFromDisk` is false while it is `current`.
   /** Whether dskit members can join this cluster. If not, every entry is sent. */
   isEnabled = false
   /** Whether every server is suspect. Declaring them dead can take minutes, so entries already count as outdated. */

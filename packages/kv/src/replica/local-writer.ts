@@ -9,6 +9,7 @@ import type { KvInput, Result } from './inputs-effects.ts'
 import type { Replica } from './replica.ts'
 
 export class LocalWriter {
+  // Invariant: `#nameSinceSetBack` equals `#name` exactly until the clock is first set back.
   readonly #replica: Replica
   readonly #name: string
   /** The name for types with `inheritsExpiry`. It changes whenever the clock is set back. */

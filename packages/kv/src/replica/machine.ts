@@ -32,6 +32,7 @@ const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge
 const PENDING_LOG_INTERVAL_MS = 10_000
 
 export class KvMachine {
+  // Invariant: `#applyLogAt` is set while `staleData.pending` has keys.
   readonly #replica: Replica
   readonly #writer: LocalWriter
   readonly #restorer: Restorer

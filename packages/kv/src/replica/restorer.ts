@@ -21,6 +21,9 @@ const isPurged = ({ deleted }: SavedPair, rules: TypeRules | undefined): boolean
   deleted && rules?.isDeletionSticky === true
 
 export class Restorer {
+  // Invariants: nothing is held before the first restore, and no hint has a type whose parts the deletion log covers.
+  // The records of `#usedHints` and `#abridged` end within one retention. `#unchecked` is set only until an old peer is
+  // known.
   readonly unmerged: SnapshotPairs
   readonly #replica: Replica
   readonly #graceMs: number

@@ -22,6 +22,8 @@ interface DskitServersOptions {
 }
 
 export class DskitServers {
+  // Invariants: the foreign entries count as shared while `#known` has a server. `#turn` is set exactly if
+  // `#hasAskedPeers`.
   readonly #options: DskitServersOptions
   /** The servers that were alive or suspect at the last check. */
   #known: ReadonlySet<string> = new Set()

@@ -18,6 +18,7 @@ export interface EncodeAheadOptions {
 }
 
 export class EncodeAhead {
+  // Invariant: `#steps` is set only while `#disarm` is not, and never after `close`.
   readonly #options: EncodeAheadOptions
   #steps: Iterator<unknown> | undefined
   #disarm: Disarm | undefined

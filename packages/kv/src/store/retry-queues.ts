@@ -10,6 +10,7 @@ export const MAX_RETRY_HOLD_MS = 1000
  * concurrent updates would take n²/2 attempts and exceed their limit.
  */
 export class RetryQueues {
+  // Invariant: `#tails` has exactly the keys that a retry holds or waits for, and at most one retry holds each.
   readonly #system: Pick<KvSystem, 'arm'>
   /** For each key, a promise that resolves when the last queued retry releases the key. */
   readonly #tails = new Map<string, Promise<void>>()

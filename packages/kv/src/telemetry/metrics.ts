@@ -93,6 +93,7 @@ export interface KvMetrics {
 
 /** The counters of {@link KvMetrics}. */
 export class Counters {
+  // Invariants: every count is a non-negative integer, and `casSuccesses` is at most `casAttempts`.
   receivedBroadcasts = 0
   receivedBroadcastsBytes = 0
   receivedBroadcastsInvalid = 0
@@ -177,6 +178,7 @@ export interface HistogramCounts {
 
 /** Counts durations in buckets of {@link DEFAULT_BUCKETS_S}. */
 export class Histogram {
+  // Invariant: `#buckets` is cumulative, and no bucket exceeds `#count`.
   readonly #buckets = new Array<number>(DEFAULT_BUCKETS_S.length).fill(0)
   #count = 0
   #sumSeconds = 0
@@ -209,6 +211,7 @@ export interface KvRequestTimes extends HistogramCounts {
 }
 
 export class RequestTimes {
+  // Invariant: there is at most one histogram per operation and status code, and none is empty.
   readonly #histograms: { operation: KvRequest; statusCode: 200 | 500; histogram: Histogram }[] = []
 
   observe(operation: KvRequest, statusCode: 200 | 500, durationMs: number): void {

@@ -43,6 +43,8 @@ const emptyNode: TreeNode = { items: [], earliestExpiryMs: NONE, oldestTombstone
  * An immutable map. Iterates in the order in which names were first added to this version or one that shares its index.
  */
 export class ChunkedMap<V extends object> {
+  // Invariants: `size` counts the entries, which are all in the first `#slotCount` slots of `#index`. Each node has the
+  // minimum times of its items. A map of more than two chunks uses at least half of its slots.
   readonly size: number
   readonly #index: NameIndex
   readonly #root: TreeNode

@@ -6,6 +6,7 @@ export type SortKey = number | string
 const isBefore = (a: SortKey, b: SortKey): boolean => (typeof a === typeof b ? a < b : typeof a === 'number')
 
 export class SortedSlots {
+  // Invariant: `#slots` has each position of `#keys` once, in the order of the keys.
   readonly #keys: SortKey[] = []
   /** Replaced instead of modified, because an iterator may still use it. */
   #slots: readonly number[] = []

@@ -1,0 +1,329 @@
+/** Random steps for the stateful classes that a small cluster does not reach, or does not drive to their limits. */
+import { deepStrictEqual as equal, ok } from 'node:assert'
+import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
+import { MultiClient } from '../src/clients/clients.ts'
+import { PublishedState } from '../src/clients/published-state.ts'
+import { AckTimeout } from '../src/direct/ack-timeout.ts'
+import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
+import { Fragments, fragmentsOf, MAX_FRAGMENT_BYTES } from '../src/direct/write-messages.ts'
+import { TypeFilter } from '../src/gossip/type-filter.ts'
+import { asUnixMs, KvError, KvStore, lastWriterMap, register } from '../src/index.ts'
+import { ProbedMembers } from '../src/member/probed-members.ts'
+import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
+import { EncodeAhead } from '../src/store/encode-ahead.ts'
+import { RetryQueues } from '../src/store/retry-queues.ts'
+import { PeerClocks } from '../src/store/warnings.ts'
+import { ChunkedMap } from '../src/values/chunked-map.ts'
+import { Member, pairOf, ring, stateWith } from './dskit-member.ts'
+import { mapType, Peer, START, stateOf } from './machine-peer.ts'
+import { fieldsOf } from './private-fields.ts'
+import { VirtualSystem } from './virtual-system.ts'
+
+/** The steps of a history, by name. Each takes a random number, from which it derives its arguments. */
+export type Steps = Record<string, (pick: number) => unknown>
+
+/** `roots` returns the objects to check. It also checks the invariants that need a record of the history. */
+type Subject = [roots: () => readonly object[], steps: Steps]
+
+export const choose = <T>(items: readonly T[], pick: number): T => items[pick % items.length]!
+
+const logger = { warn() {} }
+
+/** A store may reject a call, and must leave the invariants intact then too. */
+const attempt = (call: Promise<unknown>): Promise<unknown> => call.catch((error) => ok(error instanceof KvError, error))
+
+/** By the names of the classes that each one reaches in every history. */
+export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>> = {
+  async 'ForeignEntries, EntryOrigins, DskitServers'() {
+    const member = new Member()
+    const { store, delegate, system } = member
+    const foreign = fieldsOf<{ machine: Peer['machine'] }>(store).machine.foreignEntries
+    const keyOf = (pick: number): string => choose(['ring', 'other'], pick)
+    const nameOf = (pick: number): string => choose(['s1', 'old', 'own', 'marked'], pick >> 2)
+    const servers = [{}, { s1: 'alive' }, { s1: 'suspect' }, { s2: 'alive' }, { s1: 'suspect', s2: 'alive' }]
+    await member.receive('s1', stateWith('ring', 'old'))
+    const snapshots = [store.snapshot()]
+    const edit = (pick: number) => attempt(store.update(keyOf(pick), ring, (old) => old.set(nameOf(pick), pick)))
+    return [
+      () => [foreign, fieldsOf<{ servers: object }>(store.link).servers],
+      {
+        servers: (pick) => member.setServers(choose(servers, pick)),
+        receive: (pick) => member.receive(choose(['s1', 's2'], pick >> 4), stateWith(keyOf(pick), nameOf(pick))),
+        join: () => delegate.onServerJoin(),
+        edit,
+        async replaceServers(pick) {
+          await member.setServers({ s1: 'alive' })
+          await member.receive('s1', stateWith(keyOf(pick), nameOf(pick)))
+          await member.setServers({ s2: 'alive' })
+          await edit(pick)
+        },
+        claim: (pick) => foreign.claim(keyOf(pick), nameOf(pick)),
+        delete: (pick) => attempt(store.delete(keyOf(pick))),
+        save: () => snapshots.push(store.snapshot()),
+        restore: (pick) => store.restore(choose(snapshots, pick)),
+        send: () => member.entries,
+        wait: (pick) => system.advance(choose([1000, 70_000], pick)),
+      },
+    ]
+  },
+
+  'Restorer, LocalWriter'() {
+    let setBackMs = 0
+    const peer = new (class extends Peer {
+      override get wallNow() {
+        return asUnixMs(START + this.now - setBackMs)
+      }
+    })({ hintGraceMs: 2000 }, [])
+    const transient = { ...ring, withoutTransient: (state: never) => ring.without(state, (name) => name === 'marked') }
+    const types = [mapType, transient, { ...ring, codecId: 'sticky' }]
+    const pair = (pick: number) => ({
+      ...pairOf(`k${pick % 4}`, choose(['p', 'marked'], pick >> 2)),
+      codecId: choose(types, pick >> 4).codecId,
+    })
+    const ago = (pick: number) => asUnixMs(peer.wallNow - choose([0, 1e9, 2e9], pick >> 8))
+    const restore = (pick: number) =>
+      peer.handle({ kind: 'restore', pairs: [pair(pick), pair(pick ^ 17), pair(pick ^ 34)], takenAt: ago(pick) })
+    const undeclared = [...types]
+    return [
+      () => [peer.machine],
+      {
+        restore,
+        restoreMore: restore,
+        declare(pick) {
+          for (const type of undeclared.splice(pick % 2, 2)) peer.handle({ kind: 'declare', type })
+        },
+        receive: (pick) => peer.handle({ kind: 'remote-pair', pair: pair(pick), channel: 'full-state' }),
+        write: (pick) => undeclared.includes(mapType) || peer.write(`k${pick % 4}`, stateOf({ q: peer.now })),
+        useHints: (pick) => peer.handle({ kind: 'use-hints', key: choose(['k0', undefined], pick) }),
+        peerStarted: (pick) => peer.handle({ kind: 'peer-started', atMs: ago(pick) }),
+        setBack: () => (setBackMs += 3_600_000),
+        wait: (pick) => peer.advance(choose([500, 3000, 4_000_000], pick)),
+      },
+    ]
+  },
+
+  'WriteChannel, Fragments'() {
+    const system = new VirtualSystem()
+    const sides = ['a', 'b'].map((writer) => {
+      const store = new KvStore({ system, logger, writer })
+      const order = store.link.orderWrites()
+      return { writer, store, order, channel: order.open('peer', () => {}), written: [] as string[], sentCount: 0 }
+    })
+    function carry(from: number): void {
+      const message = choose(sides, from).channel.take(true)
+      if (message) ok(choose(sides, from + 1).channel.receive(message))
+    }
+    function roots(): object[] {
+      for (const [index, side] of sides.entries()) {
+        const { sentCount } = side.channel
+        ok(sentCount >= side.sentCount)
+        side.sentCount = sentCount
+        equal(side.order.count(), side.written.length)
+        for (const key of side.written.slice(0, sentCount)) ok(choose(sides, index + 1).store.get(key), key)
+      }
+      return sides.map(({ channel }) => channel)
+    }
+    return [
+      roots,
+      {
+        write(pick) {
+          const { store, writer, written } = choose(sides, pick)
+          const key = `${writer}${written.length}`
+          written.push(key)
+          return store.update(key, register, (old) => old.set(new Uint8Array(choose([1, 1, 50_000], pick >> 2))))
+        },
+        carry,
+        async exchange(pick) {
+          for (let turn = 0; turn < pick % 16; turn++) {
+            carry(turn)
+            await system.settle()
+          }
+        },
+        abandon(pick) {
+          choose(sides, pick).channel.abandonSending()
+          choose(sides, pick + 1).channel.discardUnfinished()
+        },
+        wait: (pick) => system.advance(choose([1, 60_000], pick)),
+      },
+    ]
+  },
+
+  Fragments() {
+    const fragments = new Fragments()
+    const [first, middle, last] = fragmentsOf({ type: 'queued', pairs: new Uint8Array(2 * MAX_FRAGMENT_BYTES) })
+    function add(fragment: Uint8Array): void {
+      try {
+        fragments.add(fragment)
+      } catch (error) {
+        ok(String(error).includes('too large'), error as Error)
+      }
+    }
+    return [
+      () => [fragments],
+      {
+        add: (pick) => add(choose([first!, first!, middle!, last!], pick)),
+        addOversized: () => add(Buffer.concat([middle!, Uint8Array.of(0)])),
+        addMany(pick) {
+          for (let count = pick % 1500; count > 0; count--) add(middle!.subarray(0, 3))
+        },
+      },
+    ]
+  },
+
+  PublishedState() {
+    const system = new VirtualSystem()
+    const kv = new KvStore({ system, logger, maxStateBytes: 10_000 })
+    let status = 'alive'
+    const members = () => [
+      { name: 'self', status: 'alive' },
+      { name: 'peer', status },
+    ]
+    const state = new PublishedState({ name: 'self', bootId: 'now', kv, members }, system)
+    kv.on('change', (change) => state.storeChanged(change))
+    const keyOf = (pick: number): string => `k${pick % 2}`
+    const settled = (call: Promise<unknown>) => attempt(call).then(() => system.settle())
+    const publish = (pick: number) => settled(state.publish(keyOf(pick), 'x'.repeat(choose([1, 1, 20_000], pick >> 2))))
+    return [
+      () => [state],
+      {
+        publish,
+        publishMore: publish,
+        unpublish: (pick) => settled(state.unpublish(keyOf(pick))),
+        overwrite(pick) {
+          const name = choose(['self', 'self', 'peer'], pick >> 2)
+          return settled(
+            kv.update(PUBLISHED_PREFIX + keyOf(pick), lastWriterMap(), (old) =>
+              pick & 2 ? old.delete(name) : old.set(name, { boot: 'earlier', value: 1 }),
+            ),
+          )
+        },
+        watch: (pick) => state.watch(keyOf(pick)),
+        changeMember(pick) {
+          status = choose(['alive', 'dead'], pick)
+          state.memberChanged()
+        },
+        wait: (pick) => system.advance(choose([1500, 800_000], pick)),
+        close: (pick) => pick % 4 === 0 && state.close(),
+      },
+    ]
+  },
+
+  MultiClient() {
+    const system = new VirtualSystem()
+    const stores = { small: new KvStore({ system, logger, maxKeys: 1 }), large: new KvStore({ system, logger }) }
+    const client = new MultiClient({ stores, primary: 'large', mirror: true, logger })
+    return [
+      () => [client],
+      {
+        write: (pick) => attempt(client.update(`k${pick % 3}`, register, (old) => old.set(pick))),
+        configure: (pick) => client.configure({ primary: choose(['small', 'large', ''], pick), mirror: pick % 4 > 0 }),
+      },
+    ]
+  },
+
+  RetryQueues() {
+    const system = new VirtualSystem()
+    const queues = new RetryQueues(system)
+    /** The retries that have not released their key, in order. Those that hold it have `release`. */
+    const retries: { key: string; release?: () => void }[] = []
+    function roots(): object[] {
+      const keys = [...new Set(retries.map(({ key }) => key))].sort()
+      equal([...fieldsOf<{ tails: Map<string, unknown> }>(queues).tails.keys()].sort(), keys)
+      equal(retries.flatMap(({ key, release }) => (release ? [key] : [])).sort(), keys)
+      return [queues]
+    }
+    return [
+      roots,
+      {
+        acquire(pick) {
+          const retry: (typeof retries)[number] = { key: `k${pick % 3}` }
+          retries.push(retry)
+          void queues.acquire(retry.key).then((release) => (retry.release = release))
+          return system.settle()
+        },
+        release(pick) {
+          const index = retries.findIndex(({ key }) => key === `k${pick % 3}`)
+          if (index >= 0) retries.splice(index, 1)[0]!.release!()
+          return system.settle()
+        },
+      },
+    ]
+  },
+
+  TypeFilter() {
+    const system = new VirtualSystem()
+    const store = { stateBytes: () => 1000, storedCodecIds: () => ['own'] }
+    const filter = new TypeFilter({ ...store, goCodecIds: [], system, isReached: () => false })
+    const members = { memberCount: () => 3, memberNames: () => ['m1', 'm2'], incarnationOf: () => 2 ** 31 }
+    filter.attach({ ...members, broadcast() {} })
+    return [
+      () => [filter],
+      {
+        gossip(pick) {
+          for (let count = pick % 20; count > 0; count--) filter.gossip(new Uint8Array(1))
+        },
+        wait: (pick) => system.advance(choose([100, 1000, 60_000], pick)),
+      },
+    ]
+  },
+
+  EncodeAhead() {
+    const system = new VirtualSystem()
+    const turns: (() => void)[] = []
+    const ahead = new EncodeAhead({
+      system: Object.assign(system, { afterIo: (turn: () => void) => void turns.push(turn) }),
+      sliceMs: 0,
+      encode: () => [1, 2].values(),
+    })
+    return [
+      () => [ahead],
+      {
+        change: () => ahead.changed(),
+        turn: () => turns.shift()?.(),
+        wait: () => system.advance(1000),
+        close: (pick) => pick % 4 === 0 && ahead.close(),
+      },
+    ]
+  },
+
+  'PeerClocks, ProbedMembers, AckTimeout'() {
+    const [clocks, probed, timeout] = [new PeerClocks(), new ProbedMembers(), new AckTimeout()]
+    const names = (pick: number, limit: number): string[] =>
+      Array.from({ length: pick % limit }, (_, index) => `m${(pick + index) % (2 * limit)}`)
+    let now = 0
+    return [
+      () => [clocks, probed, timeout],
+      {
+        write(pick) {
+          now += 2000
+          for (const name of names(pick, MAX_COMPARED_PEERS)) clocks.aheadOf(name, now, now, asUnixMs(now))
+        },
+        answer(pick) {
+          for (const name of names(pick, MAX_MISSING_MEMBERS)) probed.answered(name)
+        },
+        join: (pick) => pick % 4 === 0 && probed.joined(),
+        sample: (pick) => timeout.sample(pick % 5000, pick % 7),
+      },
+    ]
+  },
+
+  'ChunkedMap, SortedSlots'() {
+    const versions = [ChunkedMap.empty<object>().with([['first', {}]])]
+    Array.from(versions[0]!.sorted())
+    function change(pick: number, valueAt: (number: number) => object | undefined): void {
+      const numbers = Array.from({ length: choose([1, 40, 1100], pick >> 4) }, (_, index) => (pick % 97) + index)
+      const base = choose([versions.at(-1)!, choose(versions, pick >> 8)], pick >> 12)
+      versions.push(base.with(numbers.map((number) => [`n${number}`, valueAt(number)])))
+    }
+    return [
+      // Versions share nodes, so a change must also leave the one before it intact.
+      () => versions.slice(-2),
+      {
+        set: (pick) => change(pick, (number) => ({ earliestExpiryMs: (pick + number) % 1000 })),
+        bury: (pick) => change(pick, (number) => ({ oldestTombstoneMs: (pick + number) % 1000 })),
+        remove: (pick) => change(pick, () => undefined),
+        sort: () => Array.from(versions.at(-1)!.sorted()),
+      },
+    ]
+  },
+}
