@@ -14,6 +14,7 @@ import { EncodeAhead } from '../src/store/encode-ahead.ts'
 import { RetryQueues } from '../src/store/retry-queues.ts'
 import { PeerClocks } from '../src/store/warnings.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
+import { ComposedMembers } from './composed-members.ts'
 import { Member, pairOf, ring, stateWith } from './dskit-member.ts'
 import { mapType, Peer, START, stateOf } from './machine-peer.ts'
 import { fieldsOf } from './private-fields.ts'
@@ -32,8 +33,33 @@ const logger = { warn() {} }
 /** A store may reject a call, and must leave the invariants intact then too. */
 const attempt = (call: Promise<unknown>): Promise<unknown> => call.catch((error) => ok(error instanceof KvError, error))
 
+/** A member that has begun to leave, while its two peers fail and recover. */
+async function handover(hasMessaging: boolean): Promise<Subject> {
+  const cluster = new ComposedMembers(hasMessaging)
+  const leaver = await cluster.start('leaver')
+  const peers = [await cluster.start('m1', leaver), await cluster.start('m2', leaver)]
+  for (const { sidecar } of peers) sidecar.stop('refused', true)
+  await cluster.write(leaver, 3)
+  void attempt(leaver.replication.leave())
+  await cluster.wait(1)
+  const root = fieldsOf<{ handover: object }>(leaver.replication).handover
+  return [
+    () => [root],
+    {
+      write: (pick) => void attempt(leaver.store.update(`k${pick % 5}`, register, (old) => old.set(pick))),
+      cut: (pick) => choose(peers, pick).sidecar.stop(choose(['refused', 'dropped'] as const, pick >> 1), true),
+      heal: (pick) => choose(peers, pick).sidecar.start(),
+      poll: () => cluster.wait(30),
+      wait: (pick) => cluster.wait(choose([100, 300, 1000], pick)),
+    },
+  ]
+}
+
 /** By the names of the classes that each one reaches in every history. */
 export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>> = {
+  StoreHandover: () => handover(false),
+  'StoreHandover, Confirmations, MemberRecord': () => handover(true),
+
   async 'ForeignEntries, EntryOrigins, DskitServers'() {
     const member = new Member()
     const { store, delegate, system } = member
@@ -56,6 +82,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
           await member.receive('s1', stateWith(keyOf(pick), nameOf(pick)))
           await member.setServers({ s2: 'alive' })
           await edit(pick)
+          if (pick & 16) await member.receive('s2', stateWith(keyOf(pick), 'new'))
         },
         claim: (pick) => foreign.claim(keyOf(pick), nameOf(pick)),
         delete: (pick) => attempt(store.delete(keyOf(pick))),
@@ -123,21 +150,30 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
       }
       return sides.map(({ channel }) => channel)
     }
+    function write(pick: number, sizeBytes: number): Promise<unknown> {
+      const { store, writer, written } = choose(sides, pick)
+      const key = `${writer}${written.length}`
+      written.push(key)
+      return store.update(key, register, (old) => old.set(new Uint8Array(sizeBytes)))
+    }
+    async function exchange(turns: number): Promise<void> {
+      for (let turn = 0; turn < turns; turn++) {
+        carry(turn)
+        await system.settle()
+        roots()
+      }
+    }
     return [
       roots,
       {
-        write(pick) {
-          const { store, writer, written } = choose(sides, pick)
-          const key = `${writer}${written.length}`
-          written.push(key)
-          return store.update(key, register, (old) => old.set(new Uint8Array(choose([1, 1, 50_000], pick >> 2))))
-        },
+        write: (pick) => write(pick, choose([1, 1, 50_000], pick >> 2)),
         carry,
-        async exchange(pick) {
-          for (let turn = 0; turn < pick % 16; turn++) {
-            carry(turn)
-            await system.settle()
-          }
+        exchange: (pick) => exchange(pick % 16),
+        async writeDuringTransfer(pick) {
+          await write(pick, 50_000)
+          await exchange(2)
+          await write(pick, 1)
+          await exchange(16)
         },
         abandon(pick) {
           choose(sides, pick).channel.abandonSending()

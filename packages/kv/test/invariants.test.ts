@@ -104,19 +104,12 @@ describe('a store in a cluster', () => {
       await cluster.finish(member.store.update('d', counter, (old) => old.add(1)))
       await cluster.wait(400)
       member.store.keys('c')
-      checkInvariants(member.store, checked)
+      checkInvariants(member.replication, checked)
       for (const [step, pick] of steps) {
         member = choose(members, step >> 8)
         await choose(Object.values(actions), step)(pick)
         await cluster.wait(choose([0, 1, 3, 50, 700, 5000], step >> 12))
         checkInvariants(choose([member, ...members], step >> 16).replication, checked)
-      }
-      // Few random steps fall within a handover, so each history ends with one.
-      burst(setup)
-      attempt(member.replication.leave())
-      for (const waitMs of [1, 20, 1000]) {
-        await cluster.wait(waitMs)
-        checkInvariants(member.replication, checked)
       }
     })
     await fc.assert(property, { numRuns: runs(50, 5), endOnFailure: true })
