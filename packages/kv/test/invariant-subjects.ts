@@ -84,6 +84,12 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
           await edit(pick)
           if (pick & 16) await member.receive('s2', stateWith(keyOf(pick), 'new'))
         },
+        async deleteWithoutServers(pick) {
+          await member.setServers({ s1: 'alive' })
+          await member.receive('s1', stateWith(`k${pick}`, 'old'))
+          await member.setServers({})
+          await attempt(store.delete(`k${pick}`))
+        },
         claim: (pick) => foreign.claim(keyOf(pick), nameOf(pick)),
         delete: (pick) => attempt(store.delete(keyOf(pick))),
         save: () => snapshots.push(store.snapshot()),
