@@ -220,7 +220,8 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
       { name: 'self', status: 'alive' },
       { name: 'peer', status },
     ]
-    const state = new PublishedState({ name: 'self', bootId: 'now', kv, members }, system)
+    const member = (name: string) => members().find((each) => each.name === name)
+    const state = new PublishedState({ name: 'self', bootId: 'now', kv, members, member }, system)
     kv.on('change', (change) => state.storeChanged(change))
     const keyOf = (pick: number): string => `k${pick % 2}`
     const settled = (call: Promise<unknown>) => attempt(call).then(() => system.settle())
