@@ -4,6 +4,7 @@ import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
 import { MultiClient } from '../src/clients/clients.ts'
 import { PublishedState } from '../src/clients/published-state.ts'
 import { AckTimeout } from '../src/direct/ack-timeout.ts'
+import { ConfirmationRequests, type ConfirmingPeers, MAX_CONFIRMED_KEYS } from '../src/direct/confirmation-requests.ts'
 import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
 import { Fragments, fragmentsOf, MAX_FRAGMENT_BYTES } from '../src/direct/write-messages.ts'
 import { TypeFilter } from '../src/gossip/type-filter.ts'
@@ -186,6 +187,45 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
           choose(sides, pick + 1).channel.discardUnfinished()
         },
         wait: (pick) => system.advance(choose([1, 60_000], pick)),
+      },
+    ]
+  },
+
+  'ConfirmationRequests, Series'() {
+    const system = new VirtualSystem()
+    const requests = new ConfirmationRequests(system)
+    const unanswered: ((outcome: boolean | undefined) => void)[] = []
+    let connectionId = 1
+    let version = 0
+    const peers: ConfirmingPeers = {
+      hasConnectionIds: true,
+      connectionId: () => connectionId,
+      requestConfirmation(members, { key }, settle) {
+        if (key === 'k') for (const member of members) unanswered.push((outcome) => settle(member, outcome))
+        return true
+      },
+    }
+    function request(key: string): void {
+      const state = stateOf({ large: ['x'.repeat(5000), 0], small: version })
+      const wanted = { key, type: mapType, state, isWhole: true, deleted: false, deletedAt: undefined }
+      requests.request(peers, wanted, ['m1'], () => {})
+    }
+    request('k')
+    return [
+      () => [requests],
+      {
+        request(pick) {
+          for (let count = 0; count < 3; count++) {
+            version += (pick >> count) & 1
+            request('k')
+          }
+        },
+        requestMany(pick) {
+          for (let index = pick % MAX_CONFIRMED_KEYS; index > 0; index--) request(`${pick} ${index}`)
+        },
+        answer: (pick) => unanswered.splice(pick % 2, 1)[0]?.(choose([true, true, false, undefined], pick >> 1)),
+        reconnect: (pick) => pick % 4 === 0 && connectionId++,
+        wait: (pick) => system.advance(choose([1000, 1000, 60_000], pick)),
       },
     ]
   },

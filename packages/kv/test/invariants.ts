@@ -3,6 +3,7 @@ import { deepStrictEqual as equal, ok } from 'node:assert'
 import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
 import { MAX_ACK_TIMEOUT_MS } from '../src/direct/ack-timeout.ts'
 import { MAX_DISAGREEMENTS } from '../src/direct/anti-entropy.ts'
+import { MAX_CONFIRMED_KEYS } from '../src/direct/confirmation-requests.ts'
 import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
 import { FIRST_REPAIR_RECEIPT } from '../src/direct/messages.ts'
 import { MAX_IN_FLIGHT_BYTES, MAX_QUEUED_BYTES } from '../src/direct/peer-link.ts'
@@ -366,6 +367,12 @@ export const checks: Readonly<Record<string, Check>> = {
   Propagations({ waits, disarm }) {
     ok(waits.size === 0 || disarm !== undefined)
   },
+  ConfirmationRequests({ byKey }) {
+    ok(byKey.size <= MAX_CONFIRMED_KEYS && list(byKey.values()).every(({ disarm }) => disarm !== undefined))
+  },
+  Series({ unreported }) {
+    equal(unreported.first?.result, undefined)
+  },
   AckTimeout({ peakRttMs }) {
     ok(peakRttMs >= 0 && peakRttMs <= MAX_ACK_TIMEOUT_MS / 2)
   },
@@ -465,6 +472,11 @@ const containers = new Set(['ClusterLink', 'StaleData', 'Counter', 'WriteTurns']
 const collected: Readonly<Record<string, (fields: Untyped) => Items>> = {
   PeerLinks: ({ links }) => links.values(),
   EntryTable: ({ byKey }) => list(byKey.values()).flatMap((entry) => [entry, entry.state]),
+  // The first two keys stand for the rest, because reading private fields is slow.
+  ConfirmationRequests: ({ byKey }) =>
+    list(byKey.values())
+      .slice(0, 2)
+      .flatMap(({ byMember }) => list(byMember.values())),
   ForeignEntries: ({ origins }) => origins.values(),
   Confirmations: ({ records }) => records.values(),
   RequestTimes: ({ histograms }) => list(histograms).map(({ histogram }) => histogram),

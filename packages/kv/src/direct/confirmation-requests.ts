@@ -43,6 +43,7 @@ interface Request {
 
 /** The requests to one member for one key, each of which builds on the one before. */
 class Series {
+  // Invariant: the first request in `#unreported` has no result.
   /** The value that the member has once it has accepted all requests. */
   last: Wanted
   readonly #connectionId: () => number | undefined
@@ -106,6 +107,7 @@ interface KeySeries {
 }
 
 export class ConfirmationRequests {
+  // Invariant: `#byKey` has at most MAX_CONFIRMED_KEYS keys, each with a timer that removes it.
   readonly #system: KvSystem
   readonly #byKey = new Map<string, KeySeries>()
 
