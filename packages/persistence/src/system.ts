@@ -1,8 +1,9 @@
 /** The Node.js implementation of the disk and process interfaces. */
 import { randomInt } from 'node:crypto'
-import { constants, readFileSync, readlinkSync } from 'node:fs'
-import { chmod, link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { constants, readFileSync, readlinkSync, stat } from 'node:fs'
+import { chmod, link, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
+import { promisify } from 'node:util'
 import { isAccessDenied, nodeClock } from '@hearsay/runtime/internal'
 import type { Disk, PersistenceSystem, ProcessIdentity } from './host.ts'
 import { windowsDisk } from './windows-disk.ts'
@@ -82,7 +83,8 @@ const disk: Disk = {
   readFile,
   rename,
   rm,
-  stat,
+  // In Node.js 20, the `stat` of `fs/promises` ends the process if the permission model denies it.
+  stat: promisify(stat),
 }
 
 export const nodeSystem: PersistenceSystem = {
