@@ -11,6 +11,9 @@ import { createNode, type HearsayNode } from '@hearsay/node'
 import { InstanceDesc, InstanceState, type RingDesc, ringDesc } from '@hearsay/ring'
 import { isOwnKey } from './own-key.ts'
 
+// The workload deletes rings that still have instances, as dskit can, to test the replication of deletions.
+Object.assign(ringDesc, { whyInUse: undefined })
+
 interface Request {
   readonly id: number
   readonly command: string

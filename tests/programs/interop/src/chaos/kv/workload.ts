@@ -138,8 +138,8 @@ export class Workload {
   }
 
   /**
-   * Lifecycle of a temporary key: two members write it, and a random Go member deletes it after a delay, because
-   * hearsay refuses to delete a ring that is in use. It is never rewritten.
+   * Lifecycle of a temporary key: two members write it, and a random member deletes it after a delay. It is never
+   * rewritten.
    */
   async #keyLife(signal: AbortSignal): Promise<void> {
     const key = `passing/${++this.#keys}`
@@ -147,8 +147,7 @@ export class Workload {
     const second = this.#chance.pick(kvNames.filter((name) => name !== first))
     for (const by of [first, second]) await this.#perform('write', by, key, `${by} of ${key}`)
     await sleep(this.#chance.next() * 4000)
-    if (!signal.aborted)
-      await this.#perform('delete', this.#chance.pick(kvNames.filter((name) => !isOurs(name))), key, '')
+    if (!signal.aborted) await this.#perform('delete', this.#chance.pick(kvNames), key, '')
   }
 
   /** Resolves to true if the member applied the operation. The wait for confirmations continues in the background. */
