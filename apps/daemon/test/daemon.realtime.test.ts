@@ -151,7 +151,7 @@ describe('a daemon', () => {
     expect(await done).toBe(0)
   })
 
-  it('starts with a warning when a seed does not respond', async () => {
+  it('starts without a warning when a seed does not respond yet', async () => {
     const nobody = createServer()
     await new Promise<void>((resolve) => nobody.listen(0, '127.0.0.1', resolve))
     const { port } = nobody.address() as { port: number }
@@ -162,8 +162,7 @@ describe('a daemon', () => {
       joined: false,
       seeds: [{ seed: `127.0.0.1:${port}`, outcome: 'failed' }],
     })
-    const warnings = io.logLines.filter((line) => line.includes('level=warn'))
-    expect(warnings.some((line) => line.includes(`127.0.0.1:${port}`))).toBe(true)
+    expect(io.logLines.filter((line) => line.includes('level=warn'))).toEqual([])
     expect(io.err).not.toMatch(/\n\s+at /)
   })
 

@@ -515,7 +515,7 @@ it.each(['run', 'runOnce'] as const)(
 
 it('lets two jobs await close() at the same time', async () => {
   const leases = createLeases({ store: memoryLeases() })
-  const started = [deferred<void>(), deferred<void>()]
+  const started = [deferred(), deferred()]
   const jobs = started.map((own, index) =>
     leases.run(`job-${index}`, async () => {
       own.resolve()
