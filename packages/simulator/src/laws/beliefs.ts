@@ -12,6 +12,7 @@ import { sameBytes } from '../overlay/storage.ts'
 import { Appointments } from './appointments.ts'
 import { type Claim, claimsOf, heard, isInquiry, isQuiet, isRoutine, isUnasked, ofPacket } from './claims.ts'
 import { Interest } from './interest.ts'
+import { ClaimantPings } from './claimant-pings.ts'
 import { idleStep, type ProbeStep, Probes } from './probes.ts'
 import { extendedDeadlineOf, Reference, type ReferenceRecord } from './reference.ts'
 import { SuspectResponses } from './suspect-responses.ts'
@@ -81,6 +82,7 @@ interface OwnView extends View {
    */
   readonly inquiries: Map<ExchangeId, readonly Member[]>
   readonly responses: SuspectResponses
+  readonly claimantPings: ClaimantPings
   incarnation: number
   status: MemberStatus
 }
@@ -169,11 +171,14 @@ export class Beliefs implements Observer {
       if (effect.kind === 'open-stream' && isInquiry(effect.message))
         view.inquiries.set(effect.exchange, this.#ackingSuspects(node, input, effect.to))
     if (input.kind === 'stop') view.stopped = true
+    view.claimantPings.received(input)
+    // Claims come first, because they determine which of the sent pings are probes.
+    const heardEvidence = claims.length === 0 ? undefined : this.#applyClaims(view, claims, effects, now)
     this.probe = view.probes.take(input, this.due, effects, view, now)
     this.facts = this.#factsOf(view, input, effects, claims.length)
     if ((this.facts & Interest.changes) === 0) this.touched = untouched
     else {
-      const evidence = this.#applyClaims(view, claims, effects, now)
+      const evidence = heardEvidence ?? this.#applyTimeouts(view, effects, now)
       this.touched = this.#compare(view, effects, claims, evidence, now)
       view.score = node.machine.healthScore
     }
@@ -240,6 +245,7 @@ export class Beliefs implements Observer {
       inputs: 0,
       inquiries: new Map(),
       responses: new SuspectResponses(reference, tuning.streamTimeoutMs),
+      claimantPings: new ClaimantPings(reference),
       incarnation: node.machine.self.incarnation,
       status: node.machine.self.status,
     }
@@ -254,28 +260,32 @@ export class Beliefs implements Observer {
    * name.
    */
   #applyClaims(
-    { reference, self }: OwnView,
+    { reference, claimantPings }: OwnView,
     claims: readonly Claim[],
     effects: readonly Effect[],
     now: number,
   ): ReadonlyMap<string, number> {
     const evidence = new Map<string, number>()
-    const note = (name: string): void => {
-      if (!evidence.has(name)) evidence.set(name, reference.records.get(name)?.evidence ?? 0)
-    }
     for (const claim of claims) {
-      note(claim.node)
+      if (!evidence.has(claim.node)) evidence.set(claim.node, reference.evidenceOf(claim.node))
+      claimantPings.claimed(claim, effects)
       reference.hear(claim, now)
     }
+    return evidence
+  }
+
+  /** Applies a failed probe or an expired suspicion to the reference model. Returns the same as `#applyClaims`. */
+  #applyTimeouts({ reference, self }: OwnView, effects: readonly Effect[], now: number): ReadonlyMap<string, number> {
+    const evidence = new Map<string, number>()
     const { expired, conclusive } = this.probe
     if (expired && conclusive) {
       const { target: node, incarnation } = expired
-      note(node)
+      evidence.set(node, reference.evidenceOf(node))
       reference.hear({ type: 'suspect', node, incarnation, from: self, address: undefined, meta: undefined }, now)
     }
     const late = this.due?.reason === 'suspicion' ? this.#late(reference, effects, now) : undefined
     if (late) {
-      note(late.name)
+      evidence.set(late.name, late.evidence)
       reference.expire(late, now)
     }
     return evidence

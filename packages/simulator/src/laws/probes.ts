@@ -51,6 +51,7 @@ export interface ProbingView {
   readonly records: ReadonlyMap<string, { readonly incarnation: number; readonly address?: string }>
   /** Health score before the input. */
   readonly score: number
+  readonly claimantPings: { readonly seqNo: number | undefined }
 }
 
 const none: ProbeRound[] = []
@@ -176,7 +177,8 @@ export class Probes {
         due?.reason !== 'suspect-probe' &&
         !explained(input, message.node, onBehalf) &&
         !verifiesDeparture(effect.parts) &&
-        !checksOwnName
+        !checksOwnName &&
+        message.seqNo !== view.claimantPings.seqNo
       this.#remember(message.seqNo, isProbe, now)
       if (!isProbe) continue
       const round: ProbeRound = {

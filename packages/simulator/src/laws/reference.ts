@@ -77,6 +77,11 @@ export class Reference {
     return this.records.size + 1
   }
 
+  /** Returns the highest incarnation accepted for a name, or 0 if it has no record. */
+  evidenceOf(name: string): number {
+    return this.records.get(name)?.evidence ?? 0
+  }
+
   hear(claim: Claim, now: number): void {
     if (claim.node === this.#self) return
     if (claim.type === 'alive') return this.#alive(claim, now)
@@ -88,6 +93,19 @@ export class Reference {
     if (claim.type === 'suspect' && record.episode) this.#confirm(record.episode, claim.from)
     else if (this.#isUnverified(record, claim, now)) this.#doubt(record, claim, now)
     else this.#accuse(record, claim, now)
+  }
+
+  /** Whether a claim announces a live member's name from another address, with an incarnation that is not newer. */
+  isOlderClaim({ type, node, address, incarnation }: Claim): boolean {
+    const record = this.records.get(node)
+    if (type !== 'alive' || !this.#options.policy.provenTakeover || !record || record.address === address) return false
+    return (record.status === 'alive' || record.status === 'suspect') && incarnation <= record.incarnation
+  }
+
+  /** Records an address conflict for a member, because the process behind an older claim is running. */
+  claimantAnswered(name: string): void {
+    const record = this.records.get(name)
+    if (record?.status === 'alive' || record?.status === 'suspect') this.#contest(record)
   }
 
   /** Whether a claim is a death that the local probe, sent halfway to the minimum timeout, has not yet confirmed. */

@@ -69,6 +69,18 @@ describe('single-probe', () => {
     expect(probe(history, 'c', 2, 2000).end()[0]?.what).toMatch(/probes c while it still waits for b/)
   })
 
+  it.each([
+    ['the claimant of an older claim', alive('c', 1, 'z'), 'z', 0],
+    ['the holder after an older claim', alive('c', 1, 'z'), 'c', 1],
+    ['the claimant of a newer claim', alive('c', 2, 'z'), 'z', 1],
+    ['an address that no claim names', alive('c', 1, 'z'), 'y', 1],
+    ['a member that repeats its alive message', alive('c', 1), 'c', 1],
+  ])('tells whether a ping to %s is a probe', (_, claim, to, violations) => {
+    const history = probe(new History(singleProbe), 'b', 1, 1000)
+    history.step({ input: packet(claim), at: 1500, effects: [send(to, ping('c', 2))] })
+    expect(history.end()).toHaveLength(violations)
+  })
+
   it('does not count a relayed ping as a probe', () => {
     const history = probe(new History(singleProbe), 'b', 1, 1000)
     const request = packet({

@@ -85,6 +85,20 @@ describe('suspicion-deadline', () => {
     expect(ended(12_381, 'c', 'c')).not.toEqual([])
   })
 
+  it('accepts the minimum timeout after an older claim only if the claimant has answered', () => {
+    const afterAck = (seqNo: number) => {
+      const effects = [event('fail', member('b', { status: 'dead' }))]
+      return new History(suspicionDeadline)
+        .step({ input: packet(alive('b', 1, 'z')), at: 500, effects: [send('z', ping('b', 7))] })
+        .step({ input: packet({ type: 'ack', seqNo, payload: null }), at: 501 })
+        .step({ input: packet(suspect('b', 1)), at: 1000, leaves: suspected })
+        .step({ input: deadline, due: 'suspicion', at: 5000, effects, leaves: set('b', { status: 'dead' }) })
+        .end()
+    }
+    expect(afterAck(7)).toEqual([])
+    expect(afterAck(8)).not.toEqual([])
+  })
+
   it('expects the minimum timeout when there are too few members to confirm', () => {
     const three = (at: number) => {
       const history = new History(suspicionDeadline, { names: 'abc' })
