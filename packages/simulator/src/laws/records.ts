@@ -224,14 +224,20 @@ export const nameConflict = law(
     law: 'A rejected claim to a name from another address leaves the record unchanged',
   },
   (beliefs, check) => ({
-    event(node, { type, member: { name } }) {
-      if (type !== 'conflict') return
-      const { before, after, claims = [] } = beliefs.touched.find((each) => each.name === name) ?? {}
-      // Skip inputs whose other messages may have changed the record, including the owner's reply to the conflict
-      // check.
-      if (!before || claims.length !== 1 || claims[0]!.address === before.address) return
-      const isUnchanged = after !== undefined && sameRecord(before, after)
-      check(isUnchanged, node, () => `${name} changed in a conflict: ${shown(before)} to ${shown(after)}`)
+    afterInput(node, _input, effects) {
+      for (const { name, isSelf, before, after, claims } of beliefs.touched) {
+        // Skip inputs whose other messages may have changed the record, including the owner's reply to the conflict
+        // check.
+        if (!before || claims.length !== 1 || claims[0]!.address === before.address) continue
+        // A claim to a live peer's name is always rejected, but emits an event only once the conflict is proven.
+        const isHeld = !isSelf && claims[0]!.type === 'alive' && ['alive', 'suspect'].includes(before.status)
+        const isReported = effects.some(
+          (effect) => effect.kind === 'event' && effect.event.type === 'conflict' && effect.event.member.name === name,
+        )
+        if (!isHeld && !isReported) continue
+        const isUnchanged = after !== undefined && sameRecord(before, after)
+        check(isUnchanged, node, () => `${name} changed in a conflict: ${shown(before)} to ${shown(after)}`)
+      }
     },
   }),
 )

@@ -242,6 +242,10 @@ describe('name-conflict', () => {
   }
 
   it('accepts a conflict that leaves the record unchanged', () => expect(conflict({})).toEqual([]))
+  it('reports a rejected claim that modifies the record without an event', () => {
+    const step = { input: packet(alive('b', 2, 'z')), at: 1, leaves: set('b', { meta: Uint8Array.of(1) }) }
+    expect(new History(nameConflict).step(step).end()).toHaveLength(1)
+  })
   it('reports a conflict that modifies the record', () => expect(conflict({ meta: Uint8Array.of(1) })).toHaveLength(1))
 })
 
