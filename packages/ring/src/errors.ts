@@ -59,8 +59,8 @@ export type RingErrorCode =
   /** A wait timed out; the message names the condition. Fix: increase the timeout. */
   | 'WAIT_TIMED_OUT'
   /**
-   * A request to replicas was not sent, because a running instance has neither asked for replicas nor joined with
-   * `keepOnLeave`. Fix: share one `defineRing()` between all programs, and join with `keepOnLeave: true`.
+   * A request to replicas was not sent, because a running instance could lose its entry in a crash or a
+   * deploy. Fix: share one `defineRing()` between all programs, and join with `keepOnLeave: true`.
    */
   | 'INSTANCE_NOT_KEPT'
   /** The ring was closed. Fix: no action is needed. */

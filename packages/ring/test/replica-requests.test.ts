@@ -86,6 +86,15 @@ it.each([
   expect(calls).toEqual([])
 })
 
+it('refuses requests to replicas that have joined without a definition and without stating keepOnLeave', async () => {
+  const { members, hosts, caller, calls, failure } = await start([[], [], []])
+  for (const { rings } of hosts) await members.finish(rings.get('plain', { replicationFactor: 3 }).join({ tokens: 1 }))
+  await members.wait(2000)
+  for (const call of everyCall(caller.rings.get(defineRing('plain', { replicationFactor: 3 }))))
+    expect(await failure(call())).toMatchObject({ code: 'INSTANCE_NOT_KEPT' })
+  expect(calls).toEqual([])
+})
+
 it('sends the body as it was when the call was made, also if the request has to wait for an owner', async () => {
   const { members, hosts, caller, calls } = await start([[]])
   const [body, key] = [['first'], 'key']

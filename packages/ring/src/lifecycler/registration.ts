@@ -16,10 +16,10 @@ import {
 } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
-import { type MemberMarks, withMark } from '../instances/marks.ts'
+import { type MemberMarks, withKept, withMark } from '../instances/marks.ts'
 import { isPlausible, ringDesc } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { withSettings } from '../instances/stated-settings.ts'
+import { asksForReplicas, withSettings } from '../instances/stated-settings.ts'
 import {
   DEFAULT_TOKENS,
   heartbeatPeriodOf,
@@ -404,7 +404,10 @@ function lifecyclerOf(
 ): Lifecycler {
   const { instance, system = nodeSystem } = options
   const { tokens: tokenCount = DEFAULT_TOKENS, state = 'ACTIVE' } = join
-  const versions = withSettings(mark === undefined ? instance.versions : withMark(instance.versions, mark), options)
+  const stated = withSettings(mark === undefined ? instance.versions : withMark(instance.versions, mark), options)
+  // Callers of replicas must be able to tell `keepOnLeave: false` from an instance that has made no choice.
+  const versions =
+    stated && join.keepOnLeave === false && asksForReplicas(options) ? withKept(stated, false, true) : stated
   const common = {
     ...join,
     instance: { ...instance, versions },

@@ -4,7 +4,7 @@
  */
 import { shown } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import { isKept } from '../instances/marks.ts'
+import { isKept, statesKept } from '../instances/marks.ts'
 import { asksForReplicas } from '../instances/stated-settings.ts'
 import type { InstanceView } from '../lookup/instance-view.ts'
 import type { RingView } from '../lookup/ring-view.ts'
@@ -26,9 +26,15 @@ export function assertCanCallReplicas(options: RingOptions): void {
 
 const checkedViews = new WeakSet<RingView>()
 
-/** Whether a running instance would be forgotten after a crash. Go programs do not publish their settings. */
+/**
+ * Whether a running instance could lose its entry without having chosen that. Go programs do not publish their
+ * settings.
+ */
 const isForgettable = ({ settings, versions, isHeartbeatHealthy }: InstanceView): boolean =>
-  isHeartbeatHealthy && settings !== undefined && !asksForReplicas(settings) && !isKept(versions, false)
+  isHeartbeatHealthy &&
+  settings !== undefined &&
+  !(asksForReplicas(settings) && statesKept(versions)) &&
+  !isKept(versions, false)
 
 /** Throws {@link RingError} INSTANCE_NOT_KEPT if an instance's own settings let it be forgotten. */
 export function assertInstancesStay(view: RingView): void {
@@ -37,7 +43,7 @@ export function assertInstancesStay(view: RingView): void {
   if (instance)
     throw new RingError(
       'INSTANCE_NOT_KEPT',
-      `the request was not sent: the instance ${shown(instance.id)} of the ring ${view.key} has not asked for replicas, so it would be forgotten after a crash, and reads would miss its data. Share one defineRing() between all programs, and join with keepOnLeave: true`,
+      `the request was not sent: the instance ${shown(instance.id)} of the ring ${view.key} would lose its entry after a crash or in a deploy, and reads would miss its data. Share one defineRing() between all programs, and join with keepOnLeave: true`,
     )
   checkedViews.add(view)
 }
