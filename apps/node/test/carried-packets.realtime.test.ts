@@ -66,14 +66,14 @@ describe('packets between two nodes', () => {
   })
 
   it('cause no suspicion when their connection is silently dropped', async () => {
-    const { transport, dropOpenStreams } = droppableTransport()
-    // The member that joins dials the connection.
-    const [a, b] = await pair({ ...anyPort, transport: 'tcp' }, { transport })
+    // Either member may have dialled the connection.
+    const [ofA, ofB] = [droppableTransport(), droppableTransport()]
+    const [a, b] = await pair({ transport: ofA.transport }, { transport: ofB.transport })
     // Wait for the join gossip to end, so that the first lost packet is a probe.
     await soon(() => expect(Math.min(acksOf(a), acksOf(b))).toBeGreaterThan(1))
     const events: string[] = []
     for (const node of [a, b]) node.on('member', ({ type }) => void events.push(type))
-    dropOpenStreams()
+    for (const { dropOpenStreams } of [ofA, ofB]) dropOpenStreams()
     for (const node of [a, b])
       await soon(() => expect(node.metrics().messaging.packetFallbacks.get('stalled')).toBeGreaterThan(2))
     expect(events).toEqual([])
