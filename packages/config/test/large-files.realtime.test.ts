@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { runCapped } from '../../../tests/kit/processes/capped.ts'
+import { isFull } from '../../../vitest.runs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-capped-files-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -21,10 +22,13 @@ function outcomeOf(text: string, read: string): Promise<unknown> {
   )
 }
 
-it('reads a runtime file of 15 MiB within a heap of 256 MiB', async () => {
+// Parsing takes seconds of CPU time, so the gate reads a third of the size.
+const mebibytes = isFull ? 15 : 5
+
+it(`reads a runtime file of ${mebibytes} MiB within a heap of 256 MiB`, async () => {
   const limits = Array.from({ length: 10 }, (_, at) => `    max_global_series_per_user_${at}: 150000\n`).join('')
-  const tenants = Array.from({ length: 37_000 }, (_, at) => `  tenant-${at}:\n${limits}`).join('')
-  expect(tenants.length).toBeGreaterThan(15 * 1024 * 1024)
+  const tenants = Array.from({ length: mebibytes * 2470 }, (_, at) => `  tenant-${at}:\n${limits}`).join('')
+  expect(tenants.length).toBeGreaterThan(mebibytes * 1024 * 1024)
   const text = `overrides:\n${tenants}multi_kv_config: {primary: etcd}\n`
   expect(await outcomeOf(text, 'readMultiSwitch([file])')).toEqual({ primary: 'etcd' })
 })
