@@ -245,7 +245,7 @@ export const largePacketScenarios: readonly Scenario[] = [
       const news = a.node.topic('news')
       await cluster.finish(news.publish(1))
       const publishes = Array.from({ length: 9 }, () => news.publish(new Uint8Array(8 * 1024 * 1024)))
-      await cluster.finish(publishes.at(-1)!, 1000)
+      await assert.rejects(cluster.finish(publishes.at(-1)!, 1000), { code: 'MEMBER_SLOW', missed: ['b'] })
       await cluster.wait(1000)
       a.process.crash()
       await cluster.wait(30_000)
