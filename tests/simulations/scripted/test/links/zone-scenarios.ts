@@ -70,14 +70,36 @@ export const zoneScenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'a member that reaches only one of 25 others calls them all through the relay that its probes have found',
+    name: 'a member that reaches only one of many others dials them through the relay that its probes have found',
+    async run(cluster) {
+      // A member that starts in a cluster of this size connects to only a few others.
+      const others = await cluster.start('abcdefghijklmnopqrstuvwxyzàáâãäåæç', { replication: 'gossip' })
+      const [lone] = await cluster.start('è', { replication: 'gossip' })
+      const connected = others.filter(({ node }) => lone!.dials.includes(node.address))
+      const [, ...unconnected] = others.filter((other) => !connected.includes(other))
+      assert.ok(unconnected.length >= 24, `${unconnected.length} members have no connection`)
+      // The member would test its links to these, and so find the relay before the calls.
+      await cluster.finish(Promise.all(connected.map(({ node }) => node.leave())))
+      await cluster.wait(3000)
+      for (const other of unconnected) cluster.drop(lone!, other)
+      await cluster.wait(10_000)
+      assert.deepEqual(lone!.node.metrics().messaging.brokenLinks ?? [], [])
+      // Members that are being dialled are the last candidates, so calling all at once would single out the relay.
+      for (const callees of [unconnected.slice(0, 4), unconnected.slice(4)]) {
+        const requests = callees.map(({ node }) => lone!.node.request(node.name, 'echo', 1))
+        // A blocked dial takes 500 ms. Searching would take longer than the rest.
+        await cluster.finish(Promise.all(requests), 700)
+      }
+    },
+  },
+  {
+    name: 'a member that reaches only one of 25 others replaces its silent connections to them in time',
     async run(cluster) {
       const [lone, , ...others] = await cluster.start('abcdefghijklmnopqrstuvwxyz', { replication: 'gossip' })
       for (const other of others) cluster.drop(lone!, other)
       await cluster.wait(10_000)
       const requests = others.map(({ node }) => lone!.node.request(node.name, 'echo', 1))
-      // A blocked dial takes 500 ms. Searching would take longer than the rest.
-      await cluster.finish(Promise.all(requests), 700)
+      await cluster.finish(Promise.all(requests), RECOVERY_MS)
     },
   },
   {
