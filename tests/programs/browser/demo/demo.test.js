@@ -157,9 +157,10 @@ it('stalls a member, which the others then suspect', async () => {
   if (isFull) await textOf('h1').toBe('All 4 members see each other')
 })
 
-it.runIf(isFull)('is accessible in light and dark mode, and at the width of a phone', async () => {
-  expect(await accessibilityProblems(page)).toEqual([])
-})
+if (isFull)
+  it('is accessible in light and dark mode, and at the width of a phone', async () => {
+    expect(await accessibilityProblems(page)).toEqual([])
+  })
 
 it("opens a member's live page without another sign-in", async () => {
   const [opened] = await Promise.all([page.waitForEvent('popup'), page.getByRole('link', { name: 'bob' }).click()])
