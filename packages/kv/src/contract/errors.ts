@@ -4,8 +4,6 @@ import { brandError } from '@hearsay/runtime/internal'
 export type KvErrorCode =
   /** The key is empty or not a string. Fix: pass a non-empty string. */
   | 'KEY_EMPTY'
-  /** No longer thrown: a lone surrogate in a key is replaced with U+FFFD. Fix: no action is needed. */
-  | 'KEY_INVALID'
   /** The key does not exist. Fix: check the key, and check that this member has joined the cluster. */
   | 'KEY_UNKNOWN'
   /**
