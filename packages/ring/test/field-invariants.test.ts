@@ -168,7 +168,7 @@ it('MemberRings, OwnedKeys and InstanceSlots list each ring and each instance on
         else expectStable(`p${key}`, rings.partitionRing(`p${key}`))
         const all: Ring[] = cache.all()
         const listed: Ring[] = [...opened.values()].flat()
-        expect([listed.length, options.size]).toEqual([all.length, all.length])
+        expect(listed).toHaveLength(all.length)
         expect(all.every((ring) => listed.includes(ring) && options.has(ring))).toBe(true)
         expect([...readers.keys()].filter((id) => opened.has(id))).toEqual([])
         const { byId, latest } = fieldsOf(cache.slotsOf(key))

@@ -81,7 +81,7 @@ it('members of the release answer as replicas, and can forward the headers that 
       return node.request('gateway', 'audit', undefined, { headers })
     })
     const options = { replicationFactor: 3, instanceId: `ingester-${name}`, address: 'ingester:9095' }
-    await cluster.finish(node.ring('ingesters', options).join())
+    await cluster.finish(node.ring('ingesters', options).join({ keepOnLeave: true }))
   }
   await cluster.wait(1000)
   const rpc = gateway.ring(defineRing('ingesters', { replicationFactor: 3 })).rpc(push)
