@@ -37,7 +37,7 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     change: code('false'),
     invariants: ['required-join'],
     scenario: 'one-fault',
-    seed: 302,
+    seed: 568,
   },
   {
     name: 'arrival of the state ignored',

@@ -22,7 +22,8 @@ export function randomCase(
   const kind = oneOf('slow', 'calm', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage')
   if (kind === 'slow') {
     const transfer = { slowValueCount: between(20, 800), endingAfterMs: between(0, 4000) }
-    return { ...transfer, size: 1, isBalanced: false, outage: undefined, ending: 'replace' }
+    // A sender's last message would wait behind the store, and delay the leave until the transfer has ended.
+    return { ...transfer, size: 1, senderCount: 0, isBalanced: false, outage: undefined, ending: 'replace' }
   }
   if (kind === 'calm')
     return {
