@@ -77,7 +77,8 @@ describe('24 overloaded members that start together', () => {
     expect(percentile(slowestMs, 50)).toBeLessThan(300)
     const totals = runs.map(({ handshakes }) => handshakes)
     expect(Math.min(...totals)).toBeGreaterThanOrEqual(PAIRS)
-    expect(percentile(totals, 50)).toBeLessThan(1.2 * PAIRS)
+    // Every member announces itself as it starts, so the two members of some pairs dial each other.
+    expect(percentile(totals, 50)).toBeLessThan(1.35 * PAIRS)
   })
 
   it('usually repeat no handshake that waits for seconds in an accept queue', async () => {
