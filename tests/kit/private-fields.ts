@@ -1,4 +1,4 @@
-/** Reads private fields through the inspector, so that classes need no accessors for the sake of their invariants. */
+/** Reads private fields through the inspector, so that the sources need no accessors for the checks of invariants. */
 import { type Runtime, Session } from 'node:inspector'
 
 // biome-ignore lint/suspicious/noExplicitAny: private fields have no type outside their class
@@ -6,43 +6,52 @@ export type Fields = Record<string, any>
 
 const session = new Session()
 session.connect()
-const objectGroup = 'private-fields'
-/** Passes objects between this module and the inspector. */
-const slot: { value?: unknown } = {}
-Object.defineProperty(globalThis, 'privateFieldsSlot', { value: slot, configurable: true })
 
-/** A session on the same thread responds synchronously. */
+/** A session of the same thread responds before `post` returns. */
 function post<Result>(method: string, parameters: object): Result {
-  let outcome: [Error | null, unknown] | undefined
-  session.post(method, parameters, (error, result) => {
-    outcome = [error, result]
+  let response: Result | undefined
+  session.post(method, parameters, (_error, result) => {
+    response = result as Result
   })
-  if (outcome![0]) throw outcome![0]
-  return outcome![1] as Result
+  if (response === undefined) throw new Error(`${method} failed`)
+  return response
 }
 
-/** Returns the own fields of an object, public and private. The names have no `#`. */
-export function fieldsOf(object: object): Fields {
-  slot.value = object
-  const expression = 'privateFieldsSlot.value'
-  const { objectId } = post<Runtime.EvaluateReturnType>('Runtime.evaluate', { expression, objectGroup }).result
+/** Passes values between this module and the inspector. */
+const slot: { object?: object; values: unknown[] } = { values: [] }
+Object.defineProperty(globalThis, 'privateFieldsSlot', { value: slot, configurable: true })
+
+/**
+ * Returns a copy of an object's public and private fields, the latter without their `#`. Reading a field that does not
+ * exist throws, so that a renamed field cannot disable its check.
+ */
+export function fieldsOf<Known extends object = Fields>(object: object): Known {
+  const objectGroup = 'private-fields'
+  slot.object = object
+  const { objectId } = post<Runtime.EvaluateReturnType>('Runtime.evaluate', {
+    expression: 'privateFieldsSlot.object',
+    objectGroup,
+  }).result
   const { privateProperties = [] } = post<{ privateProperties?: { name: string; value?: Runtime.RemoteObject }[] }>(
     'Runtime.getProperties',
     { objectId, ownProperties: true },
   )
-  const fields = privateProperties.filter(({ value }) => value !== undefined && value.type !== 'function')
+  const stored = privateProperties.flatMap(({ name, value }) => (value ? [{ name: name.slice(1), value }] : []))
   post('Runtime.callFunctionOn', {
     objectId,
-    functionDeclaration: 'function (...values) { privateFieldsSlot.value = values }',
-    arguments: fields.map(({ value }) => value),
+    functionDeclaration: '(...values) => { privateFieldsSlot.values = values }',
+    arguments: stored.map(({ value: { objectId, value, unserializableValue } }) => ({
+      objectId,
+      value,
+      unserializableValue,
+    })),
   })
   post('Runtime.releaseObjectGroup', { objectGroup })
-  const values = slot.value as unknown[]
-  const functions = privateProperties.filter(({ value }) => value?.type === 'function')
-  return {
-    ...object,
-    // Only their presence matters, as for the function that cancels a timer.
-    ...Object.fromEntries(functions.map(({ name }) => [name.slice(1), true])),
-    ...Object.fromEntries(fields.map(({ name }, index) => [name.slice(1), values[index]])),
-  }
+  const fields = { ...object, ...Object.fromEntries(stored.map(({ name }, index) => [name, slot.values[index]])) }
+  return new Proxy(fields, {
+    get(target, name) {
+      if (name in target) return Reflect.get(target, name)
+      throw new Error(`${object.constructor.name} has no field ${String(name)}`)
+    },
+  }) as Known
 }

@@ -1,6 +1,7 @@
 /** Random steps for the stateful classes that a small cluster does not reach, or does not drive to their limits. */
 import { deepStrictEqual as equal, ok } from 'node:assert'
 import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
+import { fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { MultiClient } from '../src/clients/clients.ts'
 import { PublishedState } from '../src/clients/published-state.ts'
 import { AckTimeout } from '../src/direct/ack-timeout.ts'
@@ -18,7 +19,6 @@ import { ChunkedMap } from '../src/values/chunked-map.ts'
 import { ComposedMembers } from './composed-members.ts'
 import { Member, pairOf, ring, stateWith } from './dskit-member.ts'
 import { mapType, Peer, START, stateOf } from './machine-peer.ts'
-import { fieldsOf } from './private-fields.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
 /** The steps of a history, by name. Each takes a random number, from which it derives its arguments. */

@@ -1,6 +1,7 @@
 /** Checks of the invariants that the stateful classes state beside their fields, by recounting what they track. */
 import { deepStrictEqual as equal, ok } from 'node:assert'
 import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
+import { fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { MAX_ACK_TIMEOUT_MS } from '../src/direct/ack-timeout.ts'
 import { MAX_DISAGREEMENTS } from '../src/direct/anti-entropy.ts'
 import { MAX_CONFIRMED_KEYS } from '../src/direct/confirmation-requests.ts'
@@ -21,7 +22,6 @@ import { reserveOf } from '../src/replica/reserves.ts'
 import { MAX_UNDECLARED_BYTES } from '../src/replica/unmerged-pairs.ts'
 import { MAX_TRACKED_KEYS } from '../src/store/own-writes.ts'
 import { addDigests } from '../src/values/common.ts'
-import { fieldsOf } from './private-fields.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: private fields have no types outside their class
 type Untyped = any

@@ -171,7 +171,8 @@ it('MemberRings, OwnedKeys and InstanceSlots list each ring and each instance on
         expect(listed).toHaveLength(all.length)
         expect(all.every((ring) => listed.includes(ring) && options.has(ring))).toBe(true)
         expect([...readers.keys()].filter((id) => opened.has(id))).toEqual([])
-        const { byId, latest } = fieldsOf(cache.slotsOf(key))
+        const { latest } = cache.slotsOf(key)
+        const { byId } = fieldsOf(cache.slotsOf(key))
         for (const [id, slot] of byId) expectStable(`${key} ${id}`, slot)
         expect(latest === undefined || [...byId.values()].includes(latest)).toBe(true)
       }
