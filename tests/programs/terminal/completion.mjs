@@ -118,6 +118,8 @@ async function start() {
     '-ring.key=workers',
   ]
   const child = spawn(process.execPath, [run, 'hearsayd', '-profile=local', ...flags], {
+    // The commands look for the daemon's token in the same home directory.
+    env,
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const [line] = await once(createInterface({ input: child.stdout }), 'line')

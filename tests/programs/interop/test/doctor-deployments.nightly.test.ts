@@ -477,7 +477,10 @@ describe.concurrent('hearsay doctor', () => {
     expect(suspected.join()).not.toMatch(/forg[eo]t|restart/i)
     // One fresh heartbeat, in any ring, shows that the clock is right.
     await go.register('collectors/distributor', 'distributor-0', [1])
-    expect(await remedies()).toEqual([expect.stringContaining('Restart'), expect.stringContaining('check its log')])
+    expect(await remedies()).toEqual([
+      expect.stringContaining('restart these instances'),
+      expect.stringContaining('check its log'),
+    ])
   })
 
   test('uses the configured primary store if the runtime file is unreadable, and forget refuses', async (context) => {
