@@ -85,6 +85,8 @@ export async function trial(program: ProgramName, fault: FaultName, occasion: Oc
   for (const op of [4, 5, 6]) await round(op)
   if (occasion === 'before a late deploy') await deploy()
   await cluster.wait(settleMs)
+  // Calls reject while the database is down, so a long fault may have left the ledger empty.
+  await round(8)
   await cluster.finish(Promise.all([...running].map(({ node }) => node.leave())))
 
   const lost = ledger.filter(([key, op]) => !db.row(key).ops.includes(op)).length
