@@ -7,7 +7,7 @@
 //   npm run scale -- cold-start [--nodes 100] [--write]
 //   npm run scale -- forming [--nodes 100] [--processes 4] [--write]
 
-import { rmSync } from 'node:fs'
+import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
@@ -33,6 +33,8 @@ await build({
   outExtension: { '.js': '.mjs' },
   logLevel: 'silent',
 })
+// The bundled `http-api.ts` looks for this file beside itself.
+cpSync(join(import.meta.dirname, '../../../kit/processes/api-token.txt'), join(folder, 'api-token.txt'))
 process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
 const { main } = await import(pathToFileURL(join(folder, 'main.mjs')).href)
 process.exit(await main(process.argv.slice(2)))
