@@ -95,6 +95,20 @@ it('refuses requests to replicas that have joined without a definition and witho
   expect(calls).toEqual([])
 })
 
+it('refuses all() if an instance of a zone-aware ring has no zone, but still writes', async () => {
+  const { members, hosts, ring, rpc, calls, failure } = await start([['a1'], ['b1'], ['c1'], []])
+  const zoneless = defineRing('ingesters', { replicationFactor: 3, zoneAwareness: false })
+  await members.finish(hosts[3]!.rings.get(zoneless, { instanceId: 'stray' }).join({ keepOnLeave: true }))
+  await members.wait(2000)
+  for (const each of [rpc, ring.shard('tenant', 4).rpc(push)])
+    expect(await failure(each.all([]))).toMatchObject({
+      code: 'OPTION_INVALID',
+      message: expect.stringMatching(/stray/),
+    })
+  expect(calls).toEqual([])
+  expect(await members.finish(rpc.quorum('k', ['k']))).toHaveLength(2)
+})
+
 it('sends the body as it was when the call was made, also if the request has to wait for an owner', async () => {
   const { members, hosts, caller, calls } = await start([[]])
   const [body, key] = [['first'], 'key']

@@ -47,3 +47,16 @@ export function assertInstancesStay(view: RingView): void {
     )
   checkedViews.add(view)
 }
+
+/**
+ * Throws {@link RingError} OPTION_INVALID if only some instances of a zone-aware ring have a zone. The others may hold
+ * several replicas of a key, so a majority of zones need not include a quorum.
+ */
+export function assertZonesAreComplete({ key, zones, instances }: RingView): void {
+  if (zones.length < 2 || zones[0] !== '') return
+  const id = instances.find(({ zone }) => zone === '')?.id
+  throw new RingError(
+    'OPTION_INVALID',
+    `the request was not sent: the instance ${shown(id)} of the zone-aware ring ${key} has no zone, so a majority of zones could miss its data. Share one defineRing() between all programs, and join with a zone`,
+  )
+}

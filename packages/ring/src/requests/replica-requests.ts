@@ -24,6 +24,7 @@ import type { RingKey, RingView } from '../lookup/ring-view.ts'
 import { type AskInstance, DEFAULT_TIMEOUT_MS, isMistake } from '../options/ask-instance.ts'
 import { sendBatch } from './batch.ts'
 import { doUntilQuorum } from './quorum.ts'
+import { assertZonesAreComplete } from './replica-conditions.ts'
 
 /** Options of a request to replicas. */
 export interface ReplicaRequestOptions {
@@ -125,9 +126,11 @@ export function replicaRpc<Definition extends RequestDefinition>(
         fanOut.untilQuorum(fanOut.view.get(key, fanOut.operation), body),
       ),
     all: (...[body, options = NO_OPTIONS]) =>
-      run('all()', options, OPTIONS, 'read', (fanOut) =>
-        fanOut.untilQuorum(fanOut.view.replicationSet(fanOut.operation), body),
-      ),
+      run('all()', options, OPTIONS, 'read', (fanOut) => {
+        const replicas = fanOut.view.replicationSet(fanOut.operation)
+        if (replicas.maxUnavailableZones !== undefined) assertZonesAreComplete(fanOut.view)
+        return fanOut.untilQuorum(replicas, body)
+      }),
     batch: (items, options = NO_OPTIONS as never) =>
       run('batch()', options, BATCH_OPTIONS, 'write-no-extend', (fanOut) => {
         if (!Array.isArray(items)) throw invalidCall('batch()', `takes an array of items, not ${shown(items)}`)
