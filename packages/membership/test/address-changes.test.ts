@@ -309,6 +309,16 @@ describe('a live member whose name or address is announced by another member', (
     expect(events(effects)).toMatchObject(isConflict ? [{ type: 'conflict', claimedBy: endpoint(77) }] : [])
   })
 
+  it('has one conflict if the ack of an older claimant is duplicated', () => {
+    const bench = six()
+    const answer = ({ seqNo }: Ping) => bench.hear(peer, { type: 'ack', seqNo, payload: null })
+    const [toClaimant] = pinged(contest(bench, 4)) as [Ping]
+    const conflicts = () => events(pinged(answer(toClaimant)).flatMap(answer)).length
+    expect(conflicts()).toBe(1)
+    live(bench, 10 * probing.probe.intervalMs)
+    expect(conflicts()).toBe(0)
+  })
+
   it('causes one ping per probe timeout to the addresses of older claims', () => {
     const bench = six()
     expect([contest(bench, 4), contest(bench, 4)].map((effects) => pinged(effects).length)).toEqual([1, 0])

@@ -46,8 +46,9 @@ export class Takeovers {
   // Invariant: each claimed name has a record, and there are at most `MAX_NAME_CLAIMS`.
   /** The claimant's endpoint for each name whose holder is being probed. */
   readonly #claimants = new Map<string, string>()
-  /** The latest ping to a claimant that is not newer than the holder. One is sent per probe timeout. */
-  #olderClaim: { name: string; endpoint: string; seqNo: number; untilMs: number } | undefined
+  /** The unanswered ping to a claimant that is not newer than the holder. One is sent per probe timeout. */
+  #olderClaim: { name: string; endpoint: string; seqNo: number } | undefined
+  #nextClaimPingAt = Number.NEGATIVE_INFINITY
   /** Each side has its own rate limit, so that a claim suppresses no other message about the name. */
   readonly #toHolders: Reminders
   readonly #toClaimants: Reminders
@@ -136,6 +137,7 @@ export class Takeovers {
     const { table, queue } = this.#context
     if (seqNo === this.#olderClaim?.seqNo) {
       const { name, endpoint } = this.#olderClaim
+      this.#olderClaim = undefined
       const holder = table.find(name)
       if (holder !== NO_PEER && isLive(table, holder)) this.#probeHolder(holder, endpoint, now)
       return true
@@ -184,9 +186,10 @@ export class Takeovers {
 
   /** Checks whether an older claim comes from a running process, and not from stale gossip about a previous one. */
   #pingClaimant(name: string, endpoint: string, now: number): void {
-    if (this.#olderClaim && now < this.#olderClaim.untilMs) return
+    if (now < this.#nextClaimPingAt) return
     const seqNo = this.#context.nextSeqNo()
-    this.#olderClaim = { name, endpoint, seqNo, untilMs: now + this.#context.tuning.probe.timeoutMs }
+    this.#olderClaim = { name, endpoint, seqNo }
+    this.#nextClaimPingAt = now + this.#context.tuning.probe.timeoutMs
     this.#context.out.send(endpoint, [this.#context.ping(name, seqNo)], 'probe')
   }
 
