@@ -27,6 +27,8 @@ const GROUP_WINDOW_MS = 5000
 const CROWD = 4
 /** Maximum time between the alive and the leave message of a takeover, which are sent in one packet. */
 const REVIVAL_WINDOW_MS = 1000
+/** A takeover's leave is 1 to 3 below the new process's incarnation, which refutations may raise before it joins. */
+const MAX_TAKEOVER_LEAD = 8
 
 const verbs: Readonly<Record<Happening['type'], readonly [one: string, many: string]>> = {
   join: ['joined', 'joined'],
@@ -41,9 +43,9 @@ const verbs: Readonly<Record<Happening['type'], readonly [one: string, many: str
 }
 
 /**
- * Marks each leave that is followed by a join from another address as a replacement. A new process sends that leave
- * itself if its predecessor crashed, so it does not show that the predecessor left. If the predecessor is suspect or
- * dead, the new process first announces it as alive, which is omitted.
+ * Marks as a replacement each leave that a new process at another address sent for its crashed predecessor. Such a
+ * leave has a new incarnation, just below that of the new process, whereas a member's own leave keeps the one that it
+ * had. If the predecessor is suspect or dead, the new process first announces it as alive, which is omitted.
  */
 function withReplacements(events: readonly TimelineJson[]): readonly Happening[] {
   const shown = new Map<string, Happening>()
@@ -52,12 +54,16 @@ function withReplacements(events: readonly TimelineJson[]): readonly Happening[]
     shown.set(event.id, event)
     if (event.type === 'conflict') continue
     const history = histories.get(event.member.name) ?? []
-    const [leave, revival, accusation] = [history.at(-1), history.at(-2), history.at(-3)]
+    const [leave, previous, accusation] = [history.at(-1), history.at(-2), history.at(-3)]
     histories.set(event.member.name, [...history.slice(-2), event])
     if (event.type !== 'join' || leave?.type !== 'leave' || isSameAddress(leave, event)) continue
+    const lead = event.member.incarnation - leave.member.incarnation
+    if (lead < 1 || lead > MAX_TAKEOVER_LEAD) continue
+    if (previous?.member.incarnation === leave.member.incarnation) {
+      if (!isRevival(accusation, previous, leave)) continue
+      shown.delete(previous.id)
+    }
     shown.set(leave.id, { ...leave, type: 'replaced' })
-    const wasAccused = accusation?.type === 'suspect' || accusation?.type === 'fail'
-    if (wasAccused && revival && isSameAddress(accusation, leave) && isRevival(revival, leave)) shown.delete(revival.id)
   }
   return [...shown.values()]
 }
@@ -65,10 +71,16 @@ function withReplacements(events: readonly TimelineJson[]): readonly Happening[]
 const isSameAddress = ({ member: one }: TimelineJson, { member: other }: TimelineJson): boolean =>
   one.addr === other.addr && one.port === other.port
 
-const isRevival = ({ type, at, member }: TimelineJson, leave: TimelineJson): boolean =>
-  (type === 'alive' || type === 'join') &&
-  member.incarnation === leave.member.incarnation &&
-  Date.parse(leave.at) - Date.parse(at) < REVIVAL_WINDOW_MS
+/**
+ * Whether `event` came from the alive message of a takeover. If the member was not accused here, it clears its
+ * metadata.
+ */
+function isRevival(accusation: TimelineJson | undefined, event: TimelineJson, leave: TimelineJson): boolean {
+  if (Date.parse(leave.at) - Date.parse(event.at) >= REVIVAL_WINDOW_MS) return false
+  if (event.type === 'update') return true
+  const wasAccused = accusation?.type === 'suspect' || accusation?.type === 'fail'
+  return wasAccused && isSameAddress(accusation, leave) && (event.type === 'alive' || event.type === 'join')
+}
 
 /** Converts events to timeline entries, newest first. */
 export function timeline(events: readonly TimelineJson[]): readonly Entry[] {

@@ -147,32 +147,45 @@ describe('the timeline', () => {
     ])
   })
 
-  const life = (...steps: readonly (readonly [seconds: number, type: TimelineJson['type'], host: number])[]) =>
-    steps.map(([seconds, type, host], id) =>
+  type Step = readonly [seconds: number, type: TimelineJson['type'], host: number, incarnation: number]
+  const life = (...steps: readonly Step[]) =>
+    steps.map(([seconds, type, host, incarnation], id) =>
       event(id, {
         type,
         at: new Date(seconds * 1000).toISOString(),
-        member: memberJson(member('n', { address: `10.0.0.${host}:1` })),
+        member: memberJson(member('n', { address: `10.0.0.${host}:1`, incarnation })),
       }),
     )
   const replaced = 'was replaced by a new process'
   it.each([
-    ['a leave', life([1, 'leave', 1]), ['left']],
-    ['a leave and a restart at the same address', life([1, 'leave', 1], [2, 'join', 1]), ['left', 'joined']],
-    ['a takeover', life([1, 'leave', 1], [2, 'join', 2]), [replaced, 'joined']],
+    ['a leave', life([1, 'leave', 1, 5]), ['left']],
+    ['a leave and a restart at the same address', life([1, 'leave', 1, 5], [2, 'join', 1, 6]), ['left', 'joined']],
+    ['a leave and a restart at a new address', life([1, 'leave', 1, 5], [2, 'join', 2, 90]), ['left', 'joined']],
+    ['a leave and a restart of a Go member', life([1, 'leave', 1, 1], [2, 'join', 2, 1]), ['left', 'joined']],
+    [
+      'a short run, a leave and a restart at a new address',
+      life([1, 'join', 1, 5], [1.5, 'leave', 1, 5], [2, 'join', 2, 6]),
+      ['joined', 'left', 'joined'],
+    ],
+    ['a takeover', life([1, 'leave', 1, 87], [2, 'join', 2, 90]), [replaced, 'joined']],
     [
       'a takeover of a suspect',
-      life([1, 'suspect', 1], [2, 'alive', 1], [2, 'leave', 1], [3, 'join', 2]),
+      life([1, 'suspect', 1, 5], [2, 'alive', 1, 87], [2, 'leave', 1, 87], [3, 'join', 2, 90]),
       ['is suspected', replaced, 'joined'],
     ],
     [
+      'a takeover of a member that only others suspect',
+      life([2, 'update', 1, 87], [2, 'leave', 1, 87], [3, 'join', 2, 90]),
+      [replaced, 'joined'],
+    ],
+    [
       'a takeover of a dead member',
-      life([1, 'fail', 1], [2, 'join', 1], [2, 'leave', 1], [3, 'join', 2]),
+      life([1, 'fail', 1, 5], [2, 'join', 1, 87], [2, 'leave', 1, 87], [3, 'join', 2, 90]),
       ['is dead', replaced, 'joined'],
     ],
     [
       'a refutation and a later takeover',
-      life([1, 'suspect', 1], [2, 'alive', 1], [9, 'leave', 1], [10, 'join', 2]),
+      life([1, 'suspect', 1, 5], [2, 'alive', 1, 6], [9, 'leave', 1, 87], [10, 'join', 2, 90]),
       ['is suspected', 'refuted the suspicion', replaced, 'joined'],
     ],
   ])('describes %s', (_, events, expected) => {

@@ -2,12 +2,15 @@
 import { counter, lastWriterMap, orSet, register } from '@hearsay/kv'
 import { createNode, memoryNetwork, ringDesc } from '@hearsay/node'
 import { expect, it, onTestFinished } from 'vitest'
-import { Changes } from '../src/overview/changes.ts'
+import { Changes, MAX_COMPARED_ENTRIES } from '../src/overview/changes.ts'
 
 const NAME = 'web-1.prod.example.com'
 
+/** The overview knows nothing about the layout of a type with this ID. */
+const custom = { ...lastWriterMap, codecId: 'example.custom' }
+
 async function setUp() {
-  const node = await createNode({ name: NAME, transport: memoryNetwork(), logger: false })
+  const node = await createNode({ name: NAME, transport: memoryNetwork(), logger: false, values: [custom] })
   onTestFinished(() => node.close())
   const changes = new Changes()
   const watch = node.kv.watch('key')[Symbol.asyncIterator]()
@@ -70,6 +73,26 @@ it('lists the elements that are added to and removed from a set', async () => {
   expect((await after(kv.update('key', orSet, (set) => set.add('a.b')))).fields).toMatchObject([{ after: '"a.b"' }])
   const removal = await after(kv.update('key', orSet, (set) => set.delete('a.b')))
   expect(removal.fields).toMatchObject([{ before: '"a.b"', removed: true }])
+})
+
+it.each([false, true])(
+  'lists a removed entry of a custom type, and not its tombstone (page opened later: %s)',
+  async (isOpenedLater) => {
+    const { kv, changes, after } = await setUp()
+    await after(kv.update('key', custom, (map) => map.set('kept', 1).set('gone', 2).set('old', 3)))
+    await after(kv.update('key', custom, (map) => map.delete('old')))
+    if (isOpenedLater) for (const entry of kv.scan()) changes.begin(entry)
+    const { fields } = await after(kv.update('key', custom, (map) => map.delete('gone')))
+    expect(fields).toContainEqual(expect.objectContaining({ name: 'entries.gone.value', before: '2', removed: true }))
+    expect(fields.filter(({ name, removed }) => !removed || !name.startsWith('entries.gone.'))).toEqual([])
+  },
+)
+
+it('only counts the changed entries of a large value of a custom type', async () => {
+  const { kv, after } = await setUp()
+  const names = Array.from({ length: MAX_COMPARED_ENTRIES + 1 }, (_, index) => `${index}`)
+  await after(kv.update('key', custom, (empty) => names.reduce((map, name) => map.set(name, 0), empty)))
+  expect(await after(kv.update('key', custom, (map) => map.set('0', 1)))).toMatchObject({ fields: [], more: 1 })
 })
 
 it("lists a counter's total, and not the share of the last writer", async () => {

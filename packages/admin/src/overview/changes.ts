@@ -2,11 +2,14 @@
 import type { KvChange, KvEntry } from '@hearsay/kv'
 import { OrderedMap } from '@hearsay/runtime/internal'
 import type { AdminKv } from '../admin-node.ts'
-import { changedEntries, type Entry, entriesOf, type TimeUnit } from './entries.ts'
+import { changedEntries, type Entry, entriesOf, isCustom, type TimeUnit } from './entries.ts'
 
 /** Largest value that the overview reads at startup. Larger values are tracked only through their changes. */
 const MAX_READ_BYTES = 64 * 1024
-/** Maximum number of entries in a change that the overview compares field by field. It only counts a larger one. */
+/**
+ * Maximum number of entries in a change, or in a value of a custom type, that the overview compares field by field. It
+ * only counts a larger change.
+ */
 export const MAX_COMPARED_ENTRIES = 1000
 /** Maximum number of fields shown for one change in the overview. */
 export const MAX_SHOWN_FIELDS = 20
@@ -83,12 +86,13 @@ export class Changes {
 
   /** Records a change, unless it changed no field and is not a deletion. */
   add(kv: AdminKv, event: KvChange, at: number): void {
-    const { key, codecId, change, origin, deleted } = event
+    const { key, codecId, change, value, origin, deleted } = event
     const type = kv.type(codecId)
     const entryCount = type?.names(change).length ?? 0
-    const uncompared = entryCount > MAX_COMPARED_ENTRIES ? entryCount : 0
-    if (uncompared > 0) this.#memory.skip(key)
-    const entries = type && uncompared === 0 ? changedEntries(type, event) : []
+    const isTooLarge = (type && isCustom(type) ? type.names(value).length : entryCount) > MAX_COMPARED_ENTRIES
+    const uncompared = isTooLarge ? entryCount : 0
+    if (isTooLarge) this.#memory.skip(key)
+    const entries = type && !isTooLarge ? changedEntries(type, event) : []
     const changed = entries.length > 0 ? this.#memory.learn(key, entries) : []
     const routine = !deleted && changed.length > 0 && changed.every(({ renewed }) => renewed)
     const fields = routine ? changed : changed.filter(({ renewed }) => !renewed)

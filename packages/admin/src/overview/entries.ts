@@ -31,13 +31,19 @@ export interface Entry {
 type Json = Readonly<Record<string, unknown>>
 
 /** Returns the entries of a whole value. */
-export const entriesOf = (type: AnyValueType, state: unknown): readonly Entry[] =>
-  (layouts.get(type.codecId) ?? unknownLayout)(type.toJson(state))
+export function entriesOf(type: AnyValueType, state: unknown): readonly Entry[] {
+  const layout = layouts.get(type.codecId)
+  if (layout) return layout(type.toJson(state))
+  return [{ path: '', name: '', fields: leavesOf(type.toJson(type.dropTombstones(state, undefined).state)) }]
+}
+
+/** Whether the layout of a type's delta and tombstones is unknown, so that its whole value is compared as one entry. */
+export const isCustom = (type: AnyValueType): boolean => !layouts.has(type.codecId)
 
 /** Returns the entries that a change has touched. */
 export function changedEntries(type: AnyValueType, { change, value }: KvChange): readonly Entry[] {
   // The delta of a counter or set holds the parts of some writers, which do not determine the result.
-  if (type.codecId === 'hearsay.counter') return entriesOf(type, value)
+  if (type.codecId === 'hearsay.counter' || isCustom(type)) return entriesOf(type, value)
   const touched = entriesOf(type, change)
   if (type.codecId !== 'hearsay.orSet') return touched
   const present = new Map(entriesOf(type, type.only!(value, type.names(change))).map((entry) => [entry.path, entry]))
@@ -102,10 +108,6 @@ const layouts = new Map<string, (json: Json) => readonly Entry[]>([
   ['replicaDesc', (json) => [replica(json, '', '')]],
   ['propagationDelayTracker', (json) => named(json, 'beacons', beacon)],
 ])
-
-/** The delta of a custom type may omit whatever is unchanged, so each leaf is an entry, and none counts as removed. */
-const unknownLayout = (json: unknown): readonly Entry[] =>
-  Array.from(leavesOf(json), ([path, text]) => ({ path, name: path, fields: new Map([['', text]]) }))
 
 /** Returns the display text of each leaf by its path, in which any name that could be ambiguous is quoted. */
 function leavesOf(json: unknown, path = '', leaves = new Map<string, string>()): Map<string, string> {
