@@ -1,8 +1,9 @@
 // Goal: two browser windows on two servers share one chat, and a window fails over when its server is killed. Method:
-// real Chromium loads the pages. Screenshots are saved in the folder `pictures`.
+// real Chromium loads the pages. A full run saves screenshots in the folder `pictures`.
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openBrowser, views } from '../../../packages/admin/browser/looking.ts'
+import { isFull } from '../../../vitest.runs.ts'
 import { startChat } from '../test/start-chat.js'
 
 let browser
@@ -28,7 +29,8 @@ const say = async (page, text) => {
   await page.getByLabel('Message').fill(text)
   await page.getByRole('button', { name: 'Send' }).click()
 }
-const picture = (page, name) => page.screenshot({ path: join(import.meta.dirname, 'pictures', `${name}.png`) })
+const picture = (page, name) =>
+  isFull && page.screenshot({ path: join(import.meta.dirname, 'pictures', `${name}.png`) })
 
 it('the chat connects two browser windows on two servers, including after one server is killed', async () => {
   const [one, two] = chat.servers

@@ -6,7 +6,7 @@ export default defineConfig({
   ...shared,
   test: {
     ...nativeSources,
-    name: 'chat in a browser',
+    name: 'Socket.IO chat in a browser',
     include: ['*.test.js'],
     testTimeout: 300_000,
     hookTimeout: 300_000,

@@ -1,6 +1,7 @@
 /** Checks the layout and accessibility of a page. */
 import axe from 'axe-core'
 import type { Page, ViewportSize } from 'playwright-core'
+import { isFull } from '../../../vitest.runs.ts'
 import { views } from './looking.ts'
 
 interface View {
@@ -8,12 +9,14 @@ interface View {
   readonly viewport: ViewportSize
 }
 
+/** Two views cover both colour schemes and both widths. */
+const usualViews = isFull ? Object.values(views) : [views.dark, views.phone]
+
 /** Returns the overflows and the violations that axe finds in each view. */
-export async function accessibilityProblems(
-  page: Page,
-  shown: readonly View[] = Object.values(views),
-): Promise<string[]> {
+export async function accessibilityProblems(page: Page, shown: readonly View[] = usualViews): Promise<string[]> {
   const problems: string[] = []
+  // The page's content security policy blocks injected script tags, but not `evaluate`.
+  await page.evaluate(axe.source)
   for (const { colorScheme, viewport } of shown) {
     const report = (problem: string) => problems.push(`${colorScheme}, ${viewport.width} px: ${problem}`)
     await page.emulateMedia({ colorScheme })
@@ -23,10 +26,9 @@ export async function accessibilityProblems(
       .locator('.application .scroll')
       .evaluateAll((all) => all.filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel))
     for (const label of clipped) report(`${label} is clipped`)
-    // The page's content security policy blocks injected script tags, but not `evaluate`.
-    await page.evaluate(axe.source)
     const { violations } = await page.evaluate(() =>
       (globalThis as unknown as { axe: typeof axe }).axe.run({
+        resultTypes: ['violations'],
         runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'best-practice'],
       }),
     )

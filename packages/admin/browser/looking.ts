@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import { isFull } from '../../../vitest.runs.ts'
 import { createAdmin } from '../src/admin.ts'
 import type { AdminNode } from '../src/admin-node.ts'
 import { requestListener } from '../src/node.ts'
@@ -26,7 +27,7 @@ export interface Looking {
   readonly page: Page
   /** Errors of the page, and requests that left the machine. */
   readonly faults: readonly string[]
-  /** Saves a full-page screenshot. */
+  /** Saves a full-page screenshot, in a full run only. */
   picture(name: string, view?: keyof typeof views): Promise<void>
   /** Stops serving, as a killed member does. */
   kill(): void
@@ -51,6 +52,7 @@ export async function look(browser: Browser, node: AdminNode, system?: AdminSyst
     page,
     faults,
     async picture(name, view = 'light') {
+      if (!isFull) return
       const { colorScheme, viewport } = views[view]
       await page.emulateMedia({ colorScheme })
       await page.setViewportSize(viewport)

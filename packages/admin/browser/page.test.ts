@@ -253,6 +253,18 @@ describe('the live page of a real cluster', () => {
     expect(await page.locator('#timeline').getByText('api-2 left').count()).toBe(0)
   })
 
+  it('shows a member that leaves and restarts at a new address as having left', async () => {
+    await all.nodes[2]!.leave()
+    await page.locator('#timeline').getByText('api-3 left').waitFor()
+    await using successor = await createNode({ name: 'api-3', transport: all.network, join: [all.nodes[0]!.address] })
+    await page.locator('#member-rows').getByText(successor.address, { exact: true }).waitFor({ state: 'attached' })
+    const entries = await page.locator('#timeline li', { hasText: 'api-3' }).allTextContents()
+    expect(entries.slice(0, 2)).toEqual([
+      expect.stringContaining('api-3 joined'),
+      expect.stringContaining('api-3 left'),
+    ])
+  })
+
   it('raises no errors and makes no external requests', () => expect(looking.faults).toEqual([]))
 })
 

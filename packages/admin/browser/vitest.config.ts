@@ -4,14 +4,13 @@ import { nativeSources, shared, usual } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,
-  // Use one browser and one page at a time, to limit the load on the machine.
   test: {
     ...nativeSources,
-    name: 'browser',
+    name: 'live page in a browser',
     include: ['*.test.ts'],
     exclude: usual.exclude,
     testTimeout: 300_000,
     hookTimeout: 300_000,
-    fileParallelism: false,
+    isolate: false,
   },
 })

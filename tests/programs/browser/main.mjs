@@ -1,5 +1,5 @@
-// Tests a node's live page, the chat example and the demo's page in a real browser. The first two save screenshots in
-// `browser/pictures`. Arguments are passed to Vitest.
+// Tests a node's live page, the chat example and the demo's page in a real browser. In a full run, the first two save
+// screenshots in `browser/pictures`. Arguments are passed to Vitest.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -8,12 +8,13 @@ import { chromiumPath } from '../../kit/processes/chromium.mjs'
 
 const HEARSAY_CHROMIUM = chromiumPath()
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')
-const statuses = ['packages/admin/browser', 'examples/socket.io-chat/browser', 'tests/programs/browser/demo'].map(
-  (folder) =>
-    spawnSync(process.execPath, [vitest, 'run', '--root', folder, ...process.argv.slice(2)], {
-      cwd: root,
-      stdio: 'inherit',
-      env: { ...process.env, HEARSAY_CHROMIUM },
-    }).status,
+const { status } = spawnSync(
+  process.execPath,
+  [vitest, 'run', '--root', import.meta.dirname, ...process.argv.slice(2)],
+  {
+    cwd: root,
+    stdio: 'inherit',
+    env: { ...process.env, HEARSAY_CHROMIUM },
+  },
 )
-process.exit(statuses.every((status) => status === 0) ? 0 : 1)
+process.exit(status ?? 1)

@@ -6,7 +6,7 @@ export default defineConfig({
   test: {
     ...nativeSources,
     ...usual,
-    name: 'the demo in a browser',
+    name: 'demo in a browser',
     // These timeouts only end hangs.
     expect: { poll: { timeout: 60_000, interval: 100 } },
     hookTimeout: usual.testTimeout,
