@@ -988,7 +988,7 @@ export class Memberlist {
   async #close(): Promise<void> {
     // Closing during startup must not turn the failed start into an unhandled rejection.
     for (const start of [this.#starting, this.#startingAndJoining]) if (start) droppable(start)
-    this.#seedWarnings.stop(this.hasJoined)
+    this.#seedWarnings.stop(!this.hasJoined && !this.#isSeed)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()
     this.#network.streams.stop()

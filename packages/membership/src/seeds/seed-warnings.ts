@@ -55,10 +55,10 @@ export class SeedWarnings {
     this.#reported.delete(seed)
   }
 
-  /** A member that stops without ever having joined a cluster reports its seeds now, since it ran alone. */
-  stop(hasJoined: boolean): void {
+  /** A member that has never joined, and is not a seed itself, has missed its cluster, and reports its seeds now. */
+  stop(hasMissedCluster: boolean): void {
     this.#disarm?.()
-    if (!hasJoined) this.#check(Number.POSITIVE_INFINITY)
+    if (hasMissedCluster) this.#check(Number.POSITIVE_INFINITY)
     this.#pending.clear()
   }
 

@@ -13,12 +13,12 @@ async function workAndLeave(member: Messenger): Promise<string[]> {
   return [...warnings, ...events.filter((event) => event === 'gap')]
 }
 
-it.concurrent('one of two seeded replicas notes only that the other is down', async () => {
+it.concurrent('one of two seeded replicas works and stops quietly', async () => {
   const { first, last } = await freeRange(2)
   using lone = await startMessenger('lone', {
     node: { bindPort: first, join: [`127.0.0.1:${first}`, `127.0.0.1:${last}`] },
   })
-  expect(await workAndLeave(lone)).toEqual(['HEARSAY_SEED_UNREACHABLE'])
+  expect(await workAndLeave(lone)).toEqual([])
 })
 
 it.concurrent('a deploy and a full stop after a crash are quiet', async ({ onTestFinished }) => {

@@ -37,14 +37,11 @@ async function service(size: number, options: NodeOptions = {}) {
   return { cluster, members, add, work, timeOf, stop, alarms }
 }
 
-it.each([undefined, '/data'])(
-  'a lone replica with the dataDir %s notes only that its seed is down',
-  async (dataDir) => {
-    const { members, stop, alarms } = await service(1, { join: ['10.0.0.1:7946', '10.0.0.9:7946'], dataDir })
-    await stop(members[0]!)
-    expect(alarms()).toEqual(['HEARSAY_SEED_UNREACHABLE'])
-  },
-)
+it.each([undefined, '/data'])('a lone replica with the dataDir %s stops quietly', async (dataDir) => {
+  const { members, stop, alarms } = await service(1, { join: ['10.0.0.1:7946', '10.0.0.9:7946'], dataDir })
+  await stop(members[0]!)
+  expect(alarms()).toEqual([])
+})
 
 it.each([0, 20_000, 180_000])('a deploy and a full stop %i ms after a replaced crash are quiet', async (ms) => {
   const { cluster, members, add, stop, alarms } = await service(3)
