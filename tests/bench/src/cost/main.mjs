@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { ringJoin, ringLookups } from './ring.mjs'
-import { besideYjs, joinAfterDeletion, writeRate } from './store.mjs'
+import { besideYjs, encryptedRegisters, joinAfterDeletion, registers, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurements', 'cost.md')
 
@@ -15,7 +15,8 @@ const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'measurem
  * directory.
  */
 const measurements = {
-  registers: besideYjs('register'),
+  registers,
+  encrypted: encryptedRegisters,
   maps: besideYjs('map'),
   counters: besideYjs('counter'),
   ttls: besideYjs('ttl'),

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bundle, profileFlags } from '../messaging/build.mjs'
+import { compare } from '../messaging/contest.mjs'
 import { changeRate, largeCluster } from '../messaging/store.mjs'
 import { startChild } from '../processes/child.mjs'
 import { median } from '../statistics.mjs'
@@ -18,63 +19,125 @@ const titles = { register: 'register', map: 'map with one entry', counter: 'coun
  */
 const SLICES = 10
 /** Number of joins with a deleted key, and of joins without one. */
-const JOIN_ROUNDS = 5
+const JOIN_ROUNDS = 3
+/** Number of runs with registers. */
+const RUNS = 5
+/** The share of the keys that is used with `encryptionKeys`. All of them would exceed such a store's 19 MiB. */
+const ENCRYPTED_SHARE = 0.8
+const registerAims = { write: { most: 1.25, guard: 2.5 }, join: { most: 1.25, guard: 5 } }
+const otherAims = { write: { most: 2.5 }, join: { most: 5 } }
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const REPLICA_FLAGS = ['--no-memory-reducer']
 /** `deferredMs` is the wait after a write or a join for work that the store postpones. */
 const fullTimes = { deferredMs: 1500 }
 const quickTimes = { deferredMs: 50 }
 
-/**
- * Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, each beside Yjs.
- */
-export const besideYjs =
-  (kind) =>
-  ({ keys, quick, profile }) =>
-    withProcesses(profile, async (start) => {
-      const { deferredMs } = quick ? quickTimes : fullTimes
-      const [ours, theirs] = await Promise.all(['hearsay', 'yjs'].map((system) => startPair(start, system, kind, keys)))
+/** Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, in one run. */
+export const besideYjs = (kind) => async (size) => rowsOf(kind, size.keys, [await runOnce('hearsay', kind, size)])
 
-      const writes = await cpuOfBoth(ours, theirs, deferredMs, async () => {
-        for (let slice = 0; slice < SLICES; slice++) {
-          const [from, to] = [slice, slice + 1].map((part) => Math.round((part * keys) / SLICES))
-          for (const replicas of [ours, theirs]) await writeAndWait(replicas, from, to)
-        }
-      })
+/** Like {@link besideYjs}, but as medians of several runs, and with further rows. */
+export async function registers(size) {
+  const { keys, profile } = size
+  const runs = await runRegisters('hearsay', size)
+  const ours = median(runs.map(({ memory }) => largest(memory[0]))) / keys
+  const theirs = (await withProcesses(profile, (start) => plainMapGrowth(start, keys))) / keys
+  return [
+    ...rowsOf('register', keys, runs),
+    { what: 'register: memory per key', other: 'Map', unit: 'B', ours, theirs, ratio: ours / theirs },
+    rowOf({ what: `register: RSS with ${countOf(keys)}`, unit: 'MB' }, runs, 'rss', (byRole) => largest(byRole) / 1e6),
+    ...turnRows('register', runs),
+  ]
+}
 
-      for (const replicas of [ours, theirs]) await replicas.add('joiner')
-      const joins = await cpuOfBoth(ours, theirs, deferredMs, async () => {
-        for (const { processes, address } of [ours, theirs]) {
-          await processes.joiner.ask(`open ${address}`)
-          await processes.joiner.ask(`wait ${keys}`)
-        }
-      })
+/** Writes and joins with `encryptionKeys`, beside Yjs without encryption. */
+export async function encryptedRegisters(size) {
+  const keys = Math.round(size.keys * ENCRYPTED_SHARE)
+  const runs = await runRegisters('encrypted', { ...size, keys })
+  const title = 'register with encryptionKeys'
+  const other = `${yjs}, unencrypted`
+  return [writeRow(title, keys, runs, { other }), joinRow(title, keys, runs, { other }), ...turnRows(title, runs)]
+}
 
-      // Reading comes first, so that memory includes whatever a replica caches on a read.
-      const reads = await Promise.all([ours, theirs].map((replicas) => askAll(replicas, `verify ${keys}`)))
-      const rss = await Promise.all([ours, theirs].map((replicas) => askAll(replicas, 'rss')))
-      const memory = await Promise.all([ours, theirs].map((replicas) => askAll(replicas, 'growth')))
+function rowsOf(kind, keys, runs) {
+  const title = titles[kind]
+  const aims = kind === 'register' ? registerAims : otherAims
+  const memory = { what: `${title}: memory per key`, unit: 'B', aim: { most: 1.4 } }
+  return [
+    writeRow(title, keys, runs, { aim: aims.write }),
+    rowOf({ what: `${title}: CPU of the first remote read` }, runs, 'reads', ({ receiver }) => receiver / keys),
+    joinRow(title, keys, runs, { aim: aims.join }),
+    rowOf(memory, runs, 'memory', (byRole) => largest(byRole) / keys),
+  ]
+}
 
-      const title = titles[kind]
-      const count = `${keys.toLocaleString('en')} keys`
-      const totalPerKey = (byRole) => total(byRole) / keys
-      const largestPerKey = (byRole) => largest(byRole) / keys
-      const seedAndJoiner = ({ writer, joiner }) => writer + joiner
-      const memoryRow = { what: `${title}: memory per key`, unit: 'B' }
-      const rows = [
-        rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 2.5 } }, writes, totalPerKey),
-        rowOf({ what: `${title}: CPU of the first remote read` }, reads, ({ receiver }) => receiver / keys),
-        rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 5 } }, joins, seedAndJoiner),
-        rowOf({ ...memoryRow, aim: { most: 1.4 } }, memory, largestPerKey),
-      ]
-      if (kind !== 'register') return rows
-      const plain = { writer: await plainMapGrowth(start, keys) }
-      return [
-        ...rows,
-        rowOf({ ...memoryRow, other: 'Map' }, [memory[0], plain], largestPerKey),
-        rowOf({ what: `${title}: RSS with ${count}`, unit: 'MB' }, rss, (byRole) => largest(byRole) / 1e6),
-      ]
+function writeRow(title, keys, runs, fields) {
+  const what = `${title}: CPU of a write and its remote merge`
+  return rowOf({ what, ...fields }, runs, 'writes', (byRole) => total(byRole) / keys)
+}
+
+function joinRow(title, keys, runs, fields) {
+  const what = `${title}: CPU of a join with ${countOf(keys)}`
+  return rowOf({ what, ...fields }, runs, 'joins', ({ writer, joiner }) => writer + joiner)
+}
+
+const turnRows = (title, runs) =>
+  ['seed', 'joiner'].map((role) => ({
+    what: `${title}: longest turn of the ${role}`,
+    unit: 'ns',
+    ours: median(runs.map(({ turns }) => turns[role])),
+    aim: { most: 50e6 },
+  }))
+
+async function runRegisters(system, size) {
+  const runs = []
+  // A further run would overwrite the profiles.
+  const count = size.quick || size.profile ? 1 : RUNS
+  while (runs.length < count) runs.push(await runOnce(system, 'register', size, { timesTurns: true }))
+  return runs
+}
+
+/** Runs a system beside Yjs in new processes. Resolves to each figure of both sides, by role. */
+const runOnce = (system, kind, { keys, quick, profile }, { timesTurns = false } = {}) =>
+  withProcesses(profile, async (start) => {
+    const { deferredMs } = quick ? quickTimes : fullTimes
+    const groups = await Promise.all([system, 'yjs'].map((each) => startPair(start, each, kind, keys)))
+    const askEach = (line) => Promise.all(groups.map((group) => askAll(group, line)))
+    const cpuOf = async (work) => {
+      await askEach('lap')
+      await work()
+      await sleep(deferredMs)
+      return askEach('lap')
+    }
+
+    const writes = await cpuOf(async () => {
+      for (let slice = 0; slice < SLICES; slice++) {
+        const [from, to] = [slice, slice + 1].map((part) => Math.round((part * keys) / SLICES))
+        for (const group of groups) await writeAndWait(group, from, to)
+      }
     })
+
+    await Promise.all(groups.map((group) => group.add('joiner')))
+    const joins = await cpuOf(async () => {
+      for (const { processes, address } of groups) await joinAndWait(processes.joiner, address, keys)
+    })
+
+    // Reading comes first, so that memory includes whatever a replica caches on a read.
+    const reads = await askEach(`verify ${keys}`)
+    const rss = await askEach('rss')
+    const memory = await askEach('growth')
+    const turns = timesTurns ? await turnsOfJoin(groups[0], keys, deferredMs) : undefined
+    return { writes, joins, reads, rss, memory, turns }
+  })
+
+/** The longest event-loop turns in one more join, which is separate because timing them costs CPU time. */
+async function turnsOfJoin({ processes, address, add }, keys, deferredMs) {
+  await add('timed')
+  const both = { processes: { seed: processes.writer, joiner: processes.timed } }
+  await askAll(both, 'time-turns')
+  await joinAndWait(processes.timed, address, keys)
+  await sleep(deferredMs)
+  return askAll(both, 'longest-turn')
+}
 
 /** The CPU time of a join with a store that has deleted one key, beside one that has deleted none. */
 export async function joinAfterDeletion({ keys, quick, profile }) {
@@ -89,8 +152,7 @@ export async function joinAfterDeletion({ keys, quick, profile }) {
       await writer.ask(`write 0 ${keys}`)
       await sleep(deferredMs)
       await askAll(both, 'lap')
-      await joiner.ask(`open ${address}`)
-      await joiner.ask(`wait ${keys}`)
+      await joinAndWait(joiner, address, keys)
       await sleep(deferredMs)
       const spent = total(await askAll(both, 'lap'))
       await joiner.ask(`verify ${keys}`)
@@ -114,12 +176,15 @@ export async function writeRate({ members, quick, profile }) {
   return [{ what, unit: '/s', ours, aim: { least } }]
 }
 
-/** A row from the figures of both sides by role. `--json` prints those too, as `byRole`. */
-function rowOf(row, byRole, summarize) {
-  const [ours, theirs] = byRole.map(summarize)
-  return { other: yjs, unit: 'ns', ...row, ours, theirs, ratio: ours / theirs, byRole }
+/** A row from one figure of all runs, beside Yjs. `--json` also prints each run's figures by role, as `byRole`. */
+function rowOf(row, runs, figure, summarize) {
+  const byRole = runs.map((run) => run[figure])
+  const [ours, theirs] = [0, 1].map((side) => byRole.map((sides) => summarize(sides[side])))
+  const { interval, ...compared } = compare({ other: yjs, unit: 'ns', ...row }, ours, theirs)
+  return { ...compared, ...(runs.length > 1 && { interval }), byRole }
 }
 
+const countOf = (keys) => `${keys.toLocaleString('en')} keys`
 const total = (byRole) => Object.values(byRole).reduce((sum, value) => sum + value, 0)
 const largest = (byRole) => Math.max(...Object.values(byRole))
 
@@ -146,6 +211,11 @@ async function writeAndWait({ processes }, from, to) {
   await processes.receiver.ask(`wait ${to}`)
 }
 
+async function joinAndWait(joiner, address, keys) {
+  await joiner.ask(`open ${address}`)
+  await joiner.ask(`wait ${keys}`)
+}
+
 async function plainMapGrowth(start, keys) {
   const writer = start('plain')
   for (const line of [`load plain register ${keys}`, 'open', `write 0 ${keys}`, `verify ${keys}`])
@@ -157,15 +227,6 @@ async function plainMapGrowth(start, keys) {
 async function askAll({ processes }, line) {
   const ask = async ([role, child]) => [role, Number(await child.ask(line))]
   return Object.fromEntries(await Promise.all(Object.entries(processes).map(ask)))
-}
-
-/** Nanoseconds of CPU time of two groups of processes, by role, during `work` and for `deferredMs` after it. */
-async function cpuOfBoth(first, second, deferredMs, work) {
-  const lap = () => Promise.all([first, second].map((replicas) => askAll(replicas, 'lap')))
-  await lap()
-  await work()
-  await sleep(deferredMs)
-  return lap()
 }
 
 /** Calls `use` with a function that starts a replica process, and stops all of them afterwards. */

@@ -97,17 +97,22 @@ export function compare(row, ours, theirs) {
   return { ...row, ours: median(ours), theirs: median(theirs), ratio: median(ratios), interval: medianInterval(ratios) }
 }
 
-/** Starts the servers and two connected processes `a` and `b` per system, calls `use`, and then stops them all. */
+/**
+ * Starts the servers and two connected processes `a` and `b` per system, calls `use`, and then stops them all. A
+ * system whose name ends in `-tls` gets a server of its own, with TLS.
+ */
 export async function withPairs(systems, use, start = () => startProcess('messenger')) {
   const servers = {}
   const children = []
   try {
     const pairs = {}
     for (const [system, program] of Object.entries(systems)) {
-      if (program) servers[program] ??= await startServer(program)
-      const [a, b] = [start(system, 'a'), start(system, 'b')]
+      const tls = system.endsWith('-tls')
+      const name = tls ? system : program
+      if (program) servers[name] ??= await startServer(program, { tls })
+      const [a, b] = ['a', 'b'].map((role) => start(system, role, servers[name]?.clientEnv))
       children.push(a, b)
-      const address = await b.ask(`connect ${system} ${servers[program]?.address ?? 'none'} b`)
+      const address = await b.ask(`connect ${system} ${servers[name]?.address ?? 'none'} b`)
       await a.ask(`connect ${system} ${address} a`)
       pairs[system] = { a, b, address }
     }

@@ -39,7 +39,7 @@ export async function messaging({ only, quick, json, write, ours, profile }) {
   // The load from other processes indicates how reliable the figures are.
   const [load] = loadavg()
   await buildProcesses()
-  const rounds = quick ? 2 : 9
+  const rounds = quick ? 2 : 7
   const rows = []
   for (const [name, measure] of wanted) {
     console.error(`measuring ${name} …`)

@@ -18,6 +18,15 @@ const WARM_UP_ROUND_TRIPS = 30_000
 const WARM_UP_TURN = 1000
 
 const peerNames = { nats: 'NATS', moleculer: 'Moleculer, TCP', undici: 'undici, keep-alive' }
+/** The peers of the rows with `encryptionKeys`. */
+const encryptedPeerNames = {
+  'nats-tls': 'NATS, TLS',
+  nats: 'NATS, no TLS',
+  moleculer: 'Moleculer, no TLS',
+  hearsay: 'the same without',
+}
+
+const requestSystems = ['hearsay', 'encrypted', 'nats-tls', ...Object.keys(peerNames)]
 
 /** The workloads. Each resolves with its figures and with `count`, the number of operations in one round. */
 const workloads = {
@@ -51,8 +60,10 @@ export const objectParts = Object.keys(parts)
  * The rows of all parts, or of those in `only`. With `ours` no other system runs, and rows of processor time are added.
  */
 export function objects({ rounds, quick, ours, only, profile }) {
-  const peers = ours ? {} : { nats: 'nats-server', moleculer: undefined, undici: undefined, tcp: undefined }
-  const start = (system, name) => startProcess('objects', { profile: profile && `${profile}/${system}-${name}` })
+  const brokers = { nats: 'nats-server', 'nats-tls': 'nats-server' }
+  const peers = ours ? {} : { ...brokers, moleculer: undefined, undici: undefined, tcp: undefined }
+  const start = (system, name, env) =>
+    startProcess('objects', { profile: profile && `${profile}/${system}-${name}`, env })
   const isWanted = (part) => !only || only.includes('objects') || only.includes(part)
   const use = async (pairs) => {
     const run = { pairs, rounds, quick, ours }
@@ -65,22 +76,20 @@ export function objects({ rounds, quick, ours, only, profile }) {
 
 async function messageRows(run) {
   const what = 'objects, one way'
-  const found = await measure(run, workloads.messages, ['hearsay', 'nats'])
-  return [...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 1.6 }), ...cpuRows(run, what, found.hearsay)]
+  const found = await measure(run, workloads.messages, ['hearsay', 'encrypted', 'nats', 'nats-tls'])
+  return [
+    ...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 1.6 }),
+    ...encryptedRows({ what: `${what}, with encryptionKeys`, unit: '/s' }, found, 'rate'),
+    ...cpuRows(run, what, found.hearsay),
+  ]
 }
 
 async function requestRows(run) {
   const what = `requests with objects, ${IN_FLIGHT} in flight`
-  // The encrypted pair runs here too, so that its round trips are measured with code that is as warm as the other
-  // pair's.
-  const found = await measure(run, workloads.requests, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
+  const found = await measure(run, workloads.requests, requestSystems)
   return [
     ...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 2.2 }),
-    compare(
-      { what: `${what}, with encryptionKeys`, other: 'the same without', unit: '/s' },
-      column(found.encrypted, 'rate'),
-      column(found.hearsay, 'rate'),
-    ),
+    ...encryptedRows({ what: `${what}, with encryptionKeys`, unit: '/s' }, found, 'rate'),
     ...cpuRows(run, what, found.hearsay),
   ]
 }
@@ -94,16 +103,12 @@ async function roundTripRows(run) {
     await takeTurns(run.pairs, 1, async (pair) => {
       for (let done = 0; done < WARM_UP_TURN; ) done += (await workloads.roundTrips(pair, ROUND_MS / 10)).count
     })
-  const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', 'tcp', ...Object.keys(peerNames)])
+  const found = await measure(run, workloads.roundTrips, [...requestSystems, 'tcp'])
   return [
     ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 1.3 }),
     ...(found.tcp ? [compare(baseline, column(found.hearsay, 'middle'), column(found.tcp, 'middle'))] : []),
     ...besidePeers({ what: `${what}, 99 of 100`, unit: 'ns' }, found, 'p99'),
-    compare(
-      { what: `${encrypted}, median`, other: 'the same without', unit: 'ns' },
-      column(found.encrypted, 'middle'),
-      column(found.hearsay, 'middle'),
-    ),
+    ...encryptedRows({ what: `${encrypted}, median`, unit: 'ns' }, found, 'middle'),
     ...cpuRows(run, what, found.hearsay),
     ...cpuRows(run, encrypted, found.encrypted),
   ]
@@ -148,14 +153,20 @@ const column = (rounds, figure) => rounds.map((round) => round[figure])
 /** A row for each peer that ran, or one row without a peer. The best peer's row has the `aim`. */
 function besidePeers(row, found, figure, aim) {
   const ours = column(found.hearsay, figure)
-  const rows = Object.entries(peerNames)
-    .filter(([system]) => system in found)
-    .map(([system, other]) => compare({ ...row, other }, ours, column(found[system], figure)))
+  const rows = besideEach(peerNames, row, ours, found, figure)
   if (rows.length === 0) return [{ ...row, ours: median(ours) }]
   const bestFirst = row.unit === 'ns' ? 1 : -1
   const [best, ...others] = rows.sort((x, y) => bestFirst * (x.theirs - y.theirs))
   return [{ ...best, aim }, ...others]
 }
+
+const encryptedRows = (row, found, figure) =>
+  besideEach(encryptedPeerNames, row, column(found.encrypted, figure), found, figure)
+
+const besideEach = (names, row, ours, found, figure) =>
+  Object.entries(names)
+    .filter(([system]) => system in found)
+    .map(([system, other]) => compare({ ...row, other }, ours, column(found[system], figure)))
 
 function cpuRows({ ours }, what, rounds) {
   if (!ours) return []

@@ -43,12 +43,12 @@ export const versionOf = (name) =>
 
 /**
  * Starts a server. Resolves with its address, its process ID and a function that stops it. With `tls`, which is only
- * for NATS, `certificate` is the path of the certificate that clients must trust.
+ * for NATS, `clientEnv` has the environment variables with which clients trust its certificate.
  */
 export async function startServer(name, { tls = false } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
   const port = await freePort()
-  const { certificate, flags = [] } = tls ? selfSigned(folder) : {}
+  const { clientEnv, flags = [] } = tls ? selfSigned(folder) : {}
   const server = spawn(name, [...programs[name](String(port), folder), ...flags], { env, stdio: 'ignore' })
   const stop = async () => {
     if (server.exitCode === null && server.kill()) await once(server, 'exit')
@@ -61,7 +61,7 @@ export async function startServer(name, { tls = false } = {}) {
     await stop()
     throw error
   }
-  return { address: `${host}:${port}`, pid: server.pid, certificate, stop }
+  return { address: `${host}:${port}`, pid: server.pid, clientEnv, stop }
 }
 
 function selfSigned(folder) {
@@ -70,7 +70,8 @@ function selfSigned(folder) {
   const subject = ['-subj', '/CN=localhost', '-addext', `subjectAltName=DNS:localhost,IP:${host}`]
   const request = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', ...subject]
   execFileSync('openssl', [...request, '-keyout', key, '-out', certificate], { stdio: 'pipe' })
-  return { certificate, flags: ['--tls', '--tlscert', certificate, '--tlskey', key] }
+  const clientEnv = { NODE_EXTRA_CA_CERTS: certificate }
+  return { clientEnv, flags: ['--tls', '--tlscert', certificate, '--tlskey', key] }
 }
 
 async function freePort() {

@@ -23,9 +23,8 @@ export async function startGroup(system, count, { server, profile, started }) {
   const group = []
   let address = server?.address ?? 'none'
   for (const name of ['publisher', ...Array.from({ length: count }, (_, index) => `subscriber-${index}`)]) {
-    const label = `${system}${server?.certificate ? '-tls' : ''}-${count}-${name}`
-    const env = server?.certificate && { NODE_EXTRA_CA_CERTS: server.certificate }
-    const child = startProcess('objects', { profile: profile && `${profile}/${label}`, env })
+    const label = `${system}${server?.clientEnv ? '-tls' : ''}-${count}-${name}`
+    const child = startProcess('objects', { profile: profile && `${profile}/${label}`, env: server?.clientEnv })
     started.push(child)
     group.push(child)
     address = await child.ask(`connect ${system} ${address} ${name}`)

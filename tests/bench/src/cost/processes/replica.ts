@@ -10,6 +10,8 @@
  *   verify TO              reads every key and exits unless it has its last value; nanoseconds of CPU time for the
  *                          reads
  *   lap                    nanoseconds of CPU time since the previous `lap`
+ *   time-turns             starts to time the turns of the event loop, which costs CPU time
+ *   longest-turn           stops that; nanoseconds of the longest turn
  *   rss                    bytes of RSS
  *   growth                 bytes of live heap and buffers that were added since `load`
  */
@@ -18,6 +20,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { answerLines } from '../../processes/lines.ts'
+import { longestTurnNs } from '../../processes/turns.ts'
 import type { Kind, Open, Replica, Value } from './systems/system.ts'
 
 setFlagsFromString('--expose-gc')
@@ -31,6 +34,7 @@ const ARRIVAL_TIMEOUT_MS = 120_000
 
 const systems: Readonly<Record<string, () => Promise<{ open: Open }>>> = {
   hearsay: () => import('./systems/hearsay.ts'),
+  encrypted: async () => ({ open: (await import('./systems/hearsay.ts')).openEncrypted }),
   yjs: () => import('./systems/yjs.ts'),
   plain: () => import('./systems/plain.ts'),
 }
@@ -46,6 +50,8 @@ let keys: number
 let replica: Replica
 let emptyBytes = 0
 let lapStartNs = 0
+let stopTiming: () => void
+let longestTurn: Promise<number>
 
 const keyOf = (write: number): string => `key-${write % keys}`
 
@@ -126,6 +132,14 @@ answerLines({
   wait: ([to]) => wait(Number(to)),
   verify: ([to]) => String(verify(Number(to))),
   lap: () => String(lap()),
+  'time-turns'() {
+    longestTurn = longestTurnNs(() => new Promise((resolve) => (stopTiming = resolve)))
+    return 'timing'
+  },
+  async 'longest-turn'() {
+    stopTiming()
+    return String(await longestTurn)
+  },
   rss: () => String(process.memoryUsage.rss()),
   growth: () => String(liveBytes() - emptyBytes),
 })

@@ -25,6 +25,7 @@ const systems: Readonly<Record<string, () => Promise<Connect>>> = {
   hearsay: async () => (await import('./objects/hearsay.ts')).connect,
   encrypted: async () => (await import('./objects/hearsay.ts')).connectEncrypted,
   nats: async () => (await import('./objects/nats.ts')).connect,
+  'nats-tls': async () => (await import('./objects/nats.ts')).connect,
   'hearsay-topics': async () => (await import('./objects/hearsay.ts')).connectTopics,
   'encrypted-topics': async () => (await import('./objects/hearsay.ts')).connectEncryptedTopics,
   'nats-topics': async () => (await import('./objects/nats.ts')).connectTopics,

@@ -1,9 +1,13 @@
-/** The store of a node with default options. */
+/** The store of a node with default options, with and without a key. */
 import { counter, createNode, lastWriterMap, register } from '@hearsay/node'
 import { ENTRY, type Kind, type Open, type Replica, TTL_MS } from './system.ts'
 
-export const open: Open = async (kind, seed) => {
-  const node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: seed ? [seed] : [], logger: false })
+export const open: Open = (kind, seed) => openWith(undefined, kind, seed)
+export const openEncrypted: Open = (kind, seed) => openWith([new Uint8Array(32).fill(7)], kind, seed)
+
+async function openWith(encryptionKeys: Uint8Array[] | undefined, kind: Kind, seed?: string): Promise<Replica> {
+  const join = seed ? [seed] : []
+  const node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join, encryptionKeys, logger: false })
   const { kv } = node
   const readRegister = (key: string): unknown => kv.get(key, register)?.value
   const kinds: Record<Kind, Pick<Replica, 'write' | 'read'>> = {
