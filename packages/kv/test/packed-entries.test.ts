@@ -93,7 +93,7 @@ it('incrementally updated store size and digests match a full recomputation afte
 
     Array.from(update)
     Array.from(machine.digests.update())
-    const copies = Array.from(machine.entries(), (entry) => new Entry({ ...entry }))
+    const copies = Array.from(machine.entries(), (entry) => new Entry({ ...entry, state: entry.state }))
     const fresh = new BucketDigests()
     for (const copy of copies) fresh.changed(copy, undefined)
     Array.from(fresh.update())

@@ -43,7 +43,9 @@ function startDigest(entry: Entry): Generator<void, void> | undefined {
     else if (type.digestInSteps) return finishDigest(entry, type.digestInSteps(entry.visible, digestOf))
     else {
       const isAllVisible = isPacked || entry.visible === entry.state
-      entry.digest = withKey(entry, digestOf(isAllVisible ? entry.borrowedValue : type.encode(entry.visible)))
+      const valueDigest = digestOf(isAllVisible ? entry.borrowedValue : type.encode(entry.visible))
+      // V8 formats a `bigint` several times as fast as a number beyond 32 bits.
+      entry.digest = withKey(entry, BigInt(valueDigest))
     }
   } catch {
     entry.digest = 0
@@ -62,7 +64,7 @@ function* finishDigest(entry: Entry, steps: Iterator<unknown, number>): Generato
 }
 
 /** Includes the deletion flag, because a deleted value of a dskit type stays readable until the purge. */
-const withKey = ({ key, deleted }: Entry, valueDigest: number): number =>
+const withKey = ({ key, deleted }: Entry, valueDigest: number | bigint): number =>
   digestOf(`${valueDigest}${deleted ? ' deleted ' : ' stored '}${key}`)
 
 /** The digest of each hash bucket of one value type, computed as the sum of its entry digests. */

@@ -46,17 +46,8 @@ interface EntryFields {
 export class Entry implements EntryFields {
   // Invariants: a packed entry has a `#pair` and no `#visible`, and is not deleted. Only a packed entry may lack its
   // `#state`. With a `#pair`, `#sizeBytes` is the size of its value and there is no `#fallback`.
-  /** Defines `state` as an own enumerable getter, so that a spread copy of the entry includes it. */
-  static readonly #stateProperty: PropertyDescriptor = {
-    enumerable: true,
-    get(this: Entry): unknown {
-      return this.#decoded()
-    },
-  }
-
   readonly key: string
   readonly type: AnyValueType
-  declare readonly state: unknown
   readonly version: number
   readonly deleted: boolean
   readonly deletedAt: UnixMs
@@ -92,7 +83,6 @@ export class Entry implements EntryFields {
     this.type = fields.type
     this.#rules = rulesOf(fields.type)
     this.#state = fields.state
-    Object.defineProperty(this, 'state', Entry.#stateProperty)
     this.version = fields.version
     this.deleted = fields.deleted
     this.deletedAt = fields.deletedAt
@@ -101,6 +91,15 @@ export class Entry implements EntryFields {
     this.isExpired = isBlank && fields.isExpired === true
     this.isEmpty = this.isExpired || (isBlank && !fields.deleted)
     this.expiresAt = fields.type.nextExpiry?.(fields.state)
+  }
+
+  get state(): unknown {
+    if (this.#state !== undefined || !this.#isPacked) return this.#state
+    const held = typeof this.#held === 'object' && this.#held.deref()
+    if (held) return held
+    this.#onDecoded?.(this)
+    this.#state = this.type.decode(this.borrowedValue)
+    return this.#state
   }
 
   /** The highest version that a reader may have seen of this entry, since {@link at} numbers its results too. */
@@ -114,7 +113,7 @@ export class Entry implements EntryFields {
 
   /** The value that readers get: the state without tombstones. */
   get visible(): unknown {
-    if (this.isPacked) return this.#decoded()
+    if (this.isPacked) return this.state
     this.#visible ??= this.type.dropTombstones(this.#state, undefined).state
     return this.#visible
   }
@@ -282,7 +281,7 @@ export class Entry implements EntryFields {
   /** Keeps the identity of the state for the application. Returns true if that requires a later {@link release}. */
   retain(): boolean {
     if (this.#held === true || !this.#rules.isPackable || this.#held?.deref()) return false
-    this.#decoded()
+    this.#state = this.state
     this.#held = true
     return true
   }
@@ -305,15 +304,6 @@ export class Entry implements EntryFields {
   isEncodedAs(value: Uint8Array): boolean {
     if (this.#pair === undefined || this.#sizeBytes !== value.length || value.length === 0) return false
     return equalBytes(this.borrowedValue, value)
-  }
-
-  #decoded(): unknown {
-    if (this.#state !== undefined || !this.#isPacked) return this.#state
-    const held = typeof this.#held === 'object' && this.#held.deref()
-    if (held) return held
-    this.#onDecoded?.(this)
-    this.#state = this.type.decode(this.borrowedValue)
-    return this.#state
   }
 }
 

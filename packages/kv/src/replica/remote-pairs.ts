@@ -66,12 +66,12 @@ function mergePair(replica: Replica, rules: TypeRules, input: RemotePair): Resul
     const same = replica.storedAs(type, key, pair.value)
     if (same) state = same.state
     else state = input.content ? input.content() : type.decode(valueBytes(pair), replica.knownState(type, key))
-    const entries = [...(type.implausible?.(state, plausibleNow) ?? [])]
+    let entries = type.implausible?.(state, plausibleNow) ?? []
     if (entries.length > 0 && type.withoutImplausible) {
       state = type.withoutImplausible(state, plausibleNow)
       isWhole = false
     }
-    if (isDeletionFar) entries.push({ name: 'deletion', writer: '', timestampMs: updateTimeMs })
+    if (isDeletionFar) entries = [...entries, { name: 'deletion', writer: '', timestampMs: updateTimeMs }]
     if (entries.length > 0) replica.effects.push({ kind: 'implausible', key, codecId, entries })
     live = same && deletedAt <= same.deletedAt ? state : withoutDeleted(replica, key, { type, state, deletedAt })
     isWhole &&= live === state

@@ -23,7 +23,7 @@ export const untypedDeletion = (deletedAt: UnixMs): Incoming => asIncoming(regis
 
 export const asDeleted = (merged: Merge, deletedAt: UnixMs, updatedAt: UnixMs = merged.entry.updatedAt): Merge => ({
   ...merged,
-  entry: new Entry({ ...merged.entry, deleted: true, deletedAt, updatedAt }),
+  entry: new Entry({ ...merged.entry, state: merged.entry.state, deleted: true, deletedAt, updatedAt }),
 })
 
 /** Maximum number of deletions remembered for unknown keys. The oldest are discarded first. */
