@@ -423,12 +423,6 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 const PAGE_BYTES = 16 * 1024
-/**
- * Maximum size of a copy placed in a shared page. Larger copies get their own buffer, as do very small ones, which
- * would otherwise retain a whole page.
- */
-const MAX_PAGED_BYTES = PAGE_BYTES / 4
-const MIN_PAGED_BYTES = PAGE_BYTES / 32
 
 /**
  * A slab allocator for copies of a few kilobytes, where allocating a buffer costs more than copying. Each copy retains
@@ -437,12 +431,18 @@ const MIN_PAGED_BYTES = PAGE_BYTES / 32
 export class BytePages {
   #page = new Uint8Array(0)
   #used = 0
+  readonly #pageBytes: number
+
+  constructor(pageBytes: number = PAGE_BYTES) {
+    this.#pageBytes = pageBytes
+  }
 
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
-    if (length > MAX_PAGED_BYTES || length < MIN_PAGED_BYTES) return bytes.slice()
+    // Large copies get their own buffer, as do very small ones, which would otherwise retain a whole page.
+    if (length > this.#pageBytes / 4 || length < this.#pageBytes / 32) return new Uint8Array(bytes)
     if (length > this.#page.length - this.#used) {
-      this.#page = new Uint8Array(PAGE_BYTES)
+      this.#page = new Uint8Array(this.#pageBytes)
       this.#used = 0
     }
     const copy = this.#page.subarray(this.#used, this.#used + length)

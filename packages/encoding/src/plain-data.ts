@@ -2,6 +2,7 @@
  * The MessagePack codec for plain data. Each function tries a single fast pass first. Invalid, unusual and very large
  * values go to the reference codec, so a getter in a value may be read more than once.
  */
+import type { BytePages } from './bytes.ts'
 import { fastDecode } from './plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
@@ -78,15 +79,15 @@ function encodeExclusively(value: unknown, shared: Uint8Array, offset: number): 
 
 /**
  * Decodes one MessagePack value. The result does not reference `encoded`. Safe for untrusted input: throws unless the
- * input is exactly one plain value.
+ * input is exactly one plain value. With `pages`, byte arrays in the result may be views of shared pages.
  */
-export function decodeData(encoded: Uint8Array, invalid: InvalidData): PlainValue {
-  return decodeDataRange(encoded, 0, encoded.length, invalid)
+export function decodeData(encoded: Uint8Array, invalid: InvalidData, pages?: BytePages): PlainValue {
+  return decodeDataRange(encoded, 0, encoded.length, invalid, pages)
 }
 
 /** The same as `decodeData(bytes.subarray(start, end), invalid)`, without creating the view. */
-export function decodeDataRange(bytes: Uint8Array, start: number, end: number, invalid: InvalidData): PlainValue {
+export function decodeDataRange(bytes: Uint8Array, start: number, end: number, invalid: InvalidData, pages?: BytePages): PlainValue {
   const isFast = start >= 0 && end <= bytes.length && end - start <= MAX_FAST_BYTES
-  const value = isFast ? fastDecode(bytes, start, end) : undefined
+  const value = isFast ? fastDecode(bytes, start, end, pages) : undefined
   return value === undefined ? referenceDecode(bytes.subarray(start, end), invalid) : value
 }

@@ -1,4 +1,5 @@
 /** Validates and decodes MessagePack in one pass, with the same results as the reference codec. */
+import type { BytePages } from '../bytes.ts'
 import { readKey, readString } from './strings.ts'
 import { MAX_VALUE_DEPTH, type PlainValue, TIMESTAMP_TYPE } from './values.ts'
 
@@ -16,8 +17,8 @@ const words = new DataView(new ArrayBuffer(8))
  * unusual input, which the caller passes to the reference codec. Objects and fields are not counted, so the caller must
  * limit the length.
  */
-export function fastDecode(bytes: Uint8Array, start: number, end: number): PlainValue | undefined {
-  const decoder = new Decoder(bytes, start, end)
+export function fastDecode(bytes: Uint8Array, start: number, end: number, pages?: BytePages): PlainValue | undefined {
+  const decoder = new Decoder(bytes, start, end, pages)
   const value = decoder.value(0)
   return decoder.at === end ? value : undefined
 }
@@ -27,16 +28,18 @@ class Decoder {
   at: number
   readonly #bytes: Uint8Array
   readonly #end: number
+  readonly #pages: BytePages | undefined
   /**
    * Allocation budget shared by all arrays, at one element per input byte, so that nested arrays cannot each claim the
    * whole input.
    */
   #elementsLeft: number
 
-  constructor(bytes: Uint8Array, start: number, end: number) {
+  constructor(bytes: Uint8Array, start: number, end: number, pages: BytePages | undefined) {
     this.at = start
     this.#bytes = bytes
     this.#end = end
+    this.#pages = pages
     this.#elementsLeft = end - start
   }
 
@@ -135,8 +138,9 @@ class Decoder {
 
   #binary(length: number | undefined): Uint8Array | undefined {
     if (length === undefined || !this.#skip(length)) return undefined
+    const view = this.#bytes.subarray(this.at - length, this.at)
     // Avoid `slice`, which does not copy when the input is a `Buffer`.
-    return new Uint8Array(this.#bytes.subarray(this.at - length, this.at))
+    return this.#pages ? this.#pages.copy(view) : new Uint8Array(view)
   }
 
   #date(length: 4 | 8 | 12): Date | undefined {

@@ -1,3 +1,5 @@
+import { BytePages } from '@hearsay/encoding'
+import { decodeData } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import { assertOptionsObject, invalidCall } from '../contract/options.ts'
@@ -7,7 +9,7 @@ import { callable, type WriteOptions } from './common.ts'
 import { editable, editResult } from './drafts.ts'
 import { entryEdit, readEntry } from './entry-edits.ts'
 import { isInvisibleOver, Written, type WrittenJson } from './lww-value.ts'
-import { decodeValue, encodePooled, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
+import { encodePooled, encodeValue, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { printAs } from './printing.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
@@ -106,8 +108,14 @@ function dropTombstones(state: Any, olderThan: UnixMs | undefined): Trimmed<Any>
   return { state, removedCount: 0, remainingCount: state.written?.tombstoneCount ?? 0 }
 }
 
+/**
+ * Holds the bytes of decoded registers, because a buffer for each costs more than the rest of the decoding. Most are
+ * dropped right after their merge. The pages are small, since a register that stays decoded retains its whole page.
+ */
+const pages = new BytePages(2048)
+
 function decode(bytes: Uint8Array): Any {
-  const fields = decodeValue(bytes)
+  const fields = decodeData(bytes, invalidValue, pages)
   if (!Array.isArray(fields)) throw new KvError('VALUE_INVALID', 'not a register')
   return fields.length === 0 ? empty : new Register(Written.decode<PlainValue>(fields))
 }
