@@ -1,7 +1,7 @@
 /** The encodings of key-value pairs: as a broadcast, as the full state of a push/pull, and as a snapshot. */
 import { crc32 } from 'node:zlib'
 import { ByteWriter, FieldReader, FieldWriter, TextCache, writeUvarint } from '@hearsay/encoding'
-import { concatBytes, delimitedSize, MAX_VARINT_BYTES, tagSize, textSize, WireType } from '@hearsay/encoding/internal'
+import { delimitedSize, MAX_VARINT_BYTES, tagSize, textSize, WireType } from '@hearsay/encoding/internal'
 import { KvError } from '../contract/errors.ts'
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
 
@@ -278,15 +278,25 @@ export interface DecodedFullState {
   readonly fault: { readonly offset: number; readonly detail: string } | undefined
 }
 
+export const chunkBytes = (chunks: readonly Uint8Array[]): number =>
+  chunks.reduce((total, { length }) => total + length, 0)
+
 /** The size of a full state of these pairs. */
 export const fullStateBytes = (pairs: readonly EncodedPair[]): number =>
   pairs.reduce((total, pair) => total + LENGTH_BYTES + pair.length, 0)
 
-/** Encodes the user state of a push/pull: a sequence of length-prefixed pairs. */
-export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
-  const state = new Uint8Array(fullStateBytes(pairs))
+/**
+ * Encodes the user state of a push/pull: a sequence of length-prefixed pairs. It starts with the chunks of `head`, which
+ * together must be such a sequence too.
+ */
+export function encodeFullState(pairs: readonly EncodedPair[], head: readonly Uint8Array[] = []): Uint8Array {
+  const state = new Uint8Array(chunkBytes(head) + fullStateBytes(pairs))
   const view = new DataView(state.buffer)
   let offset = 0
+  for (const chunk of head) {
+    state.set(chunk, offset)
+    offset += chunk.length
+  }
   for (const pair of pairs) {
     view.setUint32(offset, pair.length)
     if (typeof pair === 'string') latin1Write.call(state, pair, offset + LENGTH_BYTES, pair.length)
@@ -297,21 +307,21 @@ export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
 }
 
 /**
- * Prepends a pair with a deletion log, given as `chunks`, to a full state. The chunks are copied only once, as they may
- * be megabytes.
+ * Returns the head of a full state for a pair with a deletion log, given as `chunks`. The chunks are not copied, as they
+ * may be megabytes.
  */
-export function prependLog(state: Uint8Array, pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array {
-  const logBytes = chunks.reduce((total, { length }) => total + length, 0)
+export function logHead(pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array[] {
+  const logBytes = chunkBytes(chunks)
   const fields = new ByteWriter(pairBytes(pair) + 2 * MAX_VARINT_BYTES)
   fields.bytes(encodePair(pair))
   writeUvarint(fields, (DELETION_LOG << 3) | WireType.bytes)
   writeUvarint(fields, logBytes)
   const length = Buffer.alloc(LENGTH_BYTES)
   length.writeUInt32BE(fields.size + logBytes)
-  return concatBytes([length, fields.finish(), ...chunks, state])
+  return [length, fields.finish(), ...chunks]
 }
 
-/** Returns the size of the pair and log that {@link prependLog} has put before a full state, or 0 if there are none. */
+/** Returns the size of the pair and log that {@link logHead} has put before a full state, or 0 if there are none. */
 export function prependedLogBytes(state: Uint8Array, pair: KvPair): number {
   const hasLog = encodePair(pair).every((byte, at) => state[LENGTH_BYTES + at] === byte)
   return hasLog ? new DataView(state.buffer, state.byteOffset).getUint32(0) : 0

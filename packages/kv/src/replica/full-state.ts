@@ -1,6 +1,6 @@
 /** Builds the local state for a push/pull from all entries that may be sent. */
 
-import { type EncodedPair, encodeFullState, encodePair, fullStateBytes, type KvPair } from './codec.ts'
+import { type EncodedPair, encodePair, fullStateBytes, type KvPair } from './codec.ts'
 import type { EntryTable } from './entries.ts'
 import { type Entry, pairOf } from './entry.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
@@ -29,18 +29,18 @@ export class FullStates {
   }
 
   /**
-   * Encodes a full state from {@link encodable} entries. Entries beyond the
+   * Returns the pairs of a full state, from {@link encodable} entries. Entries beyond the
    * size limit are omitted, and the next state starts with them: concurrent writers can exceed the limit together,
    * and a peer would reject an oversized state entirely. Rings and published state are always included, so that a new
-   * member has them once it has joined. `extensionsOf` gives hearsay's additional fields of a key's pair.
+   * member has them once it has joined. `extensionsOf` gives hearsay's additional fields of an entry's pair.
    */
-  encode(entries: readonly Entry[], extensionsOf: (key: string) => Partial<KvPair> | undefined): Uint8Array {
+  pairs(entries: readonly Entry[], extensionsOf: (entry: Entry) => Partial<KvPair> | undefined): EncodedPair[] {
     const all = entries.map((entry) => {
-      const extensions = extensionsOf(entry.key)
+      const extensions = extensionsOf(entry)
       return extensions ? encodePair({ ...pairOf(entry, entry.value), ...extensions }) : entry.encoded
     })
     const maxBytes = this.#maxBytes()
-    if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)
+    if (fullStateBytes(all) <= maxBytes) return all
     const fitting: EncodedPair[] = []
     const pairs: EncodedPair[] = []
     let left = maxBytes
@@ -65,7 +65,7 @@ export class FullStates {
       left -= sizeBytes
       fitting.push(pair)
     }
-    return encodeFullState(fitting)
+    return fitting
   }
 
   /** Returns the entries that can be encoded. By default, only types that may be sent are included. */
@@ -82,7 +82,7 @@ export class FullStates {
     return entries
   }
 
-  /** Encodes the changed keys in steps. Large values of types without `encodeInSteps` are left to {@link encode}. */
+  /** Encodes the changed keys in steps. Large values of types without `encodeInSteps` are left to {@link pairs}. */
   *encodeInSteps(): Generator<unknown, void> {
     const entries = this.#entries
     // Keys that change meanwhile wait for the next call.

@@ -8,7 +8,7 @@ import { isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.
 import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Incoming } from '../rules/type-rules.ts'
-import { type EncodedPair, encodePair, type KvPair, unpackBytes } from './codec.ts'
+import { type EncodedPair, encodeFullState, encodePair, fullStateBytes, type KvPair, unpackBytes } from './codec.ts'
 import type { BucketDigests } from './digests.ts'
 import { EntryTable, type KeyTombstones } from './entries.ts'
 import type { Entry } from './entry.ts'
@@ -315,8 +315,9 @@ export class KvMachine {
   }
 
   /**
-   * See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers, and `isOwnOnly` all
-   * entries of other programs. `isKnown` selects the types that the recipient knows.
+   * See {@link FullStates.pairs}. `isWithheld` leaves out the values that the deletion log covers, and `isOwnOnly` all
+   * entries of other programs. `isKnown` selects the types that the recipient knows. `headOf` returns what precedes
+   * the pairs, given the bytes that they leave free.
    */
   fullState(
     onSkipped?: (key: string, cause: unknown) => void,
@@ -324,6 +325,7 @@ export class KvMachine {
     now: number = this.#replica.now,
     isOwnOnly = false,
     isKnown: (codecId: string) => boolean = () => true,
+    headOf?: (freeBytes: number) => readonly Uint8Array[],
   ): Uint8Array {
     const isSent = (codecId: string): boolean =>
       this.#replica.maySend(codecId) &&
@@ -333,11 +335,12 @@ export class KvMachine {
       .encodable(onSkipped, isSent)
       .map((entry) => this.foreignEntries.sendable(entry, isOwnOnly))
       .filter((entry) => entry !== undefined)
-    return this.#fullStates.encode(entries, (key) => {
+    const pairs = this.#fullStates.pairs(entries, ({ key, type }) => {
       const savedAtMs = this.#restorer.savedAtOf(key, now)
-      const ownNames = this.foreignEntries.ownNames(key)
+      const ownNames = type.without && this.foreignEntries.ownNames(key)
       return savedAtMs ? { savedAtMs } : ownNames && { ownNames }
     })
+    return encodeFullState(pairs, headOf?.(this.maxStateBytes - fullStateBytes(pairs)))
   }
 
   /** The entries of {@link fullState}. */
