@@ -272,6 +272,9 @@ export function sealBody(
   return body
 }
 
+/** The cipher allocates twice the size of what it is given, which for a whole state takes longer than encrypting it. */
+const SEALED_CHUNK_BYTES = 64 * 1024
+
 /** Like {@link sealBody}, but writes into the last {@link bodySize} bytes of `target`. */
 export function sealInto(
   target: Uint8Array,
@@ -284,7 +287,8 @@ export function sealInto(
   cipher.setAAD(aad)
   target[start] = version
   target.set(nonce, start + NONCE_OFFSET)
-  target.set(cipher.update(plaintext), start + CIPHERTEXT_OFFSET)
+  for (let at = 0; at < plaintext.length; at += SEALED_CHUNK_BYTES)
+    target.set(cipher.update(plaintext.subarray(at, at + SEALED_CHUNK_BYTES)), start + CIPHERTEXT_OFFSET + at)
   if (version === 0) target.set(cipher.update(padding(plaintext.length)), start + CIPHERTEXT_OFFSET + plaintext.length)
   cipher.final()
   target.set(cipher.getAuthTag(), target.length - TAG_BYTES)
