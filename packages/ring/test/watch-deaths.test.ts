@@ -1,5 +1,6 @@
 // Goal: rings follow membership through `watchDeaths`. Method: real members on virtual time. Heartbeats time out after
 // a minute, so only membership can move keys within a test.
+import { register } from '@hearsay/kv'
 import { describe, expect, it, vi } from 'vitest'
 import { ENDED_MARK, markIn, markOfMember, withMark } from '../src/instances/marks.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
@@ -27,6 +28,18 @@ async function startInstance(members: Members, name: string, id: string, writesM
 }
 
 describe('watchDeaths', () => {
+  it('reads only the rings of a store that has other keys too', async () => {
+    const members = new Members()
+    const { parts } = await startMember(members, 'member')
+    const { store } = parts
+    await members.finish(store.update('setting', register, (state) => state.set(1)))
+    await members.finish(store.mergeIn('workers', ringDesc, ringOf({ one: I(1, 'ACTIVE', [1]) })))
+    const [get, keys] = [vi.spyOn(store, 'get'), vi.spyOn(store, 'keys')]
+    watchDeaths(parts)
+    expect(get.mock.calls.map(([key]) => key)).toEqual(['workers'])
+    expect(keys).not.toHaveBeenCalled()
+  })
+
   it.each(['fail', 'leave'])("excludes a member's instance by the time of its %s event", async (event) => {
     const members = new Members()
     const { ring, memberlist } = await startInstance(members, 'survivor', 'one')

@@ -151,7 +151,9 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   }
   // An instance whose member is unknown counts as dead, so the existing members and rings are replayed first.
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
-  for (const key of store.keys()) onChange({ key, value: store.get(key) })
+  // Listing all keys would make the store keep them sorted from then on.
+  for (const key of store.ringKeys?.() ?? store.keys())
+    if (!store.entry?.(key)?.deleted) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)
   store.on('change', onChange, ({ type }) => type.codecId === ringDesc.codecId)
   watched.add(memberlist)

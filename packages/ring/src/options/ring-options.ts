@@ -65,7 +65,7 @@ export interface RingStore {
    * Returns a key's value including tombstones. A store that hides tombstones from `update` needs this, so that an
    * instance can date its entry after a tombstone that is ahead of its clock.
    */
-  entry?(key: string): { readonly codecId: string; readonly state: unknown } | undefined
+  entry?(key: string): { readonly codecId: string; readonly state: unknown; readonly deleted?: boolean } | undefined
   /** Registers a value type with the store. */
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
