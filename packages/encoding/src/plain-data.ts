@@ -86,7 +86,13 @@ export function decodeData(encoded: Uint8Array, invalid: InvalidData, pages?: By
 }
 
 /** The same as `decodeData(bytes.subarray(start, end), invalid)`, without creating the view. */
-export function decodeDataRange(bytes: Uint8Array, start: number, end: number, invalid: InvalidData, pages?: BytePages): PlainValue {
+export function decodeDataRange(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  invalid: InvalidData,
+  pages?: BytePages,
+): PlainValue {
   const isFast = start >= 0 && end <= bytes.length && end - start <= MAX_FAST_BYTES
   const value = isFast ? fastDecode(bytes, start, end, pages) : undefined
   return value === undefined ? referenceDecode(bytes.subarray(start, end), invalid) : value

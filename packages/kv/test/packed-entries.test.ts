@@ -65,6 +65,22 @@ describe.each(edits.map(([type, edit]) => [type.codecId, type, edit] as const))(
   })
 })
 
+it.each([60, 100, 500, 600])('decodes registers of %i bytes into copies that retain at most 2 KiB each', (size) => {
+  const texts = Array.from({ length: 50 }, (_, index) => String(index).padEnd(size, '.'))
+  const decoded = texts.map((text) => {
+    const bytes = Buffer.from(
+      register.encode(register.merge(register.empty(), register.empty().set(text), asUnixMs(1), 'a').state),
+    )
+    const state = register.decode(bytes)
+    bytes.fill(0)
+    return state
+  })
+  expect(decoded.map(({ value }) => value)).toEqual(texts)
+  const buffers = new Set(decoded.map(({ written }) => written!.bytes!.buffer))
+  for (const { byteLength } of buffers) expect(byteLength).toBeLessThanOrEqual(2048)
+  if (size === 100) expect(buffers.size).toBeLessThan(5)
+})
+
 it('stores a pair whose fields arrive in another order', () => {
   const { value, ...rest } = decodePair(startMachine('a').write('key', register, (state) => state.set('text'))!)!
   const parts = [
