@@ -45,8 +45,9 @@ A watch that resumes after its key has expired or was purged begins with a \`val
 \`GET /api/v1/kv\` lists every key unless it has a \`limit\`. A response with \`next\` has further keys: repeat the request with that value as \`after\`.
 The member keeps working while it lists, so a key that is created or purged meanwhile may or may not appear. Every other key appears once.
 
-Each \`change\` event of a watch carries the change and the whole value. To follow a large map, set or ring, add \`?changes-only=true\`: the stream
-still begins with the value, and each later event holds only the changed entries, with removed ones as tombstones.
+A watch begins with the value. Each \`change\` event has the changed entries in \`change\`, with removed ones as tombstones, and the whole value in \`value\`.
+Once a value other than a register has exceeded 64 KiB of JSON, that stream no longer repeats it, and \`value\` is a string that begins with \`omitted\`.
+A client of a value that can grow so large applies \`change\`, or reads the key with \`GET\`.
 
 See [backup and restore](../../apps/daemon/README.md#backup-and-restore) for what \`/api/v1/backup\` and \`/api/v1/restore\` cover.
 

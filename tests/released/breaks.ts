@@ -32,6 +32,7 @@ export const BREAKS: readonly Break[] = [
     ],
   },
   { changeset: 'a-ca-verifies-clients' },
+  { changeset: 'watches-omit-large-values' },
   { changeset: 'deleted-keys-reject-writes' },
   { changeset: 'commands-refuse-surplus-arguments' },
   { changeset: 'data-dir-belongs-to-one-cluster' },

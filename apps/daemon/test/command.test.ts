@@ -314,10 +314,6 @@ describe('hearsay kv', () => {
     expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ out: '{"a":1}\n' })
   })
 
-  it('watch --changes-only asks for changes without the value', async () => {
-    answers['GET /api/v1/kv/k/watch?changes-only=true'] = { body: 'event: change\ndata: {"a":1}\n\n' }
-    expect(await run(['kv', 'watch', 'k', '--changes-only', '--http', url])).toMatchObject({ out: '{"a":1}\n' })
-  })
 })
 
 describe('hearsay ring', () => {

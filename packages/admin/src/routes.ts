@@ -6,14 +6,15 @@ import type { AdminNode } from './admin-node.ts'
 import { backup, MAX_BACKUP_BYTES, restore } from './api/backup.ts'
 import { changeKeys, encryptionKeysJson } from './api/encryption-keys.ts'
 import { listKeys } from './api/key-list.ts'
-import { DELETE_SCOPE, deleteValue, getValue, putValue, watchValue } from './api/kv.ts'
+import { DELETE_SCOPE, deleteValue, getValue, putValue } from './api/kv.ts'
+import { watchValue } from './api/kv-watch.ts'
 import { lookup } from './api/lookup.ts'
 import { membersJson, readiness } from './api/members.ts'
 import { type ForgetLog, forget, ringJson, ringsJson } from './api/rings.ts'
 import { memberlistAction, memberlistJson, memberlistPage, memberlistView } from './dskit/memberlist.ts'
 import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
-import { assertKnownInForm, booleanOf, ignoredParameter, readForm } from './http/parameters.ts'
+import { assertKnownInForm, ignoredParameter, readForm } from './http/parameters.ts'
 import {
   DEFAULT_MAX_BODY_BYTES,
   type Handlers,
@@ -162,9 +163,8 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/api/v1/kv/:key/watch': {
       GET: ({ req }) => {
         const node = started()
-        const isChangesOnly = booleanOf(new URL(req.url).searchParams, 'changes-only') ?? false
-        const watch = { key: keyOf(req.url), lastEventId: lastEventId(req.raw), isChangesOnly }
-        return streams.respond(req.raw, (signal) => watchValue(node, watch, signal))
+        const key = keyOf(req.url)
+        return streams.respond(req.raw, (signal) => watchValue(node, key, lastEventId(req.raw), signal))
       },
     },
     '/api/v1/backup': { GET: () => backup(started(), system.wallNowMs()) },

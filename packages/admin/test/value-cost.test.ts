@@ -2,8 +2,9 @@
 import { type AnyValueType, orSet } from '@hearsay/kv'
 import { ringDesc } from '@hearsay/ring'
 import { describe, expect, it } from 'vitest'
+import { MAX_REPEATED_VALUE_BYTES } from '../src/api/kv-watch.ts'
 import { MAX_STEPS_PER_TURN } from '../src/pace.ts'
-import { lastWriterMap, nowSeconds, setUp } from './fake-node.ts'
+import { lastWriterMap, nowSeconds, register, setUp } from './fake-node.ts'
 import { data, reader } from './stream-reader.ts'
 import { conversions, keyOf } from './work.ts'
 
@@ -43,28 +44,29 @@ describe.each(collections)('a large $type.codecId', ({ type, field, entry }) => 
     expect(Object.keys(await read())).toHaveLength(Math.max(ENTRIES, index + 1))
   })
 
-  it('is watched with changes-only in events whose size does not depend on the value', async () => {
+  it('is watched in events whose size and cost do not depend on the value', async () => {
     const { call, node, put } = await filled()
-    const events = reader(await call('/api/v1/kv/large/watch?changes-only=true'))
+    const events = reader(await call('/api/v1/kv/large/watch'))
     await events.next()
     expect(Object.keys(Object(data(await events.next())).value[field])).toHaveLength(ENTRIES)
-    await put({ added: entry(ENTRIES) })
     const work = conversions(node, type)
-    const text = await events.next()
-    expect(text!.length).toBeLessThan(600)
-    expect(Object.keys(Object(data(text)).change[field])).toEqual(['added'])
-    expect(data(text)).not.toHaveProperty('value')
+    for (const [index, name] of ['first', 'second'].entries()) {
+      work.total = 0
+      await put({ [name]: entry(ENTRIES + index) })
+      const text = await events.next()
+      expect(text!.length).toBeLessThan(700)
+      expect(Object.keys(Object(data(text)).change[field])).toEqual([name])
+      expect(data(text)).toHaveProperty('value', expect.stringMatching(/^omitted: .*GET the key/))
+    }
     expect(work.total).toBeLessThan(10)
     await events.cancel()
   })
 
   it('is converted over many turns for a read, a view and a watch, with the same result', async () => {
-    const { call, node, put } = await filled()
+    const { call, node } = await filled()
+    const work = conversions(node, type)
     const events = reader(await call('/api/v1/kv/large/watch'))
     await events.next()
-    await events.next()
-    const work = conversions(node, type)
-    await put({ added: entry(ENTRIES) })
     const { value } = Object(data(await events.next()))
     const read = await (await call('/api/v1/kv/large')).text()
     const viewed = await (await call('/memberlist?viewKey=large&format=json-pretty')).text()
@@ -89,7 +91,20 @@ describe.each(collections)('a large $type.codecId', ({ type, field, entry }) => 
   })
 })
 
-it('refuses a changes-only that is neither true nor false', async () => {
-  const response = await setUp().call('/api/v1/kv/key/watch?changes-only=yes')
-  expect(await response.json()).toMatchObject({ status: 400, detail: 'changes-only must be true or false' })
+it.each([
+  ['a map until it outgrows the limit', lastWriterMap, (value: string) => ({ entries: { a: { value } } }), 'string'],
+  ['a register of any size', register, (value: string) => ({ value }), 'object'],
+])('repeats in a watch %s', async (_, { codecId }, bodyOf, typeOfLarge) => {
+  const { call } = setUp()
+  const events = reader(await call('/api/v1/kv/key/watch'))
+  await events.next()
+  const valueAfter = async (length: number) => {
+    await call(`/api/v1/kv/key?codec=${codecId}`, { method: 'PUT', body: bodyOf('x'.repeat(length)) })
+    return Object(data(await events.next())).value
+  }
+  expect(await valueAfter(MAX_REPEATED_VALUE_BYTES - 200)).toMatchObject(
+    bodyOf('x'.repeat(MAX_REPEATED_VALUE_BYTES - 200)),
+  )
+  expect(typeof (await valueAfter(MAX_REPEATED_VALUE_BYTES))).toBe(typeOfLarge)
+  await events.cancel()
 })

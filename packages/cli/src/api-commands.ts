@@ -113,12 +113,11 @@ export async function kvDelete(client: Client, key: string, view: View): Promise
 /** Writes the value of a key and then each change on a line, until `signal` aborts. */
 export async function kvWatch(
   client: Client,
-  { key, changesOnly }: { readonly key: string; readonly changesOnly?: boolean | undefined },
+  key: string,
   write: (text: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const path = `${keyPath(key)}/watch${changesOnly ? '?changes-only=true' : ''}`
-  for await (const { data } of client.events(path, signal)) write(`${data}\n`)
+  for await (const { data } of client.events(`${keyPath(key)}/watch`, signal)) write(`${data}\n`)
 }
 
 export async function ringList(client: Client, view: View): Promise<string> {

@@ -223,10 +223,9 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
     .action(api((client, view, [key]) => kvDelete(client, key!, view)))
   kv.command('watch <key>')
     .description('stream changes, one JSON object per line')
-    .option('--changes-only', 'print the whole value only once, instead of with each change')
-    .action(async (key: string, own: { readonly changesOnly?: boolean }, self: Command) => {
+    .action(async (key: string, _options: unknown, self: Command) => {
       const client = clientOf(self.optsWithGlobals(), io)
-      await io.untilStopped((signal) => kvWatch(client, { ...own, key }, io.stdout, signal))
+      await io.untilStopped((signal) => kvWatch(client, key, io.stdout, signal))
     })
   kv.command('backup')
     .description('print a backup of the store, without rings and published state')

@@ -245,10 +245,10 @@ const operations: Readonly<Record<string, OperationParts>> = {
     id: 'watchValue',
     key: 'A key of the store, which need not exist yet',
     summary: 'Streams a value and its changes',
-    parameters: [query('changes-only', flag, 'Omit the value from `change` events. Default false'), lastEventId],
+    parameters: [lastEventId],
     answers: {
       200: textual(
-        '`value`, unless Last-Event-ID is its version; then `change`, with the change and, unless changes-only is true, the value',
+        '`value`, unless Last-Event-ID is its version; then `change`, with the change and the value. Once a value other than a register has exceeded 64 KiB, `value` is a string that begins with "omitted"',
         stream,
       ),
     },
