@@ -1,37 +1,31 @@
 /**
- * Asks members to confirm a value. A member that was already sent an earlier state of a large value receives only the
- * difference, and has confirmed the new state once it has accepted both on the same connection. A restarted process,
- * which may lack the earlier state, has another connection.
+ * Asks members to confirm a value. A large one is compared first. A member that was already asked for an earlier state
+ * receives only the difference, and has confirmed the new state once it has accepted both on the same connection. A
+ * restarted process, which may lack the earlier state, has another connection.
  */
 import type { Disarm } from '@hearsay/runtime'
 import { Fifo } from '@hearsay/runtime/internal'
-import type { KvSystem, UnixMs } from '../contract/system.ts'
+import type { KvSystem } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
-import { encodePair } from '../replica/codec.ts'
 import { rulesOf } from '../rules/resolve.ts'
-import { NEVER } from '../rules/type-rules.ts'
 import type { DirectReplicator } from './direct-replicator.ts'
+import { isComparable, payloadOf, type Wanted } from './wanted.ts'
 
 /** Minimum size of a value whose confirmed state is remembered. A smaller one is cheap to send again. */
 const MIN_REMEMBERED_BYTES = 4096
+/** Size from which a value is compared instead of sent, which takes a second round trip if it differs. */
+const MIN_COMPARED_BYTES = 16 * 1024
+/** Number of entries from which a value is compared without being encoded to find its size. */
+const MIN_COMPARED_ENTRIES = 512
 /** Maximum number of large values whose confirmed states are remembered. Further ones are confirmed by sending them. */
 export const MAX_CONFIRMED_KEYS = 256
 /** How long a confirmed state is remembered after the key's last request, since it keeps outdated entries in memory. */
 const RETENTION_MS = 60_000
 
-/** The value whose propagation is being awaited. */
-export interface Wanted {
-  readonly key: string
-  readonly type: AnyValueType
-  readonly state: unknown
-  /** Whether `state` is the key's whole value, as opposed to one change. */
-  readonly isWhole?: boolean
-  readonly deleted: boolean
-  /** When the key was last deleted, if ever. */
-  readonly deletedAt: UnixMs | undefined
-}
-
-export type ConfirmingPeers = Pick<DirectReplicator, 'requestConfirmation' | 'connectionId' | 'hasConnectionIds'>
+export type ConfirmingPeers = Pick<
+  DirectReplicator,
+  'requestConfirmation' | 'requestComparison' | 'connectionId' | 'hasConnectionIds'
+>
 
 /** Whether a member has accepted a value, or `undefined` if it has not answered. */
 type Outcome = boolean | undefined
@@ -86,7 +80,7 @@ class Series {
       this.#connection ??= this.#connectionId()
       const isBroken = outcome === true && !this.#isOnConnection
       request.result ??= { outcome: isBroken ? undefined : outcome }
-      // The first request has the whole value, so any process that accepts it has confirmed it.
+      // The first request covers the whole value, so any process that accepts it has confirmed it.
       if (isFirst && isBroken) onSettled(true)
       while (this.#unreported.first?.result) {
         const { onSettled: report, result } = this.#unreported.shift()!
@@ -131,10 +125,15 @@ export class ConfirmationRequests {
       if (!byBase.get(base)?.push(member)) byBase.set(base, [member])
     }
     for (const [base, group] of byBase) {
+      const { key, type } = wanted
+      const mayCompare = !base && peers.hasConnectionIds && wanted.isWhole === true && isComparable(wanted)
       let payload: Uint8Array | undefined
+      let isCompared: boolean
       try {
-        const state = base ? wanted.type.merge(base.state, wanted.state, this.#system.wallNow()).change : wanted.state
-        payload = state === undefined ? undefined : payloadOf(wanted, state)
+        const state = base ? type.merge(base.state, wanted.state, this.#system.wallNow()).change : wanted.state
+        isCompared = mayCompare && type.names(state).length >= MIN_COMPARED_ENTRIES
+        payload = state === undefined || isCompared ? undefined : payloadOf(wanted, state)
+        isCompared ||= mayCompare && payload!.length >= MIN_COMPARED_BYTES
       } catch {
         continue
       }
@@ -145,9 +144,10 @@ export class ConfirmationRequests {
         // A receipt for a difference proves nothing about a member that was not sent the earlier state.
         else if (!base) onSettled(member, outcome)
       }
-      const { key, type } = wanted
-      const isSent = payload && peers.requestConfirmation(group, { key, codecId: type.codecId, payload }, settle)
-      if (isSent === false || !mayBuild || (!base && payload!.length < MIN_REMEMBERED_BYTES)) continue
+      const isSent = isCompared
+        ? peers.requestComparison(group, wanted, settle)
+        : payload && peers.requestConfirmation(group, { key, codecId: type.codecId, payload }, settle)
+      if (isSent === false || !mayBuild || (!base && payload && payload.length < MIN_REMEMBERED_BYTES)) continue
       const byMember = this.#renew(key)
       if (byMember === undefined) continue
       // Members that have gone would otherwise stay for as long as the key is in use.
@@ -187,6 +187,3 @@ export class ConfirmationRequests {
  * and a key whose deletion is sticky can be purged and then written again with equal contents.
  */
 const hasDifferences = (type: AnyValueType): boolean => type.without === undefined && !rulesOf(type).isDeletionSticky
-
-const payloadOf = ({ key, type, deleted, deletedAt }: Wanted, state: unknown): Uint8Array =>
-  encodePair({ key, value: type.encode(state), codecId: type.codecId, deleted, updateTimeMs: deletedAt ?? NEVER })

@@ -31,6 +31,8 @@ import {
 } from './messages.ts'
 import { PeerLinks } from './peer-links.ts'
 import { Repairs } from './repairs.ts'
+import { ValueComparisons, type ValueComparisonsOptions } from './value-comparisons.ts'
+import type { Wanted } from './wanted.ts'
 
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250
@@ -55,6 +57,7 @@ export interface DirectReplicatorOptions {
   readonly sliceMs: number
   readonly counters: Counters
   readonly store: ComparedStore
+  readonly confirmableValue: ValueComparisonsOptions['confirmableValue']
   readonly maySend: (codecId: string) => boolean
   /** Merges pairs received from a member. The callee may keep the bytes. */
   readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
@@ -114,6 +117,7 @@ export class DirectReplicator {
   readonly #comparisons: AntiEntropy
   readonly #comparisonDriver: Driver<ComparisonInput, ComparisonEffect>
   readonly #repairs: Repairs
+  readonly #values: ValueComparisons
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
   /** The members that are known to have received the whole store, with their incarnation at that time. */
@@ -154,6 +158,14 @@ export class DirectReplicator {
       },
       onLateFailure: (member) => this.#comparisonDriver.input({ kind: 'send-failed', member }),
       onOversized: () => (this.dissemination.hasOversizedValue = true),
+    })
+    this.#values = new ValueComparisons({
+      ...options,
+      firstId: receiptOffset,
+      connectionId: (member) => this.connectionId(member),
+      post: (member, payload, onEnd) => this.#post(member, payload, onEnd),
+      confirm: (member, { key, type }, payload, onSettled) =>
+        this.requestConfirmation([member], { key, codecId: type.codecId, payload }, onSettled),
     })
     this.links = new PeerLinks({
       ...options,
@@ -276,6 +288,13 @@ export class DirectReplicator {
     return !isOversized
   }
 
+  /** Like {@link requestConfirmation}, but sends each member only the entries of a large value that it may lack. */
+  requestComparison(members: readonly string[], wanted: Wanted, onSettled: OnSettled): boolean {
+    if (!this.#options.maySend(wanted.type.codecId)) return false
+    this.#values.request(members, wanted, onSettled)
+    return true
+  }
+
   /** Whether the host identifies its connections. */
   get hasConnectionIds(): boolean {
     return this.#options.peers.connectionId !== undefined
@@ -307,6 +326,8 @@ export class DirectReplicator {
       this.#handover?.progressed()
     } else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
     else if (message.kind === 'log-buckets') this.#sendLog(member, message)
+    else if (message.kind === 'value-buckets') this.#values.asked(member, message)
+    else if (message.kind === 'value-differences') this.#values.answered(member, message)
     else {
       if (message.kind === 'totals' || message.kind === 'buckets') this.#recordTypes(member, message)
       if (message.kind === 'totals') this.#compareLogs(member, message)
@@ -362,6 +383,7 @@ export class DirectReplicator {
     this.#cancelPoll?.()
     this.links.close()
     this.dissemination.close()
+    this.#values.close()
     this.#comparisonDriver.stop()
     this.#repairs.retain([])
     this.#checkSent()

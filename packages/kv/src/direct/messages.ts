@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
 import { BUCKETS, type BucketSums, digestOf } from '../replica/digests.ts'
 import type { NameRange } from './overlay.ts'
 
-/** The kinds of messages. `write-messages.ts` has two more. */
+/** The kinds of messages. `write-messages.ts` has 10 and 11. */
 const Kind = {
   pairs: 1,
   receipt: 2,
@@ -17,6 +17,8 @@ const Kind = {
   relayed: 7,
   'log-buckets': 8,
   'log-records': 9,
+  'value-buckets': 12,
+  'value-differences': 13,
 } as const
 
 /** Maximum size of a pair sent over a direct connection. Stores that hold a larger one also exchange full states. */
@@ -27,6 +29,8 @@ export const MAX_QUESTION_BYTES = 1024 * 1024
 export const MAX_RANGE_BOUND_BYTES = 512
 /** Maximum number of value types in one comparison. */
 export const MAX_COMPARED_TYPES = 256
+/** Maximum number of buckets in which the entries of one large value are compared. */
+export const MAX_VALUE_BUCKETS = 1024
 
 /** The receipt ids of repairs start here. Lower ones belong to broadcasts. */
 export const FIRST_REPAIR_RECEIPT = 0x8000_0000
@@ -120,6 +124,21 @@ export interface LogRecordsMessage {
   readonly records: Uint8Array
 }
 
+/** The digests of the buckets of one value's entries. An empty bucket has the digest 0. */
+export interface ValueBucketsMessage {
+  readonly kind: 'value-buckets'
+  readonly id: number
+  readonly key: string
+  readonly digests: readonly number[]
+}
+
+/** The reply to `value-buckets`: the buckets whose entries the sender may lack. */
+export interface ValueDifferencesMessage {
+  readonly kind: 'value-differences'
+  readonly id: number
+  readonly positions: ReadonlySet<number>
+}
+
 /** Any message between two stores. */
 export type StoreMessage =
   | PairsMessage
@@ -131,6 +150,8 @@ export type StoreMessage =
   | DifferencesMessage
   | LogBucketsMessage
   | LogRecordsMessage
+  | ValueBucketsMessage
+  | ValueDifferencesMessage
 
 /** The flags of a {@link PairsMessage}. */
 const WHOLE = 1
@@ -221,6 +242,16 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
     case 'log-records':
       out.bytes(message.records)
       break
+    case 'value-buckets':
+      out.u32(message.id)
+      out.u16(message.digests.length)
+      for (const digest of message.digests) writeDigest(out, digest)
+      out.bytes(encodeText(message.key))
+      break
+    case 'value-differences':
+      out.u32(message.id)
+      for (const position of message.positions) out.u16(position)
+      break
   }
   return out.finish()
 }
@@ -261,9 +292,20 @@ export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefine
     }
     case Kind['log-records']:
       return { kind: 'log-records', records: reader.rest() }
+    case Kind['value-buckets']:
+      return readValueBuckets(reader)
+    case Kind['value-differences']:
+      return { kind: 'value-differences', id: reader.u32(), positions: new Set(readAll(reader, () => reader.u16())) }
     default:
       return undefined
   }
+}
+
+function readValueBuckets(reader: ByteReader): ValueBucketsMessage {
+  const [id, length] = [reader.u32(), reader.u16()]
+  if (length === 0 || length > MAX_VALUE_BUCKETS) reader.fail('malformed', `a value cannot have ${length} buckets`)
+  const digests = Array.from({ length }, () => readDigest(reader))
+  return { kind: 'value-buckets', id, digests, key: reader.text(reader.remaining) }
 }
 
 function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {

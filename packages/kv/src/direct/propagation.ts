@@ -12,8 +12,9 @@ import type { Remedies } from '../contract/remedies.ts'
 import type { KvSystem, UnixMs } from '../contract/system.ts'
 import type { MemberReport } from '../replica/inputs-effects.ts'
 import { rulesOf } from '../rules/resolve.ts'
-import { ConfirmationRequests, type ConfirmingPeers, type Wanted } from './confirmation-requests.ts'
+import { ConfirmationRequests, type ConfirmingPeers } from './confirmation-requests.ts'
 import type { DirectReplicator } from './direct-replicator.ts'
+import type { Wanted } from './wanted.ts'
 
 /**
  * Interval at which propagation waits are checked. In each round, a store requests at most one full state for all waits

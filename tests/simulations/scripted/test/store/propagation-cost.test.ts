@@ -1,11 +1,15 @@
 // Goal: the traffic of `whenPropagated(key)` follows the change, and a member that lacks the rest of the value never
 // confirms it. Method: whole nodes on virtual time, whose stores count the bytes that they receive.
+import { type AnyValueType, KvStore, type LastWriterMap, type PlainValue } from '@hearsay/kv'
 import { lastWriterMap } from '@hearsay/node'
+import { partitionRingDesc, ringDesc } from '@hearsay/ring'
 import { describe, expect, it } from 'vitest'
 import { type Member, trio, upTo } from '../../../../kit/simulation/cluster.ts'
 
 const ENTRIES = 5000
 const UPDATES = 300
+
+type LargeMap = LastWriterMap<PlainValue>
 
 async function withLargeMap() {
   const members = await trio()
@@ -24,17 +28,46 @@ const receivedBytes = ({ node }: Member): number => node.kv.metrics().peerMessag
 const mapOn = ({ node }: Member) => node.kv.get('k', lastWriterMap)
 
 describe(`whenPropagated(key) for a map of ${ENTRIES} entries`, () => {
-  it.each(['in turn', 'at once'])(`sends the map once for ${UPDATES} updates that are awaited %s`, async (order) => {
-    const { cluster, b, c, write, sizeBytes } = await withLargeMap()
+  it.each(['in turn', 'at once'])(
+    `sends the map at most once for ${UPDATES} updates that are awaited %s`,
+    async (order) => {
+      const { cluster, b, c, write, sizeBytes } = await withLargeMap()
+      const before = receivedBytes(b)
+      const checked = async (at: number) => {
+        expect((await write(at)).proven).toHaveLength(2)
+        for (const member of [b, c]) expect(mapOn(member)?.get(`entry ${at}`)).toBe(-at)
+      }
+      const updates = upTo(UPDATES).map((at) => at + 1)
+      if (order === 'at once') await cluster.finish(Promise.all(updates.map(checked)))
+      else for (const at of updates) await cluster.finish(checked(at))
+      expect(receivedBytes(b) - before).toBeLessThan(sizeBytes + 300 * UPDATES)
+    },
+  )
+
+  it('sends only digests and the changed entries on the first call', async () => {
+    const { cluster, b, write, sizeBytes } = await withLargeMap()
     const before = receivedBytes(b)
-    const checked = async (at: number) => {
-      expect((await write(at)).proven).toHaveLength(2)
-      for (const member of [b, c]) expect(mapOn(member)?.get(`entry ${at}`)).toBe(-at)
-    }
-    const updates = upTo(UPDATES).map((at) => at + 1)
-    if (order === 'at once') await cluster.finish(Promise.all(updates.map(checked)))
-    else for (const at of updates) await cluster.finish(checked(at))
-    expect(receivedBytes(b) - before).toBeLessThan(sizeBytes + 300 * UPDATES)
+    expect((await cluster.finish(write(1))).proven).toHaveLength(2)
+    expect(mapOn(b)?.get('entry 1')).toBe(-1)
+    expect(receivedBytes(b) - before).toBeLessThan(sizeBytes / 10)
+  })
+
+  it.each([
+    ['a write', (map: LargeMap) => map.set('entry 7', 'new'), 'new'],
+    ['a removal', (map: LargeMap) => map.delete('entry 7'), undefined],
+  ])('delivers %s that a member has missed, without the rest', async (_, edit, expected) => {
+    const { cluster, a, b, sizeBytes } = await withLargeMap()
+    const { kv } = a.node
+    // The edit is stored without being broadcast, as if every message had been lost.
+    const copy = new KvStore({ system: a.process.options.system })
+    copy.restore(kv.snapshot())
+    await copy.update('k', lastWriterMap, edit)
+    kv.restore(copy.snapshot())
+    expect([a, b].map((member) => mapOn(member)?.get('entry 7'))).toEqual([expected, 7])
+    const before = receivedBytes(b)
+    expect((await cluster.finish(kv.whenPropagated('k'))).proven).toHaveLength(2)
+    expect(mapOn(b)?.get('entry 7')).toBe(expected)
+    expect(receivedBytes(b) - before).toBeLessThan(sizeBytes / 10)
   })
 
   it('sends nothing if the members have confirmed the same value', async () => {
@@ -70,4 +103,37 @@ describe(`whenPropagated(key) for a map of ${ENTRIES} entries`, () => {
     expect(proven).toContain(b.node.name)
     expect(mapOn(restarted)?.size).toBe(ENTRIES)
   })
+})
+
+const tokensOf = (at: number): number[] => upTo(128).map((index) => index * 2 ** 24 + at)
+
+it.each([
+  [
+    'a ring',
+    ringDesc as AnyValueType,
+    (at: number, timestamp: number) => ({ addr: 'a:1', timestamp, state: 'ACTIVE', tokens: tokensOf(at) }),
+    'ingesters',
+  ],
+  [
+    'a partition ring',
+    partitionRingDesc as AnyValueType,
+    (id: number, stateTimestamp: number) => ({ id, stateTimestamp, state: 'PartitionActive', tokens: tokensOf(id) }),
+    'partitions',
+  ],
+])('whenPropagated(key) sends a small part of %s after each change', async (_, type, entry, field) => {
+  const { cluster, a, b } = await trio()
+  const { kv } = a.node
+  await kv.update('clock', lastWriterMap, (map) => map.set('now', 1))
+  const seconds = Math.floor(kv.entry('clock')!.updatedAt / 1000)
+  const write = (ids: readonly number[], at: number) =>
+    kv.mergeIn('r', type, type.fromJson({ [field]: Object.fromEntries(ids.map((id) => [id, entry(id, at)])) }))
+  await write(upTo(200), seconds)
+  await cluster.wait(2000)
+  for (const id of [1, 2]) {
+    const before = receivedBytes(b)
+    await write([id], seconds + 1)
+    expect((await cluster.finish(kv.whenPropagated('r'))).proven).toHaveLength(2)
+    expect(type.toJson(b.node.kv.get('r'))).toEqual(type.toJson(kv.get('r')))
+    expect(receivedBytes(b) - before).toBeLessThan(kv.entry('r')!.sizeBytes / 10)
+  }
 })

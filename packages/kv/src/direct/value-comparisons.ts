@@ -1,0 +1,200 @@
+/**
+ * Confirms a large map, set or ring without sending it. The entries are hashed into buckets, a member reports the
+ * buckets in which its own value differs, and receives only those. Tombstones count, unlike in anti-entropy, because a
+ * member that lacks one has not confirmed the removal.
+ */
+import type { Disarm } from '@hearsay/runtime'
+import { Fifo } from '@hearsay/runtime/internal'
+import type { KvSystem } from '../contract/system.ts'
+import { digestOf, placeOf } from '../replica/digests.ts'
+import type { OnSettled } from './dissemination.ts'
+import {
+  encodeStoreMessage,
+  MAX_VALUE_BUCKETS,
+  type ValueBucketsMessage,
+  type ValueDifferencesMessage,
+} from './messages.ts'
+import { isComparable, payloadOf, type Wanted } from './wanted.ts'
+
+/** Time after which a member that has not answered is sent the whole value. Older versions never answer. */
+const ANSWER_TIMEOUT_MS = 1000
+/** Maximum number of comparisons of large values that other members may have waiting. Further ones get no answer. */
+export const MAX_WAITING_COMPARISONS = 256
+/** Number of names that are hashed per step, which takes about 1 ms. */
+const NAMES_PER_STEP = 4096
+
+/** The parts of a store that {@link ValueComparisons} depends on. */
+export interface ValueComparisonsOptions {
+  readonly system: KvSystem
+  readonly sliceMs: number
+  /** The id of the first request. It differs between processes, so that a late answer matches nothing. */
+  readonly firstId: number
+  /** Returns what this store has of a key, as far as it can confirm it. */
+  readonly confirmableValue: (key: string) => Wanted | undefined
+  /** Resolves when everything that was received so far is merged. */
+  readonly idle: () => Promise<void>
+  readonly connectionId: (member: string) => number | undefined
+  readonly post: (member: string, payload: Uint8Array, onEnd?: (isAcknowledged: boolean) => void) => void
+  /** Sends a pair with a request for a receipt. Returns false if it cannot be sent. */
+  readonly confirm: (member: string, wanted: Wanted, payload: Uint8Array, onSettled: OnSettled) => boolean
+}
+
+/** The names in each bucket of a value, and the bucket's digest. */
+interface Buckets {
+  /** What the digests depend on besides the state. */
+  readonly variant: string
+  readonly names: readonly (readonly string[])[]
+  readonly digests: readonly number[]
+}
+
+interface Request {
+  readonly member: string
+  readonly wanted: Wanted
+  readonly buckets: Buckets | undefined
+  readonly onSettled: OnSettled
+  disarm?: Disarm
+}
+
+export class ValueComparisons {
+  // Invariants: a slice is scheduled while there are `#jobs`, and each of `#requests` has a timer that removes it.
+  readonly #options: ValueComparisonsOptions
+  readonly #buckets = new WeakMap<object, Buckets>()
+  #jobs = new Fifo<Iterator<void>>()
+  readonly #requests = new Map<number, Request>()
+  /** For each member that has left a request unanswered, the connection on which it did. */
+  readonly #silent = new Map<string, number | undefined>()
+  #nextId: number
+  #waitingCount = 0
+  #isClosed = false
+
+  constructor(options: ValueComparisonsOptions) {
+    this.#options = options
+    this.#nextId = options.firstId
+  }
+
+  /** Calls `onSettled` for each member, once it has compared the value and has merged what it lacked. */
+  request(members: readonly string[], wanted: Wanted, onSettled: OnSettled): void {
+    this.#run(this.#ask(members, wanted, onSettled))
+  }
+
+  /** Handles a member's request. It waits for earlier changes, which would otherwise be sent twice. */
+  asked(member: string, message: ValueBucketsMessage): void {
+    if (this.#waitingCount >= MAX_WAITING_COMPARISONS) return
+    this.#waitingCount++
+    void this.#options.idle().then(() => this.#run(this.#answer(member, message)))
+  }
+
+  answered(member: string, { id, positions }: ValueDifferencesMessage): void {
+    this.#silent.delete(member)
+    const request = this.#requests.get(id)
+    if (request?.member !== member) return
+    this.#end(id)
+    if (positions.size === 0) request.onSettled(member, true)
+    else this.#send(request, positions)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#jobs = new Fifo()
+    for (const id of this.#requests.keys()) this.#end(id)
+  }
+
+  *#ask(members: readonly string[], wanted: Wanted, onSettled: OnSettled): Generator<void, void> {
+    const { system, post, connectionId } = this.#options
+    const buckets = yield* this.#bucketsOf(wanted)
+    for (const [member, connection] of this.#silent)
+      if (connection === undefined || connection !== connectionId(member)) this.#silent.delete(member)
+    for (const member of members) {
+      const request: Request = { member, wanted, buckets, onSettled }
+      if (buckets === undefined || this.#silent.has(member)) {
+        this.#send(request)
+        yield
+        continue
+      }
+      const id = this.#nextId++ >>> 0
+      const giveUp = (): void => {
+        if (!this.#end(id)) return
+        this.#silent.set(member, connectionId(member))
+        this.#send(request)
+      }
+      request.disarm = system.arm(ANSWER_TIMEOUT_MS, giveUp)
+      this.#requests.set(id, request)
+      const payload = encodeStoreMessage({ kind: 'value-buckets', id, key: wanted.key, digests: buckets.digests })
+      post(member, payload, (isAcknowledged) => isAcknowledged || giveUp())
+    }
+  }
+
+  *#answer(member: string, { id, key, digests }: ValueBucketsMessage): Generator<void, void> {
+    const value = this.#options.confirmableValue(key)
+    const own = value && isComparable(value) ? yield* this.#bucketsOf(value, digests.length) : undefined
+    // Entries that only this store has need no answer.
+    const differing = digests.flatMap((digest, at) => (digest === 0 || digest === own?.digests[at] ? [] : [at]))
+    this.#options.post(member, encodeStoreMessage({ kind: 'value-differences', id, positions: new Set(differing) }))
+    this.#waitingCount--
+  }
+
+  /** Sends the entries in some buckets, or else the whole value. */
+  #send({ member, wanted, buckets, onSettled }: Request, positions?: ReadonlySet<number>): void {
+    const { connectionId, confirm } = this.#options
+    const connection = connectionId(member)
+    const isPart = positions !== undefined && connection !== undefined
+    // A restarted process has another connection, and may lack the buckets that its predecessor had.
+    const settle: OnSettled = (from, isAccepted) =>
+      onSettled(from, isPart && connection !== connectionId(member) ? undefined : isAccepted)
+    try {
+      const names = isPart && buckets!.names.filter((_, at) => positions.has(at)).flat()
+      const state = names ? wanted.type.only!(wanted.state, names) : wanted.state
+      if (confirm(member, wanted, payloadOf(wanted, state), settle)) return
+    } catch {
+      // A value that cannot be encoded is never confirmed.
+    }
+    onSettled(member, false)
+  }
+
+  /** Returns whether the request was still pending. */
+  #end(id: number): boolean {
+    this.#requests.get(id)?.disarm?.()
+    return this.#requests.delete(id)
+  }
+
+  /** Returns `undefined` if the type throws. By default, there is about one bucket for each entry, up to the limit. */
+  *#bucketsOf(value: Wanted, askedCount?: number): Generator<void, Buckets | undefined> {
+    const { key, type, state, deleted, deletedAt = 0 } = value
+    try {
+      const all = type.names(state)
+      const count = askedCount ?? Math.min(2 ** Math.ceil(Math.log2(all.length || 1)), MAX_VALUE_BUCKETS)
+      const variant = `${count} ${deleted} ${deletedAt} ${key}`
+      const known = this.#buckets.get(state as object)
+      if (known?.variant === variant) return known
+      const names = Array.from({ length: count }, (): string[] => [])
+      for (const [index, name] of all.entries()) {
+        if (index % NAMES_PER_STEP === 0) yield
+        names[placeOf(name) % count]!.push(name)
+      }
+      const digests: number[] = []
+      for (const some of names) {
+        yield
+        digests.push(some.length === 0 ? 0 : digestOf(payloadOf(value, type.only!(state, some.sort()))))
+      }
+      const buckets = { variant, names, digests }
+      this.#buckets.set(state as object, buckets)
+      return buckets
+    } catch {
+      return undefined
+    }
+  }
+
+  #run(job: Iterator<void>): void {
+    if (this.#isClosed) return
+    this.#jobs.push(job)
+    if (this.#jobs.length === 1) this.#options.system.afterIo(() => this.#slice())
+  }
+
+  #slice(): void {
+    const { system, sliceMs } = this.#options
+    const until = system.now() + sliceMs
+    do if (this.#jobs.first?.next().done) this.#jobs.shift()
+    while (this.#jobs.length > 0 && system.now() < until)
+    if (this.#jobs.length > 0) system.afterIo(() => this.#slice())
+  }
+}
