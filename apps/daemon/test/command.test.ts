@@ -313,7 +313,6 @@ describe('hearsay kv', () => {
     answers['GET /api/v1/kv/k/watch'] = { body: 'event: value\r\ndata: {"a":1}\r\n\r\n' }
     expect(await run(['kv', 'watch', 'k', '--http', url])).toMatchObject({ out: '{"a":1}\n' })
   })
-
 })
 
 describe('hearsay ring', () => {

@@ -1,14 +1,16 @@
 // Tests that the cost of one change through the HTTP API does not grow with its collection.
 import { type AnyValueType, orSet } from '@hearsay/kv'
-import { ringDesc } from '@hearsay/ring'
-import { describe, expect, it } from 'vitest'
+import { partitionRingDesc, ringDesc } from '@hearsay/ring'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { MAX_REPEATED_VALUE_BYTES } from '../src/api/kv-watch.ts'
 import { MAX_STEPS_PER_TURN } from '../src/pace.ts'
-import { lastWriterMap, nowSeconds, register, setUp } from './fake-node.ts'
+import { type FakeNode, lastWriterMap, nowSeconds, problemType, register, setUp } from './fake-node.ts'
 import { data, reader } from './stream-reader.ts'
-import { conversions, keyOf } from './work.ts'
+import { conversions, keyOf, parses } from './work.ts'
 
 const ENTRIES = 2000
+
+afterEach(() => vi.restoreAllMocks())
 
 /** The entry with this index, in the JSON form of a new write. */
 const collections: readonly { type: AnyValueType; field: string; entry: (index: number) => object }[] = [
@@ -107,4 +109,81 @@ it.each([
   )
   expect(typeof (await valueAfter(MAX_REPEATED_VALUE_BYTES))).toBe(typeOfLarge)
   await events.cancel()
+})
+
+describe.each(collections.slice(0, 2))('a body with many entries of a $type.codecId', ({ type, field, entry }) => {
+  const url = `/api/v1/kv/large?codec=${type.codecId}`
+  const many = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, at) => [keyOf(at), entry(at)]))
+  const sizeIn = ({ kv }: FakeNode) => type.names(kv.get('large') ?? type.empty()).length
+
+  it('is parsed and checked in small steps by a PUT and a restore, and is written as one change', async () => {
+    const count = ENTRIES
+    const { call, node } = setUp()
+    const [parsed, converted] = [parses(node, type), conversions(node, type)]
+    const created = await call(url, { method: 'PUT', body: { [field]: many(count) } })
+    expect(await created.json()).toMatchObject({ version: 1 })
+    const backup = await (await call('/api/v1/backup')).text()
+    const other = setUp()
+    expect((await other.call('/api/v1/restore', { method: 'POST', body: backup })).status).toBe(200)
+    expect([sizeIn(other.node), other.node.kv.entry('large')?.version]).toEqual([count, 1])
+    expect(Math.max(parsed.mostAtOnce, converted.mostAtOnce)).toBeLessThanOrEqual(128)
+  })
+
+  it('gets an ETag if it is a copy of the whole value, and is refused if the copy lacks an entry', async () => {
+    const { call } = setUp()
+    await call(url, { method: 'PUT', body: { [field]: many(100) } })
+    const copy = Object(await (await call('/api/v1/kv/large')).json())
+    expect((await call(url, { method: 'PUT', body: copy })).headers.has('etag')).toBe(true)
+    delete copy[field][keyOf(70)]
+    expect(await problemType(await call(url, { method: 'PUT', body: copy }))).toBe('value-superseded')
+  })
+
+  it('stores nothing if its last entry is invalid', async () => {
+    const { call, node } = setUp()
+    const response = await call(url, { method: 'PUT', body: { [field]: { ...many(100), last: { unknown: 1 } } } })
+    expect([response.status, sizeIn(node)]).toEqual([400, 0])
+  })
+
+  it.each([
+    ['its ETag', '"boot-a-1"', 412, 2],
+    ['*', '*', 200, ENTRIES],
+  ])('meets If-Match with %s only if that still holds after the check', async (_, etag, status, size) => {
+    const { call, node } = setUp()
+    await call(url, { method: 'PUT', body: { [field]: { first: entry(0) } } })
+    const { fromJson } = type
+    const other = fromJson({ [field]: { second: entry(0) } })
+    vi.spyOn(node.kv.type(type.codecId)!, 'fromJson').mockImplementationOnce((json) => {
+      void node.kv.mergeIn('large', type, other)
+      return fromJson(json)
+    })
+    const response = await call(url, { method: 'PUT', headers: { 'if-match': etag }, body: { [field]: many(ENTRIES) } })
+    expect([response.status, sizeIn(node)]).toEqual([status, size])
+  })
+})
+
+it('keeps both forms of a set element that occur far apart in a large body, as it does in a small one', async () => {
+  const stored = async (fillerCount: number) => {
+    const { call } = setUp()
+    const filler = Object.fromEntries(Array.from({ length: fillerCount }, (_, at) => [keyOf(at), {}]))
+    const elements = { x: { value: { a: 1, b: 2 }, ttlMs: 60_000 }, ...filler, y: { value: { b: 2, a: 1 } } }
+    await call('/api/v1/kv/set?codec=hearsay.orSet', { method: 'PUT', body: { elements } })
+    const all = Object.entries<object>(Object(await (await call('/api/v1/kv/set')).json()).elements)
+    return all
+      .filter(([name]) => !name.startsWith('key/'))
+      .map(([name, each]) => [name, /expires/.test(JSON.stringify(each))])
+  }
+  expect(await stored(100)).toEqual(await stored(0))
+})
+
+it('converts only the sent owner for a PUT into a large partition ring', async () => {
+  const { call, node } = setUp()
+  const put = (body: object) => call('/api/v1/kv/ring?codec=partitionRingDesc', { method: 'PUT', body })
+  const partition = (id: number) => [id, { id, state: 'PartitionActive', stateTimestamp: nowSeconds(), tokens: [id] }]
+  await put({ partitions: Object.fromEntries(Array.from({ length: 200 }, (_, id) => partition(id))) })
+  const work = conversions(node, partitionRingDesc)
+  const response = await put({
+    owners: { a: { ownedPartition: 1, state: 'OwnerActive', updatedTimestamp: nowSeconds() } },
+  })
+  expect([response.status, node.kv.get('ring', partitionRingDesc)?.owners.size]).toEqual([200, 1])
+  expect(work.total).toBeLessThan(10)
 })

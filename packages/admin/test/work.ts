@@ -16,11 +16,13 @@ export async function fill({ kv }: FakeNode, count: number): Promise<void> {
 export class Work {
   total = 0
   mostInOneTurn = 0
+  mostAtOnce = 0
   #inTurn = 0
 
   add(amount = 1): void {
     if (this.#inTurn === 0) setImmediate(() => (this.#inTurn = 0))
     this.total += amount
+    this.mostAtOnce = Math.max(this.mostAtOnce, amount)
     this.#inTurn += amount
     this.mostInOneTurn = Math.max(this.mostInOneTurn, this.#inTurn)
   }
@@ -42,6 +44,20 @@ export function conversions({ kv }: FakeNode, { codecId }: AnyValueType): Work {
   const spy = vi.spyOn(type, 'toJson').mockImplementation((state) => {
     work.add(Math.max(1, type.names(state).length))
     return toJson(state)
+  })
+  onTestFinished(() => spy.mockRestore())
+  return work
+}
+
+/** Counts the entries that a type parses from JSON. */
+export function parses({ kv }: FakeNode, { codecId }: AnyValueType): Work {
+  const work = new Work()
+  const type = kv.type(codecId)!
+  const { fromJson } = type
+  const spy = vi.spyOn(type, 'fromJson').mockImplementation((json) => {
+    const state = fromJson(json)
+    work.add(type.names(state).length)
+    return state
   })
   onTestFinished(() => spy.mockRestore())
   return work

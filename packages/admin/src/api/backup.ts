@@ -7,7 +7,8 @@ import { type LargeJson, parseInSteps } from '../http/large-json.ts'
 import { noSuchName } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 import { inSteps, pace, sortInSteps } from '../pace.ts'
-import { parse, prepare, translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
+import { translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
+import { prepare } from './prepare-write.ts'
 import { valueText } from './value-text.ts'
 
 /** Maximum size of a backup of the store. */
@@ -71,7 +72,7 @@ function* keysText(entries: Iterable<KvEntry>): JsonText {
   ])
 }
 
-/** One key of a backup, without the entries that have expired. */
+/** One key of a backup. */
 interface Saved {
   readonly key: string
   readonly type: AnyValueType
@@ -84,7 +85,7 @@ export async function restore(node: AdminNode, text: string, now: () => number):
   const live: Saved[] = []
   for (const [key, saved] of all) {
     try {
-      const checked = check(node, key, saved, now())
+      const checked = await inSteps(check(node, key, saved, now()))
       if (checked) live.push(checked)
     } catch (error) {
       throw inKey(error, key, 'nothing was restored')
@@ -120,7 +121,7 @@ function assertFields(json: unknown, known: readonly string[]): void {
 /**
  * Returns what to write, or `undefined` if all of it has expired. Throws a {@link ProblemError} if it cannot be stored.
  */
-function check(node: AdminNode, key: string, saved: unknown, nowMs: number): Saved | undefined {
+function* check(node: AdminNode, key: string, saved: unknown, nowMs: number): Generator<void, Saved | undefined> {
   const { codec, value }: Record<string, unknown> = Object(saved)
   if (key === '' || typeof codec !== 'string' || value === undefined)
     throw new ProblemError('request-invalid', 'a key must have a name, a codec and a value')
@@ -133,44 +134,38 @@ function check(node: AdminNode, key: string, saved: unknown, nowMs: number): Sav
       'rings and published state cannot be restored; remove the key from the backup',
     )
   if (entry && entry.codecId !== codec && !entry.type.writtenAfter) typeFor(node, key, entry, codec)
-  const replacement = writeTo(node, ofType(entry, type), type, true, nowMs)
-  const json = withoutExpired(type, value, parse(value, replacement).parsed, nowMs)
-  if (json === undefined) return undefined
-  const [future] = type.implausible?.(prepare(json, replacement), nowMs as UnixMs) ?? []
+  const state = yield* prepare(value, { ...writeTo(node, ofType(entry, type), type, true, nowMs), skipsExpired: true })
+  if (state === undefined) return undefined
+  const [future] = type.implausible?.(state, nowMs as UnixMs) ?? []
   if (future) throw new ProblemError('value-invalid', 'has a timestamp that is more than an hour ahead of the clock')
-  return { key, type, json }
+  return { key, type, json: value }
 }
 
 const ofType = (entry: KvEntry | undefined, { codecId }: AnyValueType): KvEntry | undefined =>
   entry?.codecId === codecId && !entry.deleted ? entry : undefined
-
-/** Returns the JSON form of `state` without expired entries, or `undefined` if all have expired. */
-function withoutExpired(type: AnyValueType, json: unknown, state: unknown, nowMs: number): unknown {
-  const expired = type.expire?.(state, nowMs as UnixMs)
-  if (expired?.change === undefined) return json
-  const left = type.dropTombstones(expired.state, undefined).state
-  return type.names(left).length === 0 ? undefined : type.toJson(left)
-}
 
 /** Maximum number of attempts to restore a key that other writes keep changing. */
 const MAX_RESTORE_ATTEMPTS = 100
 
 async function write(node: AdminNode, saved: Saved, now: () => number, attempt = 1): Promise<void> {
   const { kv } = node
-  const { key, type, json } = saved
+  const { key, type } = saved
   try {
     if ((kv.entry(key)?.codecId ?? type.codecId) !== type.codecId) await kv.delete(key)
-    // Prepared again, because the key may have changed while earlier ones were written.
-    const [entry, nowMs] = [ofType(kv.entry(key), type), now()]
-    const left = withoutExpired(type, json, type.fromJson(json), nowMs)
-    if (left === undefined) return
-    const state = prepare(left, writeTo(node, entry, type, true, nowMs))
-    await kv.cas(key, type, () => state, { attempts: 1, expectVersion: entry?.version ?? 0 })
+    await inSteps(replace(node, saved, now()))
   } catch (error) {
     const code = codeOf(error)
     if (code === 'PRECONDITION_FAILED' && attempt < MAX_RESTORE_ATTEMPTS) return write(node, saved, now, attempt + 1)
     if (code !== 'CAS_NO_CHANGE') translate(node, key)(error)
   }
+}
+
+function* replace(node: AdminNode, { key, type, json }: Saved, nowMs: number): Generator<void, unknown> {
+  const current = () => ofType(node.kv.entry(key), type)
+  // Prepared again, because the key may have changed while earlier ones were written.
+  const state = yield* prepare(json, { ...writeTo(node, current(), type, true, nowMs), skipsExpired: true })
+  if (state === undefined) return undefined
+  return node.kv.cas(key, type, () => state, { attempts: 1, expectVersion: current()?.version ?? 0 })
 }
 
 /** Adds the key and the outcome of the restore to a {@link ProblemError}. */

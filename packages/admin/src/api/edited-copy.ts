@@ -106,33 +106,45 @@ export interface Write {
   /** The stored value as GET returns it. */
   readonly visible: unknown
   readonly isReplacement: boolean
+  /** Whether expired entries are left out, instead of being refused. */
+  readonly skipsExpired?: boolean
   readonly nowMs: number
   /** A writer name that no other write uses. */
   readonly writer: string
 }
 
 /** Returns the one field in which a type's JSON form has its entries, if the type can select some of them. */
-export const entriesField = (type: AnyValueType): string | undefined =>
-  type.only && collections.get(type.codecId)?.[0]?.field
+export function entriesField({ only, codecId }: AnyValueType): string | undefined {
+  const all = collections.get(codecId)
+  return only && all?.length === 1 ? all[0]!.field : undefined
+}
+
+/** Whether a valid JSON form has entries, and each is a new write. No stored entry can then take precedence. */
+export function isAllNew({ codecId }: AnyValueType, json: unknown): boolean {
+  const [collection] = collections.get(codecId) ?? []
+  if (collection?.isNew === undefined) return false
+  const entries = [...entriesOf(json, collection).values()]
+  return entries.length > 0 && entries.every(collection.isNew)
+}
 
 /**
  * Returns a function that reduces a state to the entries of `sent`, so that the checks of a write do not grow with the
  * stored value. It returns the same object if there are no other entries, or if the type cannot select them.
  */
 export function entriesIn(type: AnyValueType, sent: unknown): (state: unknown) => unknown {
-  if (entriesField(type) === undefined) return (state) => state
+  if (!type.only || !collections.has(type.codecId)) return (state) => state
   const names = type.names(sent)
   return (state) => type.only!(state, names)
 }
 
-/** Returns a copy of `body` in which each edited entry has timestamps that let it replace the stored entry. */
+/** Returns `body`, or a copy in which each edited entry has timestamps that let it replace the stored entry. */
 export function rebased(body: unknown, state: unknown, write: Write): unknown {
   const { type, isReplacement, nowMs } = write
   const sentOf = entriesIn(type, state)
   if (type.codecId === 'hearsay.orSet') return rebasedSet(body as Json, { ...write, visible: sentOf(write.visible) })
   if (type.codecId === 'hearsay.counter') return rebasedCounter(body as Json, write)
   const rebasing = collections.get(type.codecId)?.filter(({ rebase }) => rebase) ?? []
-  if (rebasing.length === 0) return body
+  if (rebasing.length === 0 || isAllNew(type, body) || type.names(sentOf(write.stored)).length === 0) return body
   const result = structuredClone(body)
   const [sentJson, storedJson] = [state, isReplacement ? write.stored : write.visible].map((each) =>
     type.toJson(sentOf(each)),
@@ -154,6 +166,7 @@ export function rebased(body: unknown, state: unknown, write: Write): unknown {
  */
 function rebasedSet(body: Json, { type, visible, isReplacement, nowMs, writer }: Write): Json {
   const stored = entriesOf(type.toJson(visible), elements)
+  if (stored.size === 0) return body
   const rebase = ([name, sent]: [string, Json]): [string, Json] => {
     // The name of an element that is not a string is derived from its value.
     const [path = ''] = entriesOf(type.toJson(type.fromJson({ elements: { [name]: sent } })), elements).keys()
@@ -193,8 +206,23 @@ function rebasedCounter(body: Json, { type, visible, isReplacement, nowMs, write
 const differ = ({ content }: Collection, a: Json, b: Json, nowMs: number): boolean =>
   !isSameJson(content(a, nowMs), content(b, nowMs))
 
-/** Throws a {@link ProblemError} if a part of a write would have no effect. Propagates errors from the value type. */
-export function assertWholeEffect(state: unknown, write: Write): void {
+/** What a write would fail to do, collected over the slices of its body. */
+export interface Effect {
+  /** The paths of the entries over which the stored ones take precedence. */
+  readonly superseded: string[]
+  /** The paths of stored entries that the body lacks, as far as they were converted. */
+  readonly omitted: string[]
+  /** Omitting an entry is normal in a merge, but in an edited copy it is an attempt to remove the entry. */
+  isCopy: boolean
+}
+
+export const noEffect = (): Effect => ({ superseded: [], omitted: [], isCopy: false })
+
+/**
+ * Tries the write of `state`, which was parsed from `body`, and adds the findings to `effect`. Throws a
+ * {@link ProblemError} for an expired entry, and propagates errors from the value type.
+ */
+export function examine(body: unknown, state: unknown, write: Write, effect: Effect): void {
   const { type, isReplacement, nowMs } = write
   const now = nowMs as UnixMs
   if (type.expire?.(state, now).change !== undefined)
@@ -204,44 +232,50 @@ export function assertWholeEffect(state: unknown, write: Write): void {
   const context: MergeContext = { expiryNow: now, stampMs: now, deletions }
   const all = collections.get(type.codecId)
   const trial = (!all && isReplacement ? type.replace : undefined) ?? type.merge
-  const merged = trial.call(type, write.stored, state, now, '~trial', context).state
   const sentOf = entriesIn(type, state)
-  const [sentJson, visibleJson, mergedJson] = [state, write.visible, merged].map((each) => type.toJson(sentOf(each)))
-  const precedence = `the stored value takes precedence; ${remedyFor(write)}`
+  // The entries of a ring depend on each other, through their tokens.
+  const base = type.disjointUnion ? sentOf(write.stored) : write.stored
+  const { state: merged, change } = trial.call(type, base, state, now, '~trial', context)
+  if (isAllNew(type, body)) return
+  const { superseded, omitted } = effect
   if (!all) {
     // The entries of a custom type are opaque, so this recognizes only a write without effect, and entries that stay.
-    const isIgnored = isSameJson(mergedJson, type.toJson(write.stored)) && !isSameJson(sentJson, visibleJson)
+    const isIgnored = change === undefined && !isSameJson(type.toJson(state), type.toJson(write.visible))
     const sent = new Set(type.names(state))
     const left = isReplacement ? type.names(type.dropTombstones(merged, undefined).state) : []
-    if (isIgnored || left.some((name) => !sent.has(name))) throw notStored(['$'], precedence)
+    if (isIgnored || left.some((name) => !sent.has(name))) superseded.push('$')
     return
   }
-  const superseded: string[] = []
-  const omitted: string[] = []
-  // Omitting an entry is normal in a merge, but in an edited copy it is an attempt to remove the entry.
-  let isCopy = isSameJson(sentJson, type.toJson(type.empty())) && !Object(state).pending
+  const [sentJson, visibleJson, mergedJson] = [state, write.visible, merged].map((each) => type.toJson(sentOf(each)))
+  effect.isCopy ||= isSameJson(sentJson, type.toJson(type.empty())) && !Object(state).pending
   for (const collection of all) {
     const [sent, visible, after] = [sentJson, visibleJson, mergedJson].map((json) => entriesOf(json, collection))
     for (const [path, entry] of sent!) {
       if (collection.isNew?.(entry) || Object.hasOwn(Object(entry.additions), write.writer)) continue
       const [before, result] = [visible!.get(path), after!.get(path)]
       // Every ring entry has timestamps, so only one that changes nothing shows that the body is a copy.
-      isCopy ||= type.writtenAfter !== undefined || isSameJson(result, before)
+      effect.isCopy ||= type.writtenAfter !== undefined || isSameJson(result, before)
       // The built-in types restore a removed entry, possibly under another name.
       if (!before && type.writtenAfter) continue
       if (!result || differ(collection, entry, result, nowMs)) superseded.push(path)
     }
     for (const path of visible!.keys()) if (!sent!.has(path)) omitted.push(path)
   }
-  if (superseded.length > 0) throw notStored(superseded, precedence)
+}
+
+/** Throws a {@link ProblemError} if a part of a write would have no effect. */
+export function assertWholeEffect(state: unknown, write: Write, { superseded, omitted, isCopy }: Effect): void {
+  const { type, isReplacement } = write
+  if (superseded.length > 0) throw notStored(superseded, `the stored value takes precedence; ${remedyFor(write)}`)
   if (!isCopy || isReplacement) return
   const missing = `missing from this copy of the value, but a merge removes nothing; ${REPLACE}`
   if (omitted.length > 0) throw notStored(omitted, missing)
-  if (sentOf(write.visible) === write.visible) return
+  if (entriesIn(type, state)(write.visible) === write.visible) return
   const sent = new Set(type.names(state))
   const others = type.names(write.visible).filter((name) => !sent.has(name))
-  const first = type.only!(write.visible, others.slice(0, 1))
-  throw notStored([...entriesOf(type.toJson(first), all[0]!).keys()], missing, others.length)
+  const first = type.toJson(type.only!(write.visible, others.slice(0, 1)))
+  const paths = collections.get(type.codecId)!.flatMap((collection) => [...entriesOf(first, collection).keys()])
+  throw notStored(paths, missing, others.length)
 }
 
 const REPLACE = 'to replace the whole value, send If-Match with its ETag or *'

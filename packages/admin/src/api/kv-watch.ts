@@ -62,4 +62,3 @@ async function valueEvent(node: AdminNode, { key, codecId, version, deleted, typ
   const data = await EncodedJson.of(objectText({ key, codec: codecId, version, deleted }, { value }))
   return { event: 'value', id: idOf(node, version), data }
 }
-
