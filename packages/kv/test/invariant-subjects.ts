@@ -200,6 +200,7 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     const peers: ConfirmingPeers = {
       hasConnectionIds: true,
       connectionId: () => connectionId,
+      requestComparison: () => false,
       requestConfirmation(members, { key }, settle) {
         if (key === 'k') for (const member of members) unanswered.push((outcome) => settle(member, outcome))
         return true

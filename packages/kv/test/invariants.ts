@@ -10,6 +10,7 @@ import { FIRST_REPAIR_RECEIPT } from '../src/direct/messages.ts'
 import { MAX_IN_FLIGHT_BYTES, MAX_QUEUED_BYTES } from '../src/direct/peer-link.ts'
 import { MAX_RECENT_BYTES } from '../src/direct/recent-changes.ts'
 import { MAX_UNAPPLIED_KEYS } from '../src/direct/unapplied-pairs.ts'
+import { MAX_WAITING_COMPARISONS } from '../src/direct/value-comparisons.ts'
 import { MAX_LOGGED_BYTES } from '../src/direct/write-log.ts'
 import { MAX_FRAGMENT_BYTES, MAX_WRITES_MESSAGE_BYTES } from '../src/direct/write-messages.ts'
 import { MAX_WAITING_CHANGE_BYTES } from '../src/gossip/backlog.ts'
@@ -369,6 +370,10 @@ export const checks: Readonly<Record<string, Check>> = {
   },
   ConfirmationRequests({ byKey }) {
     ok(byKey.size <= MAX_CONFIRMED_KEYS && list(byKey.values()).every(({ disarm }) => disarm !== undefined))
+  },
+  ValueComparisons({ requests, waitingCount }) {
+    ok(waitingCount >= 0 && waitingCount <= MAX_WAITING_COMPARISONS)
+    ok(list(requests.values()).every(({ disarm }) => disarm !== undefined))
   },
   Series({ unreported }) {
     equal(unreported.first?.result, undefined)

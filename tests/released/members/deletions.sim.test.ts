@@ -55,3 +55,13 @@ it('released members apply the deletion of a key that had not arrived', async ()
   await cluster.wait(1000)
   expect(read('k')).toEqual([undefined, undefined, undefined])
 })
+
+it('released members confirm a removal from a large map, although they do not compare its entries', async () => {
+  const { cluster, stores, write, read } = await started()
+  const entries = Object.fromEntries(Array.from({ length: 600 }, (_, at) => [at, { value: at }]))
+  await cluster.finish(write(1, 'k', 'lastWriterMap', { entries }))
+  await cluster.wait(1000)
+  await cluster.finish(write(0, 'k', 'lastWriterMap', { entries: { 7: { deleted: true } } }))
+  expect(await cluster.finish(stores[0].whenPropagated('k'))).toEqual({ proven: ['old', 'other'], unproven: [] })
+  expect(read('k').map((json) => Object.keys(JSON.parse(json)).length)).toEqual([599, 599, 599])
+})

@@ -56,7 +56,8 @@ interface Request {
 }
 
 export class ValueComparisons {
-  // Invariants: a slice is scheduled while there are `#jobs`, and each of `#requests` has a timer that removes it.
+  // Invariants: `#waitingCount` is at most MAX_WAITING_COMPARISONS, and each of `#requests` has a timer that removes
+  // it.
   readonly #options: ValueComparisonsOptions
   readonly #buckets = new WeakMap<object, Buckets>()
   #jobs = new Fifo<Iterator<void>>()
