@@ -2,17 +2,14 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'
-import type { RingDesc } from '../src/instances/ring-desc.ts'
+import { RingDesc } from '../src/instances/ring-desc.ts'
 import { OwnEntry } from '../src/lifecycler/own-entry.ts'
-import { resolveTokens, type TokenOwnership } from '../src/lookup/topology.ts'
+import { RingView } from '../src/lookup/ring-view.ts'
 import { anyRing, I, NOW, names, ring } from './rings.ts'
 
 /** Tokens of each live instance after resolution. */
-const held = (any: RingDesc): Record<string, number[]> => {
-  const live = [...any].filter(([, entry]) => !entry.isTombstone)
-  const { held } = resolveTokens(live.map(([, entry]) => entry))
-  return Object.fromEntries(live.map(([name], index) => [name, [...held[index]!]]))
-}
+const held = (any: RingDesc): Record<string, number[]> =>
+  Object.fromEntries(new RingView(any, NOW).instances.map(({ id, tokens }) => [id, [...tokens]]))
 
 describe('a token conflict between instances', () => {
   it('is won by the instance that is not LEAVING, and the loser keeps its other tokens', () => {
@@ -45,7 +42,7 @@ describe('a token conflict between instances', () => {
 
   it('is resolved without copying the token list of an instance that lost no token', () => {
     const a = I(1, 'ACTIVE', [30, 40])
-    expect(resolveTokens([a]).held[0]).toBe(a.tokens)
+    expect(new RingView(ring({ a }), NOW).instance('a')!.tokens).toBe(a.tokens)
   })
 
   it('has the same winner as a naive pairwise comparison, for random rings', () => {
@@ -63,7 +60,7 @@ describe('a token conflict between instances', () => {
             (claim) => !claims.some((other) => other.token === claim.token && other !== claim && beats(other, claim)),
           )
           .sort((x, y) => x.token - y.token)
-        const { tokens, owners, held } = resolveTokens(live.map(([, entry]) => entry))
+        const { tokens, owners, held } = new RingView(any, NOW).roster.topology
         expect(Array.from(tokens, (token, index) => [token, live[owners[index]!]![0]])).toEqual(
           expected.map(({ token, name }) => [token, name]),
         )
@@ -88,53 +85,40 @@ describe('a token conflict between instances', () => {
     )
   })
 
-  it('has the same winner after an incremental update as after a full rebuild', () => {
+  it('has the same winner, zones and token index after each of many small changes as after a full rebuild', () => {
     // Most tokens are unchanged, a few move and some conflict, which exercises the incremental update.
-    const instance = fc.record({
-      tokens: fc.uniqueArray(fc.integer({ min: 0, max: 60_000 }), { minLength: 20, maxLength: 40 }),
-      state: fc.constantFrom(0, 0, 1),
+    const fields = {
+      tokens: fc.uniqueArray(fc.nat(30_000), { maxLength: 12 }).map((list) => list.map((token) => token * 143_000)),
+      state: fc.constantFrom(InstanceState.ACTIVE, InstanceState.ACTIVE, InstanceState.LEAVING, InstanceState.LEFT),
+      zone: fc.constantFrom('a', 'b', 'b', 'c', ''),
+      readOnly: fc.boolean(),
+    }
+    const edit = fc.tuple(fc.nat(59), fc.option(fc.record(fields, { requiredKeys: [] })))
+    const nameOf = (index: number): string => `i-${index}`
+    const described = ({ roster: { topology }, instances }: RingView): string => {
+      const { names, tokens, owners, zones, zoneOf, isReadOnly, index } = topology
+      const found = Array.from(tokens, (token) => index.after(token))
+      const views = instances.map(({ id, zone, state, tokens }) => `${id} ${zone} ${state} ${tokens}`)
+      return [names, tokens, owners, zones, zoneOf, isReadOnly, found, views].join('\n')
+    }
+    // Random tokens rarely conflict, so one turn of each run claims this token of instance 7.
+    const contested = 7 * 143_000
+    const turns = fc.array(fc.array(edit, { minLength: 1, maxLength: 3 }), { minLength: 12, maxLength: 12 })
+    const property = fc.property(turns, fc.nat(59), fc.nat(11), (turns, claimant, claimAt) => {
+      const own = (index: number): number[] => Array.from({ length: 10 }, (_, at) => (at * 2999 + index) * 143_000)
+      let desc = RingDesc.of(Array.from({ length: 40 }, (_, index) => [nameOf(index), I(1, 'ACTIVE', own(index))]))
+      let view = new RingView(desc, NOW)
+      for (const [turn, edits] of turns.entries()) {
+        const claims: typeof edits = turn === claimAt ? [[claimant, { tokens: [contested] }]] : []
+        for (const [index, changes] of [...edits, ...claims]) {
+          const entry = desc.get(nameOf(index)) ?? new InstanceDesc({ timestamp: 1, tokens: own(index) })
+          desc = desc.with([[nameOf(index), changes ? entry.with(changes) : undefined]])
+        }
+        view = new RingView(desc, NOW, {}, view)
+        expect(described(view)).toBe(described(new RingView(RingDesc.of([...desc]), NOW)))
+      }
     })
-    const shapes = { shifted: 0, contested: 0 }
-    fc.assert(
-      fc.property(
-        fc.array(instance, { minLength: 30, maxLength: 40 }),
-        fc.array(fc.tuple(fc.nat(39), fc.option(instance)), { maxLength: 3 }),
-        (before, changes) => {
-          const nameOf = (index: number): string => `i-${String(index).padStart(2, '0')}`
-          const entryOf = ({ tokens, state }: (typeof before)[0]) => new InstanceDesc({ timestamp: 1, tokens, state })
-          const then = before.map((one, index) => ({ name: nameOf(index), entry: entryOf(one) }))
-          const changed = new Map(changes.map(([index, one]) => [nameOf(index), one]))
-          const now = then.filter(({ name }) => changed.get(name) !== null)
-          for (const [name, one] of changed)
-            if (one !== null) {
-              const at = now.findIndex((other) => other.name >= name)
-              now.splice(at < 0 ? now.length : at, Number(now[at]?.name === name), { name, entry: entryOf(one) })
-            }
-          const entries = now.map(({ entry }) => entry)
-          const former = {
-            ownership: resolveTokens(then.map(({ entry }) => entry)),
-            positions: Int32Array.from(now, ({ name }) => then.findIndex((other) => other.name === name)),
-          }
-          const comparable = ({ lost, change: _, ...settled }: TokenOwnership) => ({
-            ...settled,
-            // The instances that lost a conflict over one token may be in any order.
-            lost: Array.from(lost.tokens, (token, index) => `${token} ${lost.owners[index]}`).sort(),
-          })
-          const derived = resolveTokens(entries, former)
-          expect(comparable(derived)).toEqual(comparable(resolveTokens(entries)))
-          if (derived.change) {
-            const { removed, added } = derived.change
-            const kept = former.ownership.tokens.filter((token) => !removed.includes(token))
-            expect(Uint32Array.from([...kept, ...added]).sort()).toEqual(derived.tokens)
-          }
-          shapes.shifted += Number(now.length !== then.length)
-          shapes.contested += Number(former.ownership.lost.tokens.length > 0)
-        },
-      ),
-      // Shrinking rings with a thousand tokens would take too long.
-      { endOnFailure: true },
-    )
-    expect(shapes.shifted).toBeGreaterThan(5)
-    expect(shapes.contested).toBeGreaterThan(5)
+    // Shrinking rings with hundreds of tokens would take too long.
+    fc.assert(property, { endOnFailure: true, numRuns: 60 })
   })
 })

@@ -216,6 +216,30 @@ it('after a heartbeat, owner(), changes() and instances() examine only the insta
   for (const spy of [scans, healthChecks, onChange]) expect(spy).not.toHaveBeenCalled()
 })
 
+it('after a registration, changes() and instances() examine only the new instance', async () => {
+  const system = new VirtualSystem()
+  const store = new VirtualStore(system)
+  store.receive(ringOf(200))
+  const isDead = vi.fn((_: InstanceView) => false)
+  const deaths = { version: 1, isDead, watch: () => () => {} }
+  const ring = new Ring({ key: 'ring', store, system, deaths, instance: { id: 'reader', address: 'reader:1' } })
+  const next = ring.changes({ initial: false }).next()
+  const before = new Set(ring.instances())
+  isDead.mockClear()
+  const scans = vi.spyOn(RingDesc.prototype, 'forEach')
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    return ring.close()
+  })
+
+  store.receive(RingDesc.single('i-050a', entryOf(300)))
+
+  expect((await next).value).toMatchObject({ joined: ['i-050a'], left: [], changed: [] })
+  expect(ring.instances().flatMap((one) => (before.has(one) ? [] : [one.id]))).toEqual(['i-050a'])
+  expect(isDead.mock.calls.map(([{ id }]) => id)).toEqual(['i-050a'])
+  expect(scans).not.toHaveBeenCalled()
+})
+
 it('a registration creates new views only for the new instance and one that loses a token to it', () => {
   const ring = ringOf(70)
   const previous = new RingView(ring, at(START_S))

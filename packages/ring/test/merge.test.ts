@@ -12,7 +12,7 @@ import {
   ringDesc,
 } from '../src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
-import { resolveTokens } from '../src/lookup/topology.ts'
+import { RingView } from '../src/lookup/ring-view.ts'
 import { anyEntry, anyRing, at, decodeRingMessage, I, NOW, plain, ring } from './rings.ts'
 
 const R = ring({ a: I(10, 'ACTIVE', [1]) })
@@ -242,7 +242,7 @@ describe('ring merge laws', () => {
   const bytes = (any: RingDesc): string => Buffer.from(encodeRing(any)).toString('hex')
   const owners = (any: RingDesc): unknown => {
     const live = [...any].filter(([, entry]) => !entry.isTombstone)
-    const { tokens, owners } = resolveTokens(live.map(([, entry]) => entry))
+    const { tokens, owners } = new RingView(any, NOW).roster.topology
     return Array.from(tokens, (token, index) => [token, live[owners[index]!]![0]])
   }
   const alike = (x: RingDesc, y: RingDesc): void => {

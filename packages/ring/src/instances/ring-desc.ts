@@ -179,6 +179,8 @@ export class RingDesc implements Census {
   isAbridged = false
   readonly #index: NameIndex
   readonly #chunks: readonly Chunk[]
+  /** Set if this ring only adds one name to the ring with these chunks, so that comparing the two takes no pass. */
+  #grown: { readonly from: readonly Chunk[]; readonly name: string } | undefined
 
   private constructor(index: NameIndex, chunks: readonly Chunk[], census: Census = sumOf(chunks)) {
     this.#index = index
@@ -272,6 +274,8 @@ export class RingDesc implements Census {
       })
       return
     }
+    const added = this.#grown?.from === other.#chunks ? this.#grown.name : undefined
+    if (added !== undefined) return void visit(added, this.get(added)!, undefined)
     const { names } = this.#index
     const isAlike = this.#index === other.#index
     let last = -1
@@ -365,7 +369,9 @@ export class RingDesc implements Census {
       names.splice(slot, 0, name)
       entries.splice(slot, 0, entry)
     }
-    return RingDesc.#ofSorted(names, entries as InstanceDesc[])
+    const ring = RingDesc.#ofSorted(names, entries as InstanceDesc[])
+    if (added.size === 1) ring.#grown = { from: this.#chunks, name: added.keys().next().value! }
+    return ring
   }
 
   /** Returns a ring with the same name index and empty slots. */

@@ -138,14 +138,15 @@ export interface OwnedTokens {
   readonly owners: Uint32Array
 }
 
-const none: OwnedTokens = { tokens: new Uint32Array(0), owners: new Uint32Array(0) }
+export const noTokens: OwnedTokens = { tokens: new Uint32Array(0), owners: new Uint32Array(0) }
 
 /** Merges the sorted `chosen` lists with the tokens in `more`. Equal tokens stay in the order of their owners. */
 export function ownedTokens(
   lists: readonly Uint32Array[],
   chosen: readonly number[] = Array.from(lists.keys()),
-  more = none,
+  more = noTokens,
 ): OwnedTokens {
+  if (chosen.length === 0 && more === noTokens) return noTokens
   const tokens = new Uint32Array(tokenCount(lists, chosen) + more.tokens.length)
   const owners = new Uint32Array(tokens.length)
   if (chosen.length > 1 && chosen.length <= MAX_MERGED && more.tokens.length === 0) {

@@ -1,16 +1,17 @@
 /** The instances of a ring snapshot, by position. Snapshots that differ only by heartbeats share all other data. */
 import type { UnixMs } from '@hearsay/kv/contract'
-import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
-import type { RingDesc } from '../instances/ring-desc.ts'
+import { InstanceState } from '../instances/instance-desc.ts'
+import { RingDesc } from '../instances/ring-desc.ts'
 import { countExpiry, type Expiry, excusingMark, healthChangesAt, isRecent, noExpiry } from './health.ts'
+import { edited, editsBetween, type InstanceEdit } from './instance-edits.ts'
 import { InstanceView } from './instance-view.ts'
 import type { SharedPlan } from './lookup-plan.ts'
-import { formerPositions, type NamedInstance, type Topology, topologyOf } from './topology.ts'
+import { type Topology, WholeTopology } from './topology.ts'
 import type { ViewRules } from './view-options.ts'
 
 /** The data that determines key placement. Ring snapshots that differ only by heartbeats share one object. */
 interface Routing {
-  readonly topology: Topology
+  readonly topology: WholeTopology
   /** The `InstanceState` value of each instance. */
   readonly states: readonly number[]
   /** Whether each instance's heartbeat is healthy. */
@@ -24,10 +25,7 @@ const PAGE_BITS = 6
 const PAGE_SIZE = 1 << PAGE_BITS
 
 /** Lazily created views of adjacent instances. Snapshots share a page only if they would create equal views. */
-interface Page {
-  readonly views: (InstanceView | undefined)[]
-  isFull: boolean
-}
+type Page = (InstanceView | undefined)[]
 
 /** A snapshot of a whole ring. */
 interface Moment {
@@ -37,12 +35,19 @@ interface Moment {
   readonly routing: Routing
   readonly pages: readonly Page[]
   readonly expiry: Readonly<Expiry>
-  /**
-   * By instance position, the member identifiers (marks) of instances with a stale heartbeat, which are healthy if the
-   * member is alive.
-   */
-  readonly excusable: ReadonlyMap<number, number>
+  /** By id, the instances with a stale heartbeat that are healthy if the member with this mark is alive. */
+  readonly excusable: ReadonlyMap<string, { readonly mark: number; readonly isHealthy: boolean }>
 }
+
+const blankMoment = (wallNow: UnixMs, rules: ViewRules): Moment => ({
+  ring: RingDesc.empty,
+  wallNow,
+  rules,
+  routing: { topology: WholeTopology.empty(), states: [], hasHeartbeat: [], plans: new WeakMap() },
+  pages: [],
+  expiry: noExpiry(),
+  excusable: new Map(),
+})
 
 /** The instances of a ring snapshot, or a subset of them. */
 export class Roster {
@@ -65,11 +70,7 @@ export class Roster {
    * Creates the instance list of a whole ring. `previous`, an earlier version, only saves time, and is not retained.
    */
   static of(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous?: Roster): Roster {
-    const before = previous ? previous.#moment : undefined
-    const moment =
-      (before && afterHeartbeats(before, ring, wallNow, rules)) ??
-      momentOf(ring, wallNow, rules, before?.routing.topology)
-    if (before && moment.routing !== before.routing) inheritViews(before, moment)
+    const moment = momentAfter(previous ? previous.#moment : blankMoment(wallNow, rules), ring, wallNow, rules)
     return new Roster(moment, moment.routing.topology)
   }
 
@@ -85,20 +86,15 @@ export class Roster {
 
   at(position: number): InstanceView {
     if (this.whole !== undefined) return this.whole.at(this.topology.places[position]!)
-    return this.#pages[position >> PAGE_BITS]!.views[position & (PAGE_SIZE - 1)] ?? this.#createView(position)
+    return this.#pages[position >> PAGE_BITS]![position & (PAGE_SIZE - 1)] ?? this.#createView(position)
   }
 
   /** A new array of all instances. */
   all(): InstanceView[] {
     if (this.whole !== undefined) return this.topology.places.map((_, position) => this.at(position))
-    const lists = this.#pages.map((page, index) => {
-      if (!page.isFull)
-        for (let slot = 0; slot < page.views.length; slot++)
-          page.views[slot] ??= this.#createView(index * PAGE_SIZE + slot)
-      page.isFull = true
-      return page.views as InstanceView[]
-    })
-    return ([] as InstanceView[]).concat(...lists)
+    const views = viewsIn(this.#pages)
+    for (let at = views.indexOf(undefined); at >= 0; at = views.indexOf(undefined, at)) views[at] = this.#createView(at)
+    return views as InstanceView[]
   }
 
   /** Returns the `InstanceState` value of the instance at a position. */
@@ -130,7 +126,7 @@ export class Roster {
     return this.topology === other.topology && this.#moment.routing === other.#moment.routing
   }
 
-  /** Returns the instances whose entry differs from that in `other`, for which {@link routesLike} must be true. */
+  /** Returns the instances whose entry differs from that in `other`. */
   renewedSince(other: Roster): InstanceView[] {
     const renewed: InstanceView[] = []
     this.#moment.ring.forEachUnlike(other.#moment.ring, (name) => {
@@ -178,117 +174,80 @@ export class Roster {
     const tokens = this.topology.held[position]!
     let view = new InstanceView(name, entry, tokens, routing.hasHeartbeat[position]!)
     if (rules.deaths?.isDead(view)) view = new InstanceView(name, entry, tokens, false, true)
-    this.#pages[position >> PAGE_BITS]!.views[position & (PAGE_SIZE - 1)] = view
+    this.#pages[position >> PAGE_BITS]![position & (PAGE_SIZE - 1)] = view
     return view
   }
 }
 
-/** Builds a snapshot by evaluating every instance. */
-function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: Topology | undefined): Moment {
-  const size = instanceCount(ring)
-  const live = new Array<NamedInstance>(size)
-  const states = new Array<number>(size)
-  const hasHeartbeat = new Array<boolean>(size)
-  const expiry = noExpiry()
-  let position = 0
-  const excusable = new Map<number, number>()
-  ring.forEach((name, entry) => {
-    if (entry.isTombstone) return
-    const isInTime = isRecent(entry, wallNow, rules)
-    const mark = isInTime ? undefined : excusingMark(entry, wallNow, rules)
-    if (mark !== undefined) excusable.set(position, mark)
-    countExpiry(expiry, healthChangesAt(entry, wallNow, rules), 1)
-    hasHeartbeat[position] = isInTime || isExcused(mark, rules)
-    states[position] = entry.state
-    live[position++] = [name, entry]
-  })
+/**
+ * Derives a snapshot from an earlier one. Only the edited instances are evaluated, unless the time, the options or
+ * membership may have changed the health of others.
+ */
+function momentAfter(before: Moment, ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Moment {
+  const edits = editsBetween(before.ring, before.routing.topology.names, ring)
+  const topology = before.routing.topology.after(edits, ring)
+  const isCurrent = healthHolds(before, wallNow, rules)
+  const base = isCurrent ? before : blankMoment(wallNow, rules)
+  const evaluated = isCurrent || before.ring.size === 0 ? edits : editsBetween(base.ring, [], ring)
+  const { health, expiry, excusable } = evaluate(base, evaluated, ring, wallNow, rules)
+  let { routing } = base
+  const isHeartbeat = ({ entry, former, position }: InstanceEdit, index: number): boolean =>
+    entry!.state === former!.state && entry!.addr === former!.addr && health[index] === routing.hasHeartbeat[position]
+  if (topology === routing.topology && evaluated.every(isHeartbeat))
+    return { ring, wallNow, rules, routing, pages: withoutViews(before.pages, edits), expiry, excusable }
+
+  const states = edited(routing.states, evaluated, ({ state }) => state)
+  const hasHeartbeat = edited(routing.hasHeartbeat, evaluated, (_, index) => health[index]!)
+  routing = { topology, states, hasHeartbeat, plans: new WeakMap() }
+  let views = edited(viewsIn(before.pages), edits, () => undefined)
+  if (rules.deaths || before.rules.deaths) views.fill(undefined)
+  // An instance without an edit may still have timed out, or have won or lost a token.
+  else if (!isCurrent || topology.isContested || before.routing.topology.isContested)
+    views = views.map((view, at) =>
+      view?.tokens === topology.held[at] && view?.isHeartbeatHealthy === hasHeartbeat[at] ? view : undefined,
+    )
   const pages: Page[] = []
-  for (let start = 0; start < size; start += PAGE_SIZE)
-    pages.push({ views: new Array(Math.min(PAGE_SIZE, size - start)), isFull: false })
-  const routing = { topology: topologyOf(live, previous), states, hasHeartbeat, plans: new WeakMap() }
+  for (let start = 0; start < views.length; start += PAGE_SIZE) pages.push(views.slice(start, start + PAGE_SIZE))
   return { ring, wallNow, rules, routing, pages, expiry, excusable }
 }
 
-/** Gives a new snapshot the views of unchanged instances, if a reader has listed all those of the previous one. */
-function inheritViews(before: Moment, { ring, rules, routing, pages }: Moment): void {
-  if (rules.deaths || before.rules.deaths || !before.pages.every(({ isFull }) => isFull)) return
-  const { topology, hasHeartbeat } = routing
-  const positions = formerPositions(topology.names, before.routing.topology.names)
-  ring.forEachUnlike(before.ring, (name, entry) => {
-    if (!entry.isTombstone) positions[topology.positionOf(name)] = -1
-  })
-  positions.forEach((former, position) => {
-    if (former < 0) return
-    const view = before.pages[former >> PAGE_BITS]!.views[former & (PAGE_SIZE - 1)]!
-    if (view.tokens === topology.held[position] && view.isHeartbeatHealthy === hasHeartbeat[position])
-      pages[position >> PAGE_BITS]!.views[position & (PAGE_SIZE - 1)] = view
-  })
+/** Whether the instances of a snapshot have the same health at another time and with other options. */
+function healthHolds(before: Moment, wallNow: UnixMs, rules: ViewRules): boolean {
+  if (wallNow < before.wallNow || wallNow >= before.expiry.at || !routeAlike(before.rules, rules)) return false
+  for (const { mark, isHealthy } of before.excusable.values()) if (isExcused(mark, rules) !== isHealthy) return false
+  return true
 }
 
-/**
- * Builds a snapshot by evaluating only the changed entries. Returns `undefined` if the routing differs from that of
- * `before`.
- */
-function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Moment | undefined {
-  if (wallNow < before.wallNow || wallNow >= before.expiry.at || !routeAlike(before.rules, rules)) return undefined
-  const heartbeats = heartbeatsBetween(before.ring, ring)
-  if (heartbeats === undefined) return undefined
-  const { routing } = before
-  const pages = before.pages.slice()
+/** Returns whether each edit's entry has a healthy heartbeat, and what is known about the health of the whole ring. */
+function evaluate(before: Moment, edits: readonly InstanceEdit[], ring: RingDesc, wallNow: UnixMs, rules: ViewRules) {
   const excusable = new Map(before.excusable)
-  let expiry = { ...before.expiry }
-  for (const { name, entry, former } of heartbeats) {
-    const position = routing.topology.positionOf(name)
-    const isInTime = isRecent(entry, wallNow, rules)
-    const mark = isInTime ? undefined : excusingMark(entry, wallNow, rules)
-    if (mark !== undefined) excusable.set(position, mark)
-    else if (isInTime === routing.hasHeartbeat[position]) excusable.delete(position)
-    else return undefined
-    countExpiry(expiry, healthChangesAt(former, wallNow, rules), -1)
+  const expiry = { ...before.expiry }
+  const health = edits.map(({ name, entry, former }) => {
+    excusable.delete(name)
+    if (former) countExpiry(expiry, healthChangesAt(former, wallNow, rules), -1)
+    if (entry === undefined) return false
     countExpiry(expiry, healthChangesAt(entry, wallNow, rules), 1)
-    const index = position >> PAGE_BITS
-    if (pages[index] === before.pages[index]) pages[index] = { views: pages[index]!.views.slice(), isFull: false }
-    pages[index]!.views[position & (PAGE_SIZE - 1)] = undefined
-  }
-  // Membership can change while the ring does not, so instances that depend on it are checked again.
-  for (const [position, mark] of excusable)
-    if (isExcused(mark, rules) !== routing.hasHeartbeat[position]) return undefined
-  if (expiry.count === 0) expiry = expiryOf(ring, wallNow, rules)
-  return { ring, wallNow, rules, routing, pages, expiry, excusable }
-}
-
-interface Heartbeat {
-  readonly name: string
-  readonly entry: InstanceDesc
-  readonly former: InstanceDesc
-}
-
-/**
- * The entries that differ between two versions of a ring, or `undefined` if any difference is more than a heartbeat.
- */
-function heartbeatsBetween(before: RingDesc, ring: RingDesc): Heartbeat[] | undefined {
-  // With equally many instances, a removal implies an addition, which is found below.
-  if (instanceCount(ring) !== instanceCount(before)) return undefined
-  let heartbeats: Heartbeat[] | undefined = []
-  ring.forEachUnlike(before, (name, entry, former) => {
-    if (heartbeats === undefined || entry.isTombstone) return
-    if (former !== undefined && isHeartbeat(entry, former)) heartbeats.push({ name, entry, former })
-    else heartbeats = undefined
+    if (isRecent(entry, wallNow, rules)) return true
+    const mark = excusingMark(entry, wallNow, rules)
+    const isHealthy = isExcused(mark, rules)
+    if (mark !== undefined) excusable.set(name, { mark, isHealthy })
+    return isHealthy
   })
-  return heartbeats
+  return { health, excusable, expiry: expiry.count === 0 ? expiryOf(ring, wallNow, rules) : expiry }
 }
 
-const instanceCount = (ring: RingDesc): number => ring.size - ring.tombstoneCount
+const viewsIn = (pages: readonly Page[]): Page => ([] as Page).concat(...pages)
 
-const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
-  entry.state === former.state &&
-  // Comparing by identity is enough, because merging reuses the array of an equal token list.
-  entry.tokens === former.tokens &&
-  entry.addr === former.addr &&
-  entry.zone === former.zone &&
-  entry.registeredTimestamp === former.registeredTimestamp &&
-  entry.readOnly === former.readOnly &&
-  entry.readOnlyUpdatedTimestamp === former.readOnlyUpdatedTimestamp
+/** Returns pages without the views of the edited instances, which must keep their positions. */
+function withoutViews(before: readonly Page[], edits: readonly InstanceEdit[]): Page[] {
+  const pages = before.slice()
+  for (const { position } of edits) {
+    const index = position >> PAGE_BITS
+    if (pages[index] === before[index]) pages[index] = before[index]!.slice()
+    pages[index]![position & (PAGE_SIZE - 1)] = undefined
+  }
+  return pages
+}
 
 /**
  * Whether views with these options can share health and lookup plans. Never with `deaths`, whose results can change at

@@ -1,11 +1,12 @@
 /** Token ownership and zones, from which replicas, shards and key ranges are computed. */
 import { compareText } from '@hearsay/encoding/internal'
 import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
-import { insertionPoint } from '../instances/ring-desc.ts'
+import { insertionPoint, type RingDesc } from '../instances/ring-desc.ts'
 import {
   chosenTokens,
   firstWhere,
   indexTokens,
+  noTokens,
   type OwnedTokens,
   ownedTokens,
   reindexTokens,
@@ -14,6 +15,7 @@ import {
   type TokenIndex,
   tokenCount,
 } from '../instances/token-index.ts'
+import { edited, type InstanceEdit } from './instance-edits.ts'
 
 /** An instance with its entry's name, which serves as its id because older writers leave the `id` field empty. */
 export type NamedInstance = readonly [name: string, entry: InstanceDesc]
@@ -21,11 +23,34 @@ export type NamedInstance = readonly [name: string, entry: InstanceDesc]
 /** Cost of sorting a token, relative to scanning one. */
 const SORTING_COST = 16
 
+/** The fields of an entry, other than its tokens, that affect placement. The entry itself would retain its bytes. */
+type Traits = Pick<InstanceDesc, 'zone' | 'registeredTimestamp' | 'readOnly' | 'readOnlyUpdatedTimestamp'>
+
+const traitsOf = ({ zone, registeredTimestamp, readOnly, readOnlyUpdatedTimestamp }: Traits): Traits => ({
+  zone,
+  registeredTimestamp,
+  readOnly,
+  readOnlyUpdatedTimestamp,
+})
+
 /** Per-instance data, indexed by position. */
-type Columns = Pick<
-  Topology,
-  'names' | 'zones' | 'zoneOf' | 'held' | 'registeredAtS' | 'isReadOnly' | 'readOnlyChangedAtS'
->
+type Instances = Pick<Topology, 'names' | 'traits' | 'held'>
+
+/** The traits of all instances as typed arrays, which lookups and shards read. */
+type Columns = Pick<Topology, 'zones' | 'zoneOf' | 'registeredAtS' | 'isReadOnly' | 'readOnlyChangedAtS'>
+
+function columnsOfTraits(traits: readonly Traits[]): Columns {
+  const zones = [...new Set(traits.map(({ zone }) => zone))].sort(compareText)
+  const zoneNumbers = new Map(zones.map((zone, index) => [zone, index]))
+  // `TypedArray.from` with a callback would be several times slower than `map`.
+  return {
+    zones,
+    zoneOf: new Uint32Array(traits.map(({ zone }) => zoneNumbers.get(zone)!)),
+    registeredAtS: new Float64Array(traits.map(({ registeredTimestamp }) => Number(registeredTimestamp))),
+    isReadOnly: new Uint8Array(traits.map(({ readOnly }) => Number(readOnly))),
+    readOnlyChangedAtS: new Float64Array(traits.map((each) => Number(each.readOnlyUpdatedTimestamp))),
+  }
+}
 
 /** Instance counts of a ring. */
 export interface InstanceCounts {
@@ -40,41 +65,54 @@ export interface InstanceCounts {
 export class Topology implements OwnedTokens {
   /** The instance ids, in byte order. */
   readonly names: readonly string[]
-  /** The zones of all instances in byte order, including the unnamed zone. */
-  readonly zones: readonly string[]
-  /** The position of each instance's zone in `zones`. */
-  readonly zoneOf: Uint32Array
+  readonly traits: readonly Traits[]
   /** The tokens that each instance holds. Shared with its entry: do not modify them. */
   readonly held: readonly Uint32Array[]
-  /** When each instance first registered, in Unix seconds, or 0 if unknown. */
-  readonly registeredAtS: Float64Array
-  /** Per instance, 1 if it is read-only. */
-  readonly isReadOnly: Uint8Array
-  /** When each instance's `isReadOnly` last changed, in Unix seconds, or 0 if it never has. */
-  readonly readOnlyChangedAtS: Float64Array
   /** For a subring, the parent topology. `places` holds each instance's position in it. */
   readonly whole: Topology | undefined
   readonly places: readonly number[]
   readonly #own: () => OwnedTokens
   #owned: OwnedTokens | undefined
   #index: TokenIndex | undefined
+  #knownColumns: Columns | undefined
   readonly #counts = new Map<string | undefined, InstanceCounts>()
   #holdingCount: number | undefined
   #changeTimes: Float64Array | undefined
   #derived: Map<unknown, unknown> | undefined
 
   /** `own` computes the tokens of all instances, and is called on first use. */
-  constructor(columns: Columns, own: () => OwnedTokens, whole?: Topology, places: readonly number[] = []) {
-    this.names = columns.names
-    this.zones = columns.zones
-    this.zoneOf = columns.zoneOf
-    this.held = columns.held
-    this.registeredAtS = columns.registeredAtS
-    this.isReadOnly = columns.isReadOnly
-    this.readOnlyChangedAtS = columns.readOnlyChangedAtS
+  constructor(instances: Instances, own: () => OwnedTokens, whole?: Topology, places: readonly number[] = []) {
+    this.names = instances.names
+    this.traits = instances.traits
+    this.held = instances.held
     this.#own = own
     this.whole = whole
     this.places = places
+  }
+
+  /** The zones of all instances in byte order, including the unnamed zone. */
+  get zones(): readonly string[] {
+    return this.#columns.zones
+  }
+
+  /** The position of each instance's zone in `zones`. */
+  get zoneOf(): Uint32Array {
+    return this.#columns.zoneOf
+  }
+
+  /** When each instance first registered, in Unix seconds, or 0 if unknown. */
+  get registeredAtS(): Float64Array {
+    return this.#columns.registeredAtS
+  }
+
+  /** Per instance, 1 if it is read-only. */
+  get isReadOnly(): Uint8Array {
+    return this.#columns.isReadOnly
+  }
+
+  /** When each instance's `isReadOnly` last changed, in Unix seconds, or 0 if it never has. */
+  get readOnlyChangedAtS(): Float64Array {
+    return this.#columns.readOnlyChangedAtS
   }
 
   /** All tokens, sorted and unique. */
@@ -149,19 +187,10 @@ export class Topology implements OwnedTokens {
 
   /** Returns the subring of the instances at `positions`, which must be sorted. */
   part(positions: readonly number[]): Topology {
-    const zones = this.zones.filter((_, zone) => positions.some((position) => this.zoneOf[position] === zone))
-    const zoneNumbers = this.zones.map((zone) => zones.indexOf(zone))
+    const names = positions.map((position) => this.names[position]!)
+    const traits = positions.map((position) => this.traits[position]!)
     const held = positions.map((position) => this.held[position]!)
-    const columns: Columns = {
-      names: positions.map((position) => this.names[position]!),
-      zones,
-      zoneOf: new Uint32Array(positions.map((position) => zoneNumbers[this.zoneOf[position]!]!)),
-      held,
-      registeredAtS: new Float64Array(positions.map((position) => this.registeredAtS[position]!)),
-      isReadOnly: new Uint8Array(positions.map((position) => this.isReadOnly[position]!)),
-      readOnlyChangedAtS: new Float64Array(positions.map((position) => this.readOnlyChangedAtS[position]!)),
-    }
-    return new Topology(columns, () => this.#tokensOf(positions, held), this, positions)
+    return new Topology({ names, traits, held }, () => this.#tokensOf(positions, held), this, positions)
   }
 
   /** Builds a subring's tokens by sorting them if there are few, and otherwise by filtering the whole ring's. */
@@ -173,73 +202,59 @@ export class Topology implements OwnedTokens {
     return chosenTokens(this.#tokens, places, count)
   }
 
+  get #columns(): Columns {
+    this.#knownColumns ??= columnsOfTraits(this.traits)
+    return this.#knownColumns
+  }
+
   get #tokens(): OwnedTokens {
     this.#owned ??= this.#own()
     return this.#owned
   }
 }
 
-/** The topology of a whole ring. It records the entries' contents in order to check whether it is still valid. */
-class WholeTopology extends Topology {
-  readonly settled: TokenOwnership
-  readonly isLeaving: Uint8Array
+/** The topology of a whole ring. Every one is derived from an earlier one, and the first from the empty one. */
+export class WholeTopology extends Topology {
+  readonly #ownership: TokenOwnership
 
-  constructor(live: readonly NamedInstance[], former?: WholeTopology) {
-    const entries = live.map((instance) => instance[1])
-    const names = live.map((instance) => instance[0])
-    const ownership = resolveTokens(
-      entries,
-      former && { ownership: former.settled, positions: formerPositions(names, former.names) },
-    )
-    const zones = [...new Set(entries.map(({ zone }) => zone))].sort(compareText)
-    const zoneNumbers = new Map(zones.map((zone, index) => [zone, index]))
-    // `TypedArray.from` with a callback would be several times slower than `map`.
-    super(
-      {
-        names,
-        zones,
-        zoneOf: new Uint32Array(entries.map(({ zone }) => zoneNumbers.get(zone)!)),
-        held: ownership.held,
-        registeredAtS: new Float64Array(entries.map(({ registeredTimestamp }) => Number(registeredTimestamp))),
-        isReadOnly: new Uint8Array(entries.map(({ readOnly }) => Number(readOnly))),
-        readOnlyChangedAtS: new Float64Array(entries.map((entry) => Number(entry.readOnlyUpdatedTimestamp))),
-      },
-      () => ownership,
-    )
-    this.settled = ownership
-    this.isLeaving = new Uint8Array(entries.map(isLeaving))
-    if (former && ownership.change) this.succeed(former, ownership.change)
+  private constructor(names: readonly string[], traits: readonly Traits[], ownership: TokenOwnership) {
+    super({ names, traits, held: ownership.held }, () => ownership)
+    this.#ownership = ownership
   }
 
-  isValidFor(live: readonly NamedInstance[]): boolean {
-    if (live.length !== this.names.length) return false
-    const { claimed, lost } = this.settled
-    const isContested = lost.tokens.length > 0
-    for (let at = 0; at < live.length; at++) {
-      const [name, entry] = live[at]!
-      if (
-        name !== this.names[at] ||
-        // Comparing by identity is enough, because merging reuses the array of an equal token list.
-        entry.tokens !== claimed[at] ||
-        entry.zone !== this.zones[this.zoneOf[at]!] ||
-        Number(entry.registeredTimestamp) !== this.registeredAtS[at] ||
-        Number(entry.readOnly) !== this.isReadOnly[at] ||
-        Number(entry.readOnlyUpdatedTimestamp) !== this.readOnlyChangedAtS[at] ||
-        (isContested && isLeaving(entry) !== this.isLeaving[at])
-      )
-        return false
-    }
-    return true
+  static empty(): WholeTopology {
+    return new WholeTopology([], [], { ...noTokens, claimed: [], held: [], lost: noTokens, change: undefined })
   }
-}
 
-/**
- * Returns the topology of a ring, reusing `previous` if only heartbeats, states and addresses differ. `live` holds the
- * instances without tombstones, in byte order of their names.
- */
-export function topologyOf(live: readonly NamedInstance[], previous?: Topology): Topology {
-  const former = previous instanceof WholeTopology ? previous : undefined
-  return former?.isValidFor(live) ? former : new WholeTopology(live, former)
+  /** Whether several instances claim the same token. */
+  get isContested(): boolean {
+    return this.#ownership.lost.tokens.length > 0
+  }
+
+  /** Returns the topology of `ring`, to which `edits` lead. It is this one if they affect no placement. */
+  after(edits: readonly InstanceEdit[], ring: RingDesc): WholeTopology {
+    const moves = edits.filter((edit) => !this.#keepsPlacement(edit))
+    if (moves.length === 0) return this
+    const names = edited(this.names, moves, (_, index) => moves[index]!.name)
+    const ownership = resolveTokens(this.#ownership, moves, (position) => ring.get(names[position]!)!)
+    const next = new WholeTopology(names, edited(this.traits, moves, traitsOf), ownership)
+    if (ownership.change) next.succeed(this, ownership.change)
+    return next
+  }
+
+  #keepsPlacement({ entry, former }: InstanceEdit): boolean {
+    return (
+      entry !== undefined &&
+      former !== undefined &&
+      // Comparing by identity is enough, because merging reuses the array of an equal token list.
+      entry.tokens === former.tokens &&
+      entry.zone === former.zone &&
+      entry.registeredTimestamp === former.registeredTimestamp &&
+      entry.readOnly === former.readOnly &&
+      entry.readOnlyUpdatedTimestamp === former.readOnlyUpdatedTimestamp &&
+      (!this.isContested || isLeaving(entry) === isLeaving(former))
+    )
+  }
 }
 
 function changeTimesOf({ registeredAtS, readOnlyChangedAtS }: Columns): Float64Array {
@@ -251,25 +266,13 @@ function changeTimesOf({ registeredAtS, readOnlyChangedAtS }: Columns): Float64A
 
 const isLeaving = (entry: InstanceDesc): number => Number(entry.state === InstanceState.LEAVING)
 
-/** Returns the former position of each name, or -1 for a new name. Both lists are in byte order. */
-export function formerPositions(names: readonly string[], former: readonly string[]): Int32Array {
-  const positions = new Int32Array(names.length).fill(-1)
-  let before = 0
-  for (let at = 0; at < names.length; at++) {
-    while (before < former.length && names[at] !== former[before] && compareText(former[before]!, names[at]!) < 0)
-      before++
-    if (names[at] === former[before]) positions[at] = before++
-  }
-  return positions
-}
-
 /*
  * Several entries may claim one token. The entries are left unchanged, and every reader resolves the conflict in the
  * same way.
  */
 
 /** The owner of every token in a ring, after conflict resolution. */
-export interface TokenOwnership extends OwnedTokens {
+interface TokenOwnership extends OwnedTokens {
   /** The tokens listed in each instance's entry, before conflict resolution. */
   readonly claimed: readonly Uint32Array[]
   /** The tokens that each instance holds. An instance that lost none shares its entry's array. */
@@ -280,34 +283,31 @@ export interface TokenOwnership extends OwnedTokens {
   readonly change: TokenChange | undefined
 }
 
-/** The token ownership before some instances changed. */
-export interface FormerOwnership {
-  readonly ownership: TokenOwnership
-  /** The former position of each current instance, or -1 for a new one. */
-  readonly positions: Int32Array
-}
-
 /** Maximum fraction of changed tokens for an incremental index update. Beyond it, a full sort costs no more. */
 const MAX_MOVED = 1 / 8
 
 /**
- * Determines the holder of each token by {@link winsTokenConflict}. `instances` are the live entries, sorted by name.
- * If few of them changed since `former`, only their tokens are updated.
+ * Determines the holder of each token by {@link winsTokenConflict}. If the edits move few tokens, only those are
+ * updated. `entryAt` returns the entry at a position after the edits.
  */
-export function resolveTokens(instances: readonly InstanceDesc[], former?: FormerOwnership): TokenOwnership {
-  const claimed = instances.map(({ tokens }) => tokens)
-  const since = former && changesSince(former, claimed)
+function resolveTokens(
+  former: TokenOwnership,
+  edits: readonly InstanceEdit[],
+  entryAt: (position: number) => InstanceDesc,
+): TokenOwnership {
+  const claimed = edited(former.claimed, edits, ({ tokens }) => tokens)
+  const since = changesSince(former, edits, claimed)
   const { from, without, claims } = since ?? allClaims(claimed)
   const lost: [token: number, loser: number][] = []
-  const settled = splice(from, without, claims, (token, holder, claimant) => {
+  const { tokens, owners } = splice(from, without, claims, (token, holder, claimant) => {
     // Positions are in the order of the names.
-    const order = isLeaving(instances[holder]!) - isLeaving(instances[claimant]!) || holder - claimant
+    const order = isLeaving(entryAt(holder)) - isLeaving(entryAt(claimant)) || holder - claimant
     const winner = order < 0 ? holder : claimant
     lost.push([token, winner === holder ? claimant : holder])
     return winner
   })
   const change = since && lost.length === 0 ? { removed: without, added: claims.tokens } : undefined
-  return { ...settled, claimed, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
+  return { tokens, owners, claimed, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
 }
 
 /**
@@ -344,31 +344,40 @@ function allClaims(claimed: readonly Uint32Array[]): Claims {
  * Returns the tokens to remove and add in an incremental update, or `undefined` if too many changed. Tokens that lost
  * an earlier conflict are added again, because they may win now.
  */
-function changesSince({ ownership, positions }: FormerOwnership, claimed: readonly Uint32Array[]) {
-  const before = ownership.claimed
-  const places = new Int32Array(before.length).fill(-1)
+function changesSince(ownership: TokenOwnership, edits: readonly InstanceEdit[], claimed: readonly Uint32Array[]) {
+  const gone: number[] = []
   const changed: number[] = []
-  for (let index = 0; index < claimed.length; index++) {
-    const position = positions[index]!
-    if (position >= 0 && before[position] === claimed[index]) places[position] = index
-    else changed.push(index)
+  // The change of each former instance's position.
+  const shifts = new Int32Array(ownership.claimed.length)
+  let shift = 0
+  let filled = 0
+  for (const { position, entry, former } of edits) {
+    if (entry?.tokens === former?.tokens) continue
+    shifts.fill(shift, filled, position)
+    filled = position
+    if (entry) changed.push(position + shift)
+    if (former) gone.push(position)
+    shift += Number(former === undefined) - Number(entry === undefined)
   }
-  const gone = Array.from(places.keys()).filter((position) => places[position]! < 0)
+  shifts.fill(shift, filled)
   const moved = tokenCount(ownership.held, gone) + tokenCount(claimed, changed) + ownership.lost.tokens.length
   if (moved > ownership.tokens.length * MAX_MOVED) return undefined
+  const { lost, tokens, owners } = ownership
+  const left = new Set(gone)
   const still: [number, number][] = []
-  for (const [at, loser] of ownership.lost.owners.entries())
-    if (places[loser]! >= 0) still.push([ownership.lost.tokens[at]!, places[loser]!])
+  lost.owners.forEach((loser, at) => {
+    if (!left.has(loser)) still.push([lost.tokens[at]!, loser + shifts[loser]!])
+  })
   const without = ownedTokens(ownership.held, gone).tokens
   const claims = ownedTokens(claimed, changed, columnsOf(still))
-  return { from: { tokens: ownership.tokens, owners: renamed(ownership.owners, places) }, without, claims }
+  const keepsNames = edits.every(({ entry, former }) => entry && former)
+  return { from: { tokens, owners: keepsNames ? owners : renamed(owners, shifts) }, without, claims }
 }
 
 /** Renumbers owners after instances joined or left. The tokens of removed instances get an arbitrary number. */
-function renamed(owners: Uint32Array, places: Int32Array): Uint32Array {
-  if (places.every((place, before) => place < 0 || place === before)) return owners
+function renamed(owners: Uint32Array, shifts: Int32Array): Uint32Array {
   const now = new Uint32Array(owners.length)
-  for (let at = 0; at < owners.length; at++) now[at] = places[owners[at]!]!
+  for (let at = 0; at < owners.length; at++) now[at] = owners[at]! + shifts[owners[at]!]!
   return now
 }
 
@@ -391,7 +400,7 @@ function withoutLost(
   return held
 }
 
-const columnsOf = (pairs: readonly (readonly [number, number])[]): OwnedTokens => ({
-  tokens: Uint32Array.from(pairs, ([token]) => token),
-  owners: Uint32Array.from(pairs, ([, owner]) => owner),
-})
+const columnsOf = (pairs: readonly (readonly [number, number])[]): OwnedTokens =>
+  pairs.length === 0
+    ? noTokens
+    : { tokens: Uint32Array.from(pairs, ([token]) => token), owners: Uint32Array.from(pairs, ([, owner]) => owner) }

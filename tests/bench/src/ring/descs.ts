@@ -4,7 +4,8 @@ import { encodeRingMessage } from '../../../../packages/ring/src/instances/encod
 import type { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
-import { type NamedInstance, type Topology, topologyOf } from '../../../../packages/ring/src/lookup/topology.ts'
+import { editsBetween } from '../../../../packages/ring/src/lookup/instance-edits.ts'
+import { WholeTopology } from '../../../../packages/ring/src/lookup/topology.ts'
 import type { Item } from '../item.ts'
 import { lazily } from '../membership/member.ts'
 import { NOW_MS, ringOf, type Shape } from './rings.ts'
@@ -43,7 +44,8 @@ function withHeartbeats(ring: RingDesc): RingDesc {
   return ringDesc.merge(ring, ringDesc.decode(ringDesc.encode(incoming), ring), NOW_MS).state
 }
 
-const live = (ring: RingDesc): NamedInstance[] => [...ring].filter(([, entry]) => !entry.isTombstone)
+const topologyOf = (ring: RingDesc): WholeTopology =>
+  WholeTopology.empty().after(editsBetween(RingDesc.empty, [], ring), ring)
 
 /** Summarizes a ring in the same format as the Go side's `summary`. */
 function summary(ring: RingDesc): string {
@@ -93,7 +95,7 @@ function rows(): Row[] {
   const cold = spares(unencoded)
   const warm = spares(withHeartbeats)
   const newer = spares(allLater)
-  let known: { readonly ring: RingDesc; readonly topology: Topology } | undefined
+  let known: { readonly ring: RingDesc; readonly topology: WholeTopology } | undefined
   return [
     {
       what: 'decoded',
@@ -135,8 +137,8 @@ function rows(): Row[] {
       target: 0.5,
       operation: 'ring-compare',
       run: ({ ring, merged }) => {
-        if (known?.ring !== ring) known = { ring, topology: topologyOf(live(ring)) }
-        if (topologyOf(live(merged), known.topology) !== known.topology)
+        if (known?.ring !== ring) known = { ring, topology: topologyOf(ring) }
+        if (known.topology.after(editsBetween(ring, known.topology.names, merged), merged) !== known.topology)
           throw new Error('only heartbeats should differ')
         return { size: merged.size, summary: () => '' }
       },
