@@ -44,6 +44,8 @@ export class Driver<Input, Effect> {
   protected nextAt = NEVER
   /** The time at which the timer fires, or `Infinity` if no timer is set. */
   #timerAt = NEVER
+  /** Whether the timer was set when the previous one fired. */
+  #isFollowUp = false
   #disarm: (() => void) | undefined
   /** The queued inputs. Allocated lazily, since most inputs are handled immediately. */
   #waiting: (Input | DeadlineInput)[] | undefined
@@ -125,6 +127,7 @@ export class Driver<Input, Effect> {
   protected fired(): void {
     this.#isFiring = false
     this.#rearm()
+    this.#isFollowUp = true
   }
 
   /** Handles the queued inputs, including any that are added in the meantime. */
@@ -167,13 +170,17 @@ export class Driver<Input, Effect> {
   }
 
   /**
-   * Ensures that the single timer fires no later than the next deadline. An earlier timer is kept, since firing early
-   * is harmless.
+   * Ensures that the single timer fires no later than the next deadline. An earlier timer is kept, since a busy machine
+   * postpones its deadline with nearly every input. Only a follow-up is moved, such as the timeout of an answered probe,
+   * because it would wake an idle process for nothing.
    */
   #rearm(): void {
     if (this.isStopped || this.#isFiring || this.#isRunning) return
     const at = this.nextAt
-    if (at !== NEVER && this.#timerAt <= at) return
+    if (at === this.#timerAt) return
+    // An overdue timer stays, so that its lateness is reported.
+    if (at !== NEVER && at > this.#timerAt && !(this.#isFollowUp && this.system.now() < this.#timerAt)) return
+    this.#isFollowUp = false
     this.#dropTimer()
     if (at === NEVER) return
     this.#timerAt = at

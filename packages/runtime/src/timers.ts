@@ -106,22 +106,27 @@ export class TimeLimit {
 }
 
 /** Interval between comparisons of the wall clock with the monotonic clock. No event reports a jump. */
-const CLOCK_CHECK_MS = 500
+const CLOCK_CHECK_MS = 1000
+/** Allowance for a timer that fires early, which must not cause a second check. */
+const EARLY_MS = 5
 /** Minimum wall clock step that counts as a jump. Smaller steps are ordinary time synchronisation. */
 const MIN_CLOCK_JUMP_MS = 2000
 
 /**
- * Calls back soon after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a
+ * Calls back within about a second after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a
  * function that stops watching. Does not keep the process alive.
  */
 export function watchClockJumps(clock: Pick<System, 'now' | 'wallNow' | 'arm'>, onJump: () => void): () => void {
   let offsetMs = clock.wallNow() - clock.now()
+  // All watchers check at the same whole seconds, because waking an idle process costs far more than a check.
+  const arm = (): (() => void) =>
+    clock.arm(CLOCK_CHECK_MS + EARLY_MS - ((clock.now() + EARLY_MS) % CLOCK_CHECK_MS), check, false)
   const check = (): void => {
     const formerMs = offsetMs
     offsetMs = clock.wallNow() - clock.now()
-    disarm = clock.arm(CLOCK_CHECK_MS, check, false)
+    disarm = arm()
     if (Math.abs(offsetMs - formerMs) >= MIN_CLOCK_JUMP_MS) onJump()
   }
-  let disarm = clock.arm(CLOCK_CHECK_MS, check, false)
+  let disarm = arm()
   return () => disarm()
 }

@@ -73,6 +73,23 @@ it('Driver submits every expired deadline, and none early', () => {
   expect(armedFor()).toEqual([30])
 })
 
+it('Driver moves the timer for a postponed deadline only once after each expiry, and not if it is overdue', () => {
+  const { clock, driver, pass, armedFor } = start()
+  const postpone = (...deadlines: number[]): number[] => {
+    clock.deadlines = deadlines
+    driver.input({ kind: 'ask', count: 0 })
+    return armedFor()
+  }
+  postpone(10, 20)
+  pass(10)
+  expect(postpone(20)).toEqual([20])
+  expect(postpone(30)).toEqual([30])
+  expect(postpone(40)).toEqual([30])
+  pass(30)
+  clock.now = 45
+  expect(postpone(50)).toEqual([40])
+})
+
 it('Driver performs no further effects once stopped, even partway through an input', () => {
   const { clock, driver, log, armedFor } = start()
   clock.deadlines = [10]

@@ -8,7 +8,7 @@ import type { Disarm } from '@hearsay/runtime'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ENDED_MARK, type MemberMarks, markIn, withMark } from '../instances/marks.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
-import type { RingDesc } from '../instances/ring-desc.ts'
+import { RingDesc } from '../instances/ring-desc.ts'
 import type { RingStore } from '../options/ring-options.ts'
 import type { RingSystem } from '../system.ts'
 
@@ -27,6 +27,8 @@ export class OwnInstances {
    * The number of active registrations, by ring and instance id. 0 means that this process ran the instance earlier.
    */
   readonly #claims = new Map<string, number>()
+  /** By key, the version of each ring whose entries with `mark` are claimed or awaiting a check. */
+  readonly #seen = new Map<string, { readonly ring: RingDesc; readonly mark: number | undefined }>()
   /** Keys of the rings awaiting a check for stale entries. */
   readonly #toCheck = new Set<string>()
   // Invariant: at most one timer is set, and only while `#toCheck` is not empty and `#isClosed` is false.
@@ -52,7 +54,19 @@ export class OwnInstances {
     return { mark: this.#ownMark(), release }
   }
 
-  /** Schedules a check of a ring for this member's stale entries. Call it on every change of the ring. */
+  /** Schedules a check if a ring has gained a stale entry of this member. Call it on every change of the ring. */
+  storeChanged(key: string, ring: RingDesc | undefined): void {
+    if (ring === undefined) return void this.#seen.delete(key)
+    const mark = this.#ownMark()
+    const seen = this.#seen.get(key)
+    this.#seen.set(key, { ring, mark })
+    if (mark === undefined) return this.checkSoon(key)
+    ring.forEachUnlike(seen?.mark === mark ? seen.ring : RingDesc.empty, (id, entry) => {
+      if (this.#isStale(key, id, entry, mark)) this.checkSoon(key)
+    })
+  }
+
+  /** Schedules a check of a ring for this member's stale entries. */
   checkSoon(key: string): void {
     this.#toCheck.add(key)
     this.resume()
@@ -74,14 +88,22 @@ export class OwnInstances {
     if (this.#ownMark() === undefined) return
     const keys = [...this.#toCheck]
     this.#toCheck.clear()
-    // A failed write is retried on the ring's next change, such as any heartbeat.
     for (const key of keys) this.#correct(key).catch(() => {})
   }
 
   async #correct(key: string): Promise<void> {
     const ring = this.#store.get(key, ringDesc)
     if (ring === undefined || this.#corrections(key, ring).length === 0) return
-    await this.#store.update(key, ringDesc, (current) => current.with(this.#corrections(key, current)))
+    try {
+      await this.#store.update(key, ringDesc, (current) => current.with(this.#corrections(key, current)))
+    } finally {
+      // A failed write is retried on the ring's next change, such as any heartbeat.
+      this.#seen.delete(key)
+    }
+  }
+
+  #isStale(key: string, id: string, entry: InstanceDesc, ownMark: number): boolean {
+    return !entry.isTombstone && markIn(entry.versions) === ownMark && !this.#claims.get(claimName(key, id))
   }
 
   #corrections(key: string, ring: RingDesc): [id: string, entry: InstanceDesc][] {
@@ -89,12 +111,10 @@ export class OwnInstances {
     const corrections: [string, InstanceDesc][] = []
     if (ownMark === undefined) return corrections
     ring.forEach((id, entry) => {
-      if (entry.isTombstone || markIn(entry.versions) !== ownMark) return
-      const claimCount = this.#claims.get(claimName(key, id))
-      if (claimCount) return
+      if (!this.#isStale(key, id, entry, ownMark)) return
       // A previous process's instance is flagged as dead. One that this process stopped is unlinked from the member and
       // times out.
-      const versions = withMark(entry.versions, claimCount === undefined ? ENDED_MARK : undefined)
+      const versions = withMark(entry.versions, this.#claims.has(claimName(key, id)) ? undefined : ENDED_MARK)
       // Use the smallest timestamp that supersedes the entry, because the current time would look like a fresh
       // heartbeat.
       const timestamp = Math.min(Number(entry.timestamp) + 1, nextSecond(entry.timestamp, this.#system.wallNow()))

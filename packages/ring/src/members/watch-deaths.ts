@@ -117,9 +117,12 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   const system = (options.system ?? nodeSystem) as RingSystem
   const logger = ringLoggerOf(options)
   const dead = new DeadMembers(system)
+  // Hashed again only after an event of the local member, since every change of a ring needs it.
+  let ownMark: number | undefined
   const own = new OwnInstances(store, system, () => {
-    const self = writesMarks ? memberlist.member(memberlist.name) : undefined
-    return self && markOfMember(self)
+    const self = writesMarks && ownMark === undefined ? memberlist.member(memberlist.name) : undefined
+    if (self) ownMark = markOfMember(self)
+    return ownMark
   })
   const probe = memberlist.probeMembers?.bind(memberlist)
   const late = probe && new LateHeartbeats(dead, probe, system)
@@ -135,6 +138,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore) isUnreplicated = store.isAttached === false
     shouldCheckStore = false
+    if (event.member.name === memberlist.name) ownMark = undefined
     merges.memberChanged(event)
     dead.memberChanged(event)
     late?.memberChanged(event)
@@ -145,8 +149,8 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     const ring = value instanceof RingDesc && !deleted ? value : undefined
     merges.storeChanged(key, ring)
     late?.storeChanged(key, ring)
+    if (writesMarks) own.storeChanged(key, ring)
     if (!(value instanceof RingDesc)) return
-    if (writesMarks) own.checkSoon(key)
     for (const watcher of ringWatchers) watcher(key)
   }
   // An instance whose member is unknown counts as dead, so the existing members and rings are replayed first.
