@@ -6,10 +6,10 @@ import { asUnixMs } from '@hearsay/kv'
 import { Histogram } from '@hearsay/kv/internal'
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { InstanceState } from '../src/instances/instance-desc.ts'
-import { markIn, markOfMember, withMark } from '../src/instances/marks.ts'
+import { ENDED_MARK, markIn, markOfMember, withMark } from '../src/instances/marks.ts'
 import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '../src/instances/other-dskit-values.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { MAX_EDIT_ATTEMPTS } from '../src/lifecycler/lifecycler.ts'
@@ -243,6 +243,27 @@ it("OwnInstances counts claims, and removes the member's mark from exactly the e
     }),
     few,
   )
+})
+
+it('OwnInstances sets a timer only for a change with a stale entry, and retries a failed correction', async () => {
+  const mark = markOfMember(memberOf(0))
+  const system = new VirtualSystem()
+  const store = new VirtualStore(system)
+  const own = new OwnInstances(store, system, () => mark)
+  const write = (id: string, writer: number): number => {
+    const entry = I(Math.floor(system.wallNow() / 1000), 'ACTIVE', [], { versions: withMark(undefined, writer) })
+    store.ring = store.ring.with([[id, entry]])
+    own.storeChanged('ring', store.ring)
+    return system.armed
+  }
+  own.claim('ring', 'running')
+  expect([write('running', mark), write('other', mark + 1), write('stale', mark)]).toEqual([0, 0, 1])
+  vi.spyOn(store, 'update').mockRejectedValueOnce(new Error('the disk is full'))
+  await system.advance(1000)
+  expect(write('other', mark + 1)).toBe(1)
+  await system.advance(1000)
+  expect(markIn(store.ring.get('stale')!.versions)).toBe(ENDED_MARK)
+  expect(write('other', mark + 1)).toBe(0)
 })
 
 it('SilenceWatch reports exactly the entries that it has seen unchanged for too long', () => {

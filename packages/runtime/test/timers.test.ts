@@ -1,7 +1,7 @@
-// Tests that pauses end when their signal aborts, and that many pauses on one signal cause no listener leak warning.
+// Tests pauses, and the watch for clock jumps.
 import { expect, it } from 'vitest'
 import { nodeClock } from '../src/system.ts'
-import { pause } from '../src/timers.ts'
+import { pause, watchClockJumps } from '../src/timers.ts'
 
 it('many pauses on one signal all resolve when it aborts, without a listener leak warning', async () => {
   const warnings: Error[] = []
@@ -14,4 +14,30 @@ it('many pauses on one signal all resolve when it aborts, without a listener lea
   await Promise.all([...pauses, pause(nodeClock, 60_000, stopped.signal)])
   process.off('warning', note)
   expect(warnings).toEqual([])
+})
+
+it('watchers of the clock wake the process once a second together, also with early timers, and report a jump once', () => {
+  const timers: { readonly at: number; readonly run: () => void }[] = []
+  let now = 0
+  let offsetMs = 0
+  const clock = {
+    now: () => now,
+    wallNow: () => now + offsetMs,
+    arm(delayMs: number, run: () => void) {
+      timers.push({ at: now + delayMs, run })
+      return () => {}
+    },
+  }
+  const jumps: number[] = []
+  for (now of [120, 450, 810]) watchClockJumps(clock, () => jumps.push(now))
+  const wakes = new Set<number>()
+  while (wakes.size < 4) {
+    const { at, run } = timers.shift()!
+    now = at - 1
+    if (now > 1500) offsetMs = 60_000
+    wakes.add(now)
+    run()
+  }
+  expect([...wakes]).toEqual([999, 1999, 2999, 3999])
+  expect(jumps).toEqual([1999, 1999, 1999])
 })
