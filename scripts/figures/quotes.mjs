@@ -46,7 +46,7 @@ const besideDskit =
   (section) =>
   (what, prefix = '') => {
     const cell = source('propagation', section)
-    return [cell(DEFAULT_PROFILE, what), prefix + cell('dskit', what)]
+    return [cell('hearsay, encrypted', what), prefix + cell('dskit', what)]
   }
 const registrations = besideDskit('Registrations')
 const heartbeats = besideDskit('Heartbeats')
@@ -75,7 +75,7 @@ function recovery(variant) {
  */
 export const quotes = {
   'README.md': {
-    'A ring change reaches the last of 24 processes, median': registrations('median to the last member', 'dskit '),
+    'A ring change reaches the last of 24 processes, encrypted, median': registrations('median to the last member', 'dskit '),
     'False deaths when a link between zones fails (simulated)': [
       zoneDeaths('hearsay', '30/30/1'),
       `memberlist ${zoneDeaths('memberlist', '30/30/1')}`,
@@ -91,7 +91,7 @@ export const quotes = {
   'docs/performance.md': {
     'Registration, median': registrations('median to the last member'),
     'Registration, p99': registrations('p99 to the last member'),
-    'Registration, p99 in the worst run (of ten; dskit, of three)': registrations('p99 in the worst run'),
+    'Registration, p99 in the worst run': registrations('p99 in the worst run'),
     'Heartbeat of an instance with 512 tokens, p99': heartbeats('p99 to the last member'),
     'Total CPU time for 96 registrations': registrations('CPU during the workload'),
     'Total CPU time, including startup': registrations('CPU including start-up'),

@@ -15,23 +15,16 @@ const PRECISION = 1.1
 const JOIN_MS = 60_000
 const PROCESSES = 3
 export const largeCluster = { members: 50, limitMs: 500, least: 800 }
-const clusters = [{ members: 3, limitMs: 100, least: 5000 }, largeCluster]
+const smallCluster = { members: 3, limitMs: 100, least: 5000 }
 const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
 /** Duration of the idle measurement: two push/pull rounds at the default interval. */
 const IDLE_MS = 60_000
 
-/**
- * Measures the highest rate of small writes by one member at which 99% reach every member in time, in a small and a
- * large cluster.
- */
+/** Measures the highest rate of small writes by one member at which 99% reach every member of a small cluster in time. */
 export async function changes({ quick, start = () => startProcess('members') }) {
-  const rows = []
-  for (const { members, limitMs, least } of clusters) {
-    const ours = await changeRate({ members, limitMs, least, quick, start })
-    const what = `changes of the store, at all ${members} members within ${limitMs} ms`
-    rows.push({ what, unit: '/s', ours, aim: { least } })
-  }
-  return rows
+  const { members, limitMs, least } = smallCluster
+  const ours = await changeRate({ ...smallCluster, quick, start })
+  return [{ what: `changes of the store, at all ${members} members within ${limitMs} ms`, unit: '/s', ours, aim: { least } }]
 }
 
 /**

@@ -57,20 +57,21 @@ async function* measure(measurement, { systems: wanted, sizes, writes, runs, qui
       yield* rotatingWritersRows(own, await runCluster(own, workload, profile))
       continue
     }
-    const measured = {}
-    for (const system of wanted) {
-      const count = runs ?? (quick || profile ? 1 : (workloads[measurement].runs?.[system] ?? 1))
-      const results = []
-      while (results.length < count) results.push(await runCluster({ ...run, system }, workload, profile))
-      const figures = summarize(results)
-      yield* comparisonRows({ ...run, system, runs: count }, figures, measured.dskit)
-      if (system === 'composed' && measured.default) yield composedRow({ ...run, system }, figures, measured.default)
-      measured[system] = figures
-    }
+    const compared = wanted ?? workloads[measurement].systems
+    const count = runs ?? (quick || profile ? 1 : workloads[measurement].runs)
+    const results = Object.fromEntries(compared.map((system) => [system, []]))
+    // The systems take turns, so that a drift of the machine's speed affects them alike.
+    for (let round = 0; round < count; round++)
+      for (const system of compared) results[system].push(await runCluster({ ...run, system }, workload, profile))
+    const measured = Object.fromEntries(compared.map((system) => [system, summarize(results[system])]))
+    for (const system of compared)
+      yield* comparisonRows({ ...run, system, runs: count }, measured[system], system === 'dskit' ? undefined : measured.dskit)
+    if (measured.composed && measured.default)
+      yield composedRow({ ...run, system: 'composed' }, measured.composed, measured.default)
   }
 }
 
-/** `--only` names measurements and systems. Where it names none of a kind, all of that kind run. */
+/** `--only` names measurements and systems. Where it names none of a kind, the usual ones run. */
 function selection({ only, members, writes, runs, quick, commit }) {
   // The first item is the whole argument, and the others are its parts.
   const names = only?.slice(1) ?? []
@@ -84,8 +85,8 @@ function selection({ only, members, writes, runs, quick, commit }) {
   const usual = names.length > 0 ? ['registrations', 'heartbeats'] : quick ? Object.keys(workloads) : measurements
   return {
     measurements: named(measurements, usual),
-    // Composed members are always built from the working tree.
-    systems: named(Object.keys(systems), Object.keys(systems)).filter((name) => !commit || name !== 'composed'),
+    // A smoke test runs every system. Composed members are always built from the working tree.
+    systems: named(Object.keys(systems), quick ? Object.keys(systems) : undefined)?.filter((name) => !commit || name !== 'composed'),
     sizes: members?.split(',').map((size) => integer('--members', size, 2)),
     writes: writes === undefined ? undefined : integer('--writes', writes, 1),
     runs: runs === undefined ? undefined : integer('--runs', runs, 1),

@@ -48,19 +48,21 @@ export function print(rows, environment) {
 }
 
 /** A Markdown table with one line for each `what`, and one column for each title that `columnOf` returns. */
-function pivot(rows, measurement, columnOf) {
+function pivot(rows, measurement, columnOf, showsAims = false) {
   const own = rows.filter((row) => row.measurement === measurement)
   const columns = [...new Set(own.map(columnOf))]
   const cell = ({ value, unit, ratio } = {}) =>
     value === undefined ? '–' : format(value, unit) + (ratio === undefined ? '' : ` (${formatRatio(ratio)})`)
+  const aimOf = (what) => formatAim(own.find((row) => row.what === what && row.aim !== undefined) ?? {})
   const lines = [...new Set(own.map(({ what }) => what))].map((what) => [
     what,
     ...columns.map((column) => cell(own.find((row) => row.what === what && columnOf(row) === column))),
+    ...(showsAims ? [aimOf(what)] : []),
   ])
-  return markdown([['measure', ...columns], ...lines], (column) => column > 0)
+  return markdown([['measure', ...columns, ...(showsAims ? ['aim'] : [])], ...lines], (column) => column > 0)
 }
 
-/** Writes the page, without aims. */
+/** Writes the page. */
 export function writePage(rows, environment) {
   const bySystem = ({ system }) => systemTitles[system]
   const parts = [
@@ -76,15 +78,15 @@ export function writePage(rows, environment) {
     '',
     '24 processes start at once, join through one seed, then take turns registering a ring instance with 16 tokens: 96 registrations, one every 300 ms.',
     "The clock starts just before the write and stops when the last member's watcher sees it. CPU and bytes are totals of all processes.",
-    'Each hearsay process iterates over `ring.changes()`. Figures are medians of ten runs for each profile and three for dskit and for [composed members](../composing.md); the encrypted cluster runs once.',
+    'Each hearsay process iterates over `ring.changes()`. Figures are medians of five runs, in which the systems take turns.',
     "The worst run is compared with dskit's best.",
     'dskit has its default flags. The encrypted cluster has the default profile and `encryptionKeys`; dskit does not encrypt here.',
     '',
-    ...pivot(rows, 'registrations', bySystem),
+    ...pivot(rows, 'registrations', bySystem, true),
     '',
     '## Heartbeats',
     '',
-    'Each of 24 processes has an instance with 512 tokens and writes a heartbeat every 5 s, staggered, for 30 s.',
+    'Each of 24 processes has an instance with 512 tokens and writes a heartbeat every 5 s, staggered, for 30 s. Each system runs once.',
     '',
     ...pivot(rows, 'heartbeats', bySystem),
     '',

@@ -6,12 +6,12 @@ import { median } from '../statistics.mjs'
  * The metrics, by name. `maxRatio` is the aim, as a multiple of dskit's figure for `baseline` or the same metric.
  */
 const metrics = {
-  medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.1 },
+  medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.04, guard: 0.1 },
   p99Ms: { what: 'p99 to the last member', unit: 'ms' },
   worstP99Ms: { what: 'p99 in the worst run', unit: 'ms', maxRatio: 0.4, baseline: 'bestP99Ms' },
   maxMs: { what: 'slowest change', unit: 'ms' },
   writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
-  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 1.3 },
+  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.9, guard: 2 },
   lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms' },
   sentBytes: { what: 'bytes sent', unit: 'B' },
   rssBytes: { what: 'RSS per process', unit: 'B' },
@@ -39,12 +39,12 @@ export function summarize(results) {
 
 /** The rows of one system. Ratios and aims need the figures of `dskit`. */
 export function comparisonRows(run, figures, dskit) {
-  return Object.entries(metrics).map(([metric, { what, unit, maxRatio, baseline = metric }]) => {
+  return Object.entries(metrics).map(([metric, { what, unit, maxRatio, guard, baseline = metric }]) => {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     if (dskit === undefined) return row
     const ratio = row.value / dskit[baseline]
     if (maxRatio === undefined) return { ...row, ratio }
-    return { ...row, ratio, aim: { most: maxRatio } }
+    return { ...row, ratio, aim: { most: maxRatio, guard } }
   })
 }
 

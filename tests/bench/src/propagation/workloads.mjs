@@ -6,11 +6,13 @@ const HEARTBEATS_PER_MEMBER = 6
 
 /**
  * The workloads by name, each with its cluster sizes and a function that builds it for one size. `setup` is written and
- * replicated before the measurement, and `plan` is measured. A system that `runs` does not list runs once.
+ * replicated before the measurement, and `plan` is measured. Unless the command line says otherwise, each
+ * of `systems` runs `runs` times.
  */
 export const workloads = {
   registrations: {
-    runs: { dskit: 3, composed: 3, mimir: 10, default: 10 },
+    systems: ['dskit', 'default', 'encrypted'],
+    runs: 5,
     sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
     create: ({ members, quick, writes = quick ? 8 : 96 }) => ({
       ...common(members, quick),
@@ -19,6 +21,8 @@ export const workloads = {
     }),
   },
   heartbeats: {
+    systems: ['dskit', 'encrypted'],
+    runs: 1,
     sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
     create: ({ members, quick, writes = members * (quick ? 1 : HEARTBEATS_PER_MEMBER) }) => ({
       ...common(members, quick),
@@ -31,7 +35,7 @@ export const workloads = {
     }),
   },
   'rotating-writers': {
-    sizes: (quick) => (quick ? [10] : [10, 30, 60, 100]),
+    sizes: (quick) => (quick ? [10] : [30, 60, 100]),
     create: ({ members, quick, writes = quick ? 20 : 300 }) => ({
       ...common(members, quick),
       inOneProcess: true,
