@@ -75,7 +75,10 @@ function recovery(variant) {
  */
 export const quotes = {
   'README.md': {
-    'A ring change reaches the last of 24 processes, encrypted, median': registrations('median to the last member', 'dskit '),
+    'A ring change reaches the last of 24 processes, encrypted, median': registrations(
+      'median to the last member',
+      'dskit ',
+    ),
     'False deaths when a link between zones fails (simulated)': [
       zoneDeaths('hearsay', '30/30/1'),
       `memberlist ${zoneDeaths('memberlist', '30/30/1')}`,

@@ -171,8 +171,8 @@ export class Driver<Input, Effect> {
 
   /**
    * Ensures that the single timer fires no later than the next deadline. An earlier timer is kept, since a busy machine
-   * postpones its deadline with nearly every input. Only a follow-up is moved, such as the timeout of an answered probe,
-   * because it would wake an idle process for nothing.
+   * postpones its deadline with nearly every input. Only a follow-up is moved, such as the timeout of an answered
+   * probe, because it would wake an idle process for nothing.
    */
   #rearm(): void {
     if (this.isStopped || this.#isFiring || this.#isRunning) return

@@ -113,8 +113,8 @@ const EARLY_MS = 5
 const MIN_CLOCK_JUMP_MS = 2000
 
 /**
- * Calls back within about a second after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a
- * function that stops watching. Does not keep the process alive.
+ * Calls back within about a second after the wall clock has jumped in either direction, as when a machine wakes from
+ * sleep. Returns a function that stops watching. Does not keep the process alive.
  */
 export function watchClockJumps(clock: Pick<System, 'now' | 'wallNow' | 'arm'>, onJump: () => void): () => void {
   let offsetMs = clock.wallNow() - clock.now()

@@ -20,11 +20,15 @@ const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
 /** Duration of the idle measurement: two push/pull rounds at the default interval. */
 const IDLE_MS = 60_000
 
-/** Measures the highest rate of small writes by one member at which 99% reach every member of a small cluster in time. */
+/**
+ * Measures the highest rate of small writes by one member at which 99% reach every member of a small cluster in time.
+ */
 export async function changes({ quick, start = () => startProcess('members') }) {
   const { members, limitMs, least } = smallCluster
   const ours = await changeRate({ ...smallCluster, quick, start })
-  return [{ what: `changes of the store, at all ${members} members within ${limitMs} ms`, unit: '/s', ours, aim: { least } }]
+  return [
+    { what: `changes of the store, at all ${members} members within ${limitMs} ms`, unit: '/s', ours, aim: { least } },
+  ]
 }
 
 /**

@@ -65,7 +65,11 @@ async function* measure(measurement, { systems: wanted, sizes, writes, runs, qui
       for (const system of compared) results[system].push(await runCluster({ ...run, system }, workload, profile))
     const measured = Object.fromEntries(compared.map((system) => [system, summarize(results[system])]))
     for (const system of compared)
-      yield* comparisonRows({ ...run, system, runs: count }, measured[system], system === 'dskit' ? undefined : measured.dskit)
+      yield* comparisonRows(
+        { ...run, system, runs: count },
+        measured[system],
+        system === 'dskit' ? undefined : measured.dskit,
+      )
     if (measured.composed && measured.default)
       yield composedRow({ ...run, system: 'composed' }, measured.composed, measured.default)
   }
@@ -86,7 +90,9 @@ function selection({ only, members, writes, runs, quick, commit }) {
   return {
     measurements: named(measurements, usual),
     // A smoke test runs every system. Composed members are always built from the working tree.
-    systems: named(Object.keys(systems), quick ? Object.keys(systems) : undefined)?.filter((name) => !commit || name !== 'composed'),
+    systems: named(Object.keys(systems), quick ? Object.keys(systems) : undefined)?.filter(
+      (name) => !commit || name !== 'composed',
+    ),
     sizes: members?.split(',').map((size) => integer('--members', size, 2)),
     writes: writes === undefined ? undefined : integer('--writes', writes, 1),
     runs: runs === undefined ? undefined : integer('--runs', runs, 1),
