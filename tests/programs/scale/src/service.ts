@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import type { createNode, HearsayNode, NodeOptions } from '@hearsay/node'
 
-const RING = 'workers'
+export const RING = 'workers'
 /** The members of a cold start begin evenly over this time. */
 export const START_SPREAD_MS = 5000
 

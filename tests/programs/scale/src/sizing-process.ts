@@ -1,9 +1,10 @@
-/** Simulates a cluster's cold start, an idle period and a deploy, and reports the cost of each. */
-import type { HearsayNode } from '@hearsay/node'
+/** Takes a simulated cluster from its cold start to a crash, checks each phase, and reports its cost. */
+import { defineKey, type HearsayNode } from '@hearsay/node'
+import type { HostProcess } from '@hearsay/simulator'
 import { ByteCounter } from '../../../kit/simulation/byte-counter.ts'
 import { codeLogger } from '../../../kit/simulation/loggers.ts'
 import { Simulation } from '../../../kit/simulation/simulation.ts'
-import { isFormed, loadService, START_SPREAD_MS } from './service.ts'
+import { isFormed, loadService, RING, START_SPREAD_MS } from './service.ts'
 
 export interface SizingOrders {
   readonly bundle: string
@@ -12,9 +13,14 @@ export interface SizingOrders {
   readonly isStartOnly?: boolean
 }
 
-/** The means per member, except for `warnings`. Connections and memory are sampled at the end of the phase. */
+/**
+ * The means per member, except for `agreedAfterMs` and `warnings`. Connections and memory are sampled at the end of the
+ * phase.
+ */
 export interface Cost {
   readonly phase: string
+  /** The time from the beginning of the phase until its goal was met on every member. */
+  readonly agreedAfterMs: number | undefined
   readonly sentBytes: number
   readonly pushPulls: number
   readonly dials: number
@@ -24,10 +30,27 @@ export interface Cost {
   readonly warnings: number
 }
 
-const PHASE_MS = { 'cold start': 30_000, idle: 15_000, deploy: 15_000 }
+interface Phase {
+  readonly name: string
+  readonly durationMs: number
+  begin?(): void
+  /** What every member must reach within the phase. It is checked every `everyMs`. */
+  readonly goal?: { readonly everyMs: number; isMet(node: HearsayNode): boolean }
+}
+
+interface Replica {
+  readonly ip: string
+  readonly node: HearsayNode
+  readonly host: HostProcess
+}
+
 const DNS_NAME = 'members.internal'
 const REPLACED_COUNT = 3
 const REPLACE_EVERY_MS = 3000
+const CRASHED_COUNT = 10
+const KEY = defineKey<string>('greeting')
+/** The keys on whose owners all members must agree. */
+const SAMPLE_KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`)
 
 process.on('disconnect', () => process.exit())
 const { bundle, count, seed, isStartOnly } = JSON.parse(process.argv[2]!) as SizingOrders
@@ -36,25 +59,53 @@ const simulation = new Simulation(seed)
 const { world, hosts } = simulation
 const counter = new ByteCounter()
 const warnings: string[] = []
-const replicas: { readonly ip: string; readonly node: HearsayNode; connections(): number }[] = []
+const replicas: Replica[] = []
+const crashed = new Set<string>()
 let hostCount = 0
 let dials = 0
 let stoppedPushPulls = 0
 const emptyBytes = usedBytes()
 
-const send = (cost: Cost) => new Promise((resolve) => process.send!(cost, resolve))
-
-await send(await measure('cold start', count, START_SPREAD_MS / count, start))
-if (!isStartOnly) {
-  await send(await measure('idle'))
-  await send(await measure('deploy', REPLACED_COUNT, REPLACE_EVERY_MS, () => start().then(stopOldest)))
+const phases: Phase[] = [
+  {
+    name: 'cold start',
+    durationMs: 30_000,
+    begin: () => repeat(count, START_SPREAD_MS / count, start),
+    goal: { everyMs: 100, isMet: (node) => isFormed(node, count) },
+  },
+  { name: 'idle', durationMs: 15_000 },
+  {
+    name: 'write',
+    durationMs: 1000,
+    begin: () => void replicas[0]!.node.kv.key(KEY).set('hello'),
+    goal: { everyMs: 1, isMet: (node) => node.kv.key(KEY).get() === 'hello' },
+  },
+  {
+    name: 'deploy',
+    durationMs: 15_000,
+    begin: () => repeat(REPLACED_COUNT, REPLACE_EVERY_MS, () => start().then(stopOldest)),
+  },
+  {
+    name: 'crash',
+    durationMs: 30_000,
+    begin: crash,
+    goal: { everyMs: 100, isMet: (node) => liveNames(node).length === replicas.length },
+  },
+]
+for (const phase of isStartOnly ? phases.slice(0, 1) : phases) {
+  const cost = await measure(phase)
+  await new Promise((resolve) => process.send!(cost, resolve))
 }
 process.exit()
 
+function repeat(times: number, everyMs: number, step: () => Promise<void>): void {
+  for (let index = 0; index < times; index++) world.schedule(index * everyMs, () => void step())
+}
+
 async function start(): Promise<void> {
   const ip = `10.0.${Math.floor(hostCount / 250)}.${(hostCount++ % 250) + 1}`
-  const { options, resources } = hosts.add(`${ip}:7946`).spawn()
-  const transport = counter.wrap(options)
+  const host = hosts.add(`${ip}:7946`).spawn()
+  const transport = counter.wrap(host.options)
   const { dial } = transport
   transport.dial = (...call) => {
     dials++
@@ -62,47 +113,100 @@ async function start(): Promise<void> {
   }
   world.names.set(DNS_NAME, [...(world.names.get(DNS_NAME) ?? []), ip])
   const node = await startReplica({
-    ...options,
+    ...host.options,
     transport,
     join: [`dns+${DNS_NAME}:7946`],
     logger: codeLogger(warnings),
   })
-  replicas.push({ ip, node, connections: () => resources().connections })
+  node.on('member', ({ type, member }) => {
+    if (type === 'fail' && !crashed.has(member.name)) fail(`${node.name} has declared ${member.name} dead, which runs`)
+  })
+  replicas.push({ ip, node, host })
+}
+
+/** Takes a replica out of the list of running ones, and out of DNS. */
+function remove(index: number): Replica {
+  const replica = replicas.splice(index, 1)[0]!
+  world.names.set(
+    DNS_NAME,
+    world.names.get(DNS_NAME)!.filter((ip) => ip !== replica.ip),
+  )
+  return replica
 }
 
 async function stopOldest(): Promise<void> {
-  const { ip, node } = replicas.shift()!
-  world.names.set(
-    DNS_NAME,
-    world.names.get(DNS_NAME)!.filter((each) => each !== ip),
-  )
+  const { node } = remove(0)
   await node.leave()
   stoppedPushPulls += node.metrics().membership.pushPullsInitiated
 }
 
-async function measure(
-  phase: keyof typeof PHASE_MS,
-  steps = 0,
-  everyMs = 0,
-  step?: () => Promise<void>,
-): Promise<Cost> {
+function crash(): void {
+  const random = world.random('crashes')
+  while (crashed.size < CRASHED_COUNT) {
+    const { node, host } = remove(Math.floor(random() * replicas.length))
+    crashed.add(node.name)
+    stoppedPushPulls += node.metrics().membership.pushPullsInitiated
+    host.crash()
+  }
+}
+
+async function measure({ name, durationMs, begin, goal }: Phase): Promise<Cost> {
   const before = totals()
-  for (let index = 0; index < steps; index++) world.schedule(index * everyMs, () => void step?.())
-  await simulation.wait(PHASE_MS[phase])
+  const startMs = world.now
+  const endMs = startMs + durationMs
+  begin?.()
+  let agreedAfterMs: number | undefined
+  if (goal) {
+    while (replicas.length < count - crashed.size || !replicas.every(({ node }) => goal.isMet(node))) {
+      if (world.now >= endMs) fail(`the phase "${name}" did not reach its goal within ${durationMs} ms`)
+      await simulation.wait(goal.everyMs)
+    }
+    agreedAfterMs = world.now - startMs
+  }
+  await simulation.wait(Math.max(0, endMs - world.now))
   const after = totals()
-  if (replicas.length !== count || !replicas.every(({ node }) => isFormed(node, count)))
-    throw new Error(`${count} members did not converge in the phase "${phase}"`)
-  const mean = (name: keyof typeof before): number => (after[name] - before[name]) / count
+  const dispute = disputed()
+  if (dispute) fail(`after the phase "${name}", ${dispute}`)
+  const mean = (total: keyof typeof before): number => (after[total] - before[total]) / replicas.length
   return {
-    phase,
+    phase: name,
+    agreedAfterMs,
     sentBytes: mean('sentBytes'),
     pushPulls: mean('pushPulls'),
     dials: mean('dials'),
     cpuMs: mean('cpuMs'),
-    connections: replicas.reduce((sum, { connections }) => sum + connections(), 0) / count,
+    connections: replicas.reduce((sum, { host }) => sum + host.resources().connections, 0) / replicas.length,
+    // The simulator keeps the memory of a crashed process.
     memoryBytes: (usedBytes() - emptyBytes) / count,
     warnings: warnings.splice(0).length,
   }
+}
+
+/** Describes the first difference between a member's view and the replicas that really run. */
+function disputed(): string | undefined {
+  if (replicas.length !== count - crashed.size) return `${replicas.length} members run`
+  const running = new Set(replicas.map(({ node }) => node.name))
+  const isEveryone = (names: string[]) => names.length === running.size && names.every((name) => running.has(name))
+  const ownersOn = (node: HearsayNode) => SAMPLE_KEYS.map((key) => node.ring(RING).owner(key).instance.id)
+  const owners = ownersOn(replicas[0]!.node)
+  if (!owners.every((owner) => running.has(owner))) return 'a key belongs to a member that has stopped'
+  for (const { node } of replicas) {
+    const working = node.ring(RING).working()
+    if (!isEveryone(liveNames(node))) return `${node.name} has the wrong members`
+    if (!isEveryone(working.map(({ id }) => id))) return `${node.name} has the wrong instances in its ring`
+    if (ownersOn(node).some((owner, index) => owner !== owners[index])) return `${node.name} has other owners for keys`
+  }
+  return undefined
+}
+
+function liveNames(node: HearsayNode): string[] {
+  return node.members().flatMap(({ name, status }) => (status === 'alive' || status === 'suspect' ? [name] : []))
+}
+
+/** Exits instead of throwing, because a node catches the errors of its listeners. */
+function fail(problem: string): never {
+  process.stderr.write(`${count} members: ${problem}\n`)
+  process.exit(1)
 }
 
 function totals() {

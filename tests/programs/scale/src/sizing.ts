@@ -1,12 +1,12 @@
 /** Measures what whole default nodes cost on virtual time. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { figure, table } from '../../../kit/reports/table.ts'
+import { figure, grouped, table } from '../../../kit/reports/table.ts'
 import { built, compare, recordedRows, report } from './comparison.ts'
 import type { Cost, SizingOrders } from './sizing-process.ts'
 
 const SECTION = 'Cost per member'
-const COLUMNS = ['sent, kB', 'push/pulls', 'dials', 'open connections', 'memory, MB', 'warnings in all']
+const COLUMNS = ['agreed after, ms', 'sent, kB', 'push/pulls', 'dials', 'open connections', 'memory, MB', 'warnings in all']
 
 /** Reports after each phase, because a large cluster takes minutes. The recorded rows of other sizes are kept. */
 export async function sizing(sizes: readonly number[], write = false): Promise<number> {
@@ -15,7 +15,8 @@ export async function sizing(sizes: readonly number[], write = false): Promise<n
     await simulate({ bundle: built('current'), count, seed: 1 }, (cost) => {
       const title = `${count} members, ${cost.phase}`
       const figures = [cost.sentBytes / 1000, cost.pushPulls, cost.dials, cost.connections, cost.memoryBytes / 1e6]
-      rows.set(title, [title, ...figures.map((value) => figure(value, 2)), `${cost.warnings}`])
+      const agreed = cost.agreedAfterMs === undefined ? '' : grouped(cost.agreedAfterMs)
+      rows.set(title, [title, agreed, ...figures.map((value) => figure(value, 2)), `${cost.warnings}`])
       report(SECTION, table([{ heading: 'phase', align: 'left' }, ...COLUMNS], [...rows.values()]), write)
     })
   return 0
@@ -38,7 +39,7 @@ export async function coldStart(count: number, write = false): Promise<number> {
 
 /** Each run has its own process, so that it inherits no heap and no optimized code. */
 async function simulate(orders: SizingOrders, onPhase: (cost: Cost) => void): Promise<void> {
-  const execArgv = ['--expose-gc', '--max-old-space-size=8192']
+  const execArgv = ['--expose-gc', '--max-old-space-size=12288', '--max-semi-space-size=64']
   const child = fork(built('sizing-process'), [JSON.stringify(orders)], { execArgv })
   child.on('message', (cost) => onPhase(cost as Cost))
   const [code, signal] = await once(child, 'close')
