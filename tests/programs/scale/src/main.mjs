@@ -3,7 +3,7 @@
 //   npm run scale -- crowd [--nodes 100] [--processes 4] [--minutes 5]
 //   npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minutes 5]
 //   npm run scale -- doctor [--nodes 100]
-//   npm run scale -- sizing [--nodes N] [--write]
+//   npm run scale -- sizing [--nodes N] [--without-topic] [--write]
 //   npm run scale -- cold-start [--nodes 100] [--write]
 //   npm run scale -- forming [--nodes 100] [--processes 4] [--write]
 

@@ -20,8 +20,9 @@ npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minute
 npm run scale -- doctor [--nodes 100]
   Times hearsay doctor among so many dskit processes. Status 0 if each run takes less than 5 s and finds nothing.
 
-npm run scale -- sizing [--nodes N] [--write]
-  The cost of 30, 100 and 300 default nodes on virtual time.
+npm run scale -- sizing [--nodes N] [--without-topic] [--write]
+  The cost of 30, 100 and 300 default nodes on virtual time. Status 0 if they converge, spread a write, replace three members and lose ten,
+  and then agree on the members and the ring, without a false death.
 
 npm run scale -- cold-start [--nodes 100] [--write]
   A cold start on virtual time, beside an earlier release.
@@ -45,7 +46,8 @@ export async function main(argv: readonly string[]): Promise<number> {
   if (positionals[0] === 'crowd') return crowd(number('nodes', 100), processes, ms, values.write)
   if (positionals[0] === 'visitors')
     return visitors(number('nodes', 20), processes, ms, number('viewers', 50), number('requests', 200))
-  if (positionals[0] === 'sizing') return sizing(values.nodes ? [Number(values.nodes)] : [30, 100, 300], values.write)
+  if (positionals[0] === 'sizing')
+    return sizing(values.nodes ? [Number(values.nodes)] : [30, 100, 300], !values['without-topic'], values.write)
   if (positionals[0] === 'cold-start') return coldStart(number('nodes', 100), values.write)
   if (positionals[0] === 'forming') return forming(number('nodes', 100), processes, values.write)
   if (positionals[0] === 'week') {
@@ -58,13 +60,15 @@ export async function main(argv: readonly string[]): Promise<number> {
 
 function parse(argv: readonly string[]) {
   const text = { type: 'string' } as const
+  const flag = { type: 'boolean' } as const
   const options = {
     nodes: text,
     processes: text,
     minutes: text,
     viewers: text,
     requests: text,
-    write: { type: 'boolean' } as const,
+    'without-topic': flag,
+    write: flag,
   }
   return parseArgs({ args: [...argv], options, allowPositionals: true })
 }

@@ -10,6 +10,7 @@ export interface SizingOrders {
   readonly bundle: string
   readonly count: number
   readonly seed: number
+  readonly hasTopic: boolean
   readonly isStartOnly?: boolean
 }
 
@@ -53,8 +54,8 @@ const KEY = defineKey<string>('greeting')
 const SAMPLE_KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`)
 
 process.on('disconnect', () => process.exit())
-const { bundle, count, seed, isStartOnly } = JSON.parse(process.argv[2]!) as SizingOrders
-const startReplica = await loadService(bundle)
+const { bundle, count, seed, hasTopic, isStartOnly } = JSON.parse(process.argv[2]!) as SizingOrders
+const startReplica = await loadService(bundle, hasTopic)
 const simulation = new Simulation(seed)
 const { world, hosts } = simulation
 const counter = new ByteCounter()

@@ -5,19 +5,27 @@ import { figure, grouped, table } from '../../../kit/reports/table.ts'
 import { built, compare, recordedRows, report } from './comparison.ts'
 import type { Cost, SizingOrders } from './sizing-process.ts'
 
-const SECTION = 'Cost per member'
-const COLUMNS = ['agreed after, ms', 'sent, kB', 'push/pulls', 'dials', 'open connections', 'memory, MB', 'warnings in all']
+const COLUMNS = [
+  'agreed after, ms',
+  'sent, kB',
+  'push/pulls',
+  'dials',
+  'open connections',
+  'memory, MB',
+  'warnings in all',
+]
 
 /** Reports after each phase, because a large cluster takes minutes. The recorded rows of other sizes are kept. */
-export async function sizing(sizes: readonly number[], write = false): Promise<number> {
-  const rows = new Map((write ? recordedRows(SECTION) : []).map((row) => [row[0], row]))
+export async function sizing(sizes: readonly number[], hasTopic: boolean, write = false): Promise<number> {
+  const section = hasTopic ? 'Cost per member' : 'Without a topic'
+  const rows = new Map((write ? recordedRows(section) : []).map((row) => [row[0], row]))
   for (const count of sizes)
-    await simulate({ bundle: built('current'), count, seed: 1 }, (cost) => {
-      const title = `${count} members, ${cost.phase}`
+    await simulate({ bundle: built('current'), count, seed: 1, hasTopic }, (cost) => {
+      const title = `${grouped(count)} members, ${cost.phase}`
       const figures = [cost.sentBytes / 1000, cost.pushPulls, cost.dials, cost.connections, cost.memoryBytes / 1e6]
       const agreed = cost.agreedAfterMs === undefined ? '' : grouped(cost.agreedAfterMs)
       rows.set(title, [title, agreed, ...figures.map((value) => figure(value, 2)), `${cost.warnings}`])
-      report(SECTION, table([{ heading: 'phase', align: 'left' }, ...COLUMNS], [...rows.values()]), write)
+      report(section, table([{ heading: 'phase', align: 'left' }, ...COLUMNS], [...rows.values()]), write)
     })
   return 0
 }
@@ -25,7 +33,7 @@ export async function sizing(sizes: readonly number[], write = false): Promise<n
 export async function coldStart(count: number, write = false): Promise<number> {
   const comparison = await compare(`${count} members`, async (bundle, seed) => {
     const costs: Cost[] = []
-    await simulate({ bundle, count, seed, isStartOnly: true }, (cost) => costs.push(cost))
+    await simulate({ bundle, count, seed, hasTopic: true, isStartOnly: true }, (cost) => costs.push(cost))
     const { sentBytes, cpuMs, pushPulls } = costs[0]!
     return {
       'sent per member, kB': sentBytes / 1000,
