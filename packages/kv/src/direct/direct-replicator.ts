@@ -195,9 +195,9 @@ export class DirectReplicator {
   }
 
   /** Called when the result of `KvPeers.names` has changed. */
-  membersChanged(): void {
+  membersChanged(isJoin: boolean): void {
     this.links.membersChanged()
-    if (this.#holders.size + this.#comparedEdits.size === 0) return
+    if (isJoin || this.#holders.size + this.#comparedEdits.size === 0) return
     const names = new Set(this.#options.peers.names())
     for (const table of [this.#holders, this.#comparedEdits])
       for (const member of table.keys()) if (!names.has(member)) table.delete(member)

@@ -46,8 +46,11 @@ export class Overlay {
    */
   constructor(self: string, others: readonly string[], previous?: Overlay) {
     this.#self = self
-    const sorted = [...others].sort()
-    this.members = [...sorted.filter((name) => name > self), ...sorted.filter((name) => name < self)]
+    const added = new Set(others)
+    added.delete(self)
+    // The members of the previous view are in order already, so the sort takes linear time.
+    const known = previous?.members.filter((name) => added.delete(name)) ?? []
+    this.members = [...known, ...added].sort((a, b) => (this.#precedes(a, b) ? -1 : 1))
     this.everyone = { from: `${self}\0`, to: self, start: 0, end: this.members.length }
     const kept = previous?.peerNames().flatMap((name) => (this.has(name) ? [this.#position(name)] : []))
     this.peers = selectPeers(this.members.length, kept ?? [])

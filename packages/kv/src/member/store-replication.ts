@@ -270,7 +270,7 @@ export class StoreReplication implements Replication {
 
   #memberChanged(delegate: Required<KvDelegate>, { type, member }: MemberEvent): void {
     if (type !== 'join' && type !== 'fail' && type !== 'leave') return
-    delegate.peersChanged()
+    delegate.peersChanged(type === 'join')
     const startMs = startedAtMs(member.incarnation)
     this.#store.replicator?.departures.memberChanged(type, member.name, startMs)
     if (type === 'fail' && !this.#connections && this.#isAlone) this.#probed.lastPeerFailed(member.name)

@@ -675,6 +675,11 @@ export class Memberlist {
     })
   }
 
+  /** @internal Returns the names of the other members that are alive or suspect. */
+  peerNames(): string[] {
+    return this.#machine?.peerNames() ?? []
+  }
+
   /** @internal Sends this member's status to another in one packet. Resolves with whether that was acknowledged. */
   introduceTo(name: string): Promise<boolean> {
     const address = this.member(name)?.address

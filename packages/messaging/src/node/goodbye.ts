@@ -5,7 +5,6 @@
 import type { Memberlist } from '@hearsay/membership'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
 import type { MessagingCore } from '../calls/core.ts'
-import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import { MAX_REMEMBERED_DEPARTURES, type Tell } from './departures.ts'
 import type { Witness } from './witness.ts'
@@ -99,7 +98,7 @@ export class Goodbye {
   /** Returns the other live members, except those that are known to speak only memberlist's protocol. */
   #peers(): string[] {
     const { memberlist, messaging } = this.#host
-    return otherLiveMembers(memberlist).filter((member) => !messaging.isMemberlistOnly(member))
+    return memberlist.peerNames().filter((member) => !messaging.isMemberlistOnly(member))
   }
 
   async #confirmDelivery(signal: AbortSignal): Promise<void> {

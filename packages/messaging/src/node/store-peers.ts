@@ -4,7 +4,6 @@ import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { MessagingCore } from '../calls/core.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { MessagingError } from '../errors.ts'
-import { otherLiveMembers } from '../live-members.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Replacements } from './replacements.ts'
 
@@ -36,7 +35,7 @@ export function storeConnections(parts: StoreConnectionParts): StoreConnections 
   const { memberlist, messaging, system, logger, clocks, replacements } = parts
   const log = new ThrottledLogger(system, logger)
   const peers: StorePeers = {
-    names: () => otherLiveMembers(memberlist),
+    names: () => memberlist.peerNames(),
     // With NOT_SUPPORTED, a store that outlives its messaging falls back to gossip and push/pull.
     send: (member, payload) =>
       messaging.isClosed

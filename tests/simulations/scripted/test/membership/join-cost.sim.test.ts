@@ -1,6 +1,7 @@
 // Goal: a start is cheap in a large cluster, and the shortcuts lose nothing. Method: whole nodes on virtual time.
+import { Memberlist } from '@hearsay/membership'
 import { type NodeOptions, register } from '@hearsay/node'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { isFull, nightlyOnly } from '../../../../../vitest.runs.ts'
 import { Cluster, type Member, upTo } from '../../../../kit/simulation/cluster.ts'
 import { recorded } from '../../../../kit/simulation/seeds.ts'
@@ -59,6 +60,17 @@ it.each([20, ...nightlyOnly(40)])(
     expect(pushPullsOf(joiner)).toBeLessThanOrEqual(2 * (8 + 1))
   },
 )
+
+it('the store of a starting member does not list all members for each one that it discovers', async () => {
+  const cluster = new Cluster()
+  const members = await group(cluster, 'a', 20)
+  const peerNames = vi.spyOn(Memberlist.prototype, 'peerNames')
+  onTestFinished(() => peerNames.mockRestore())
+  await cluster.start('new', members[0])
+  const listings = peerNames.mock.contexts.filter((memberlist) => (memberlist as Memberlist).name === 'new')
+  expect(listings.length).toBeGreaterThan(0)
+  expect(listings.length).toBeLessThan(members.length / 2)
+})
 
 it('a start gossips neither the fetched state nor the latest changes', async () => {
   const cluster = new Cluster()
