@@ -110,7 +110,7 @@ export class ClockMonitor implements ClocksPort {
 
   opened(member: string, isSupported: boolean): void {
     this.#clocks.add(member, isSupported, (name) => this.#options.messaging.isConnected(name))
-    this.#changed()
+    if (this.#clocks.all.has(member)) this.#changed()
     // The peer also sends a request when the connection opens, so one response is enough.
     if (isSupported) this.#send(member, 1)
     if (this.#stopWatching || this.#isClosed) return
@@ -122,7 +122,7 @@ export class ClockMonitor implements ClocksPort {
     this.#clocks.record(member, wallMs, echoMs, this.#system.now())
     if (echoMs !== undefined) this.#measuredOriginMs = this.#ownOriginMs
     if (replies > 0) this.#send(member, replies - 1, sentAtMs)
-    this.#changed()
+    if (this.#clocks.all.has(member)) this.#changed()
   }
 
   close(): void {

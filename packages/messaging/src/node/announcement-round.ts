@@ -42,6 +42,8 @@ export class AnnouncementRound {
   readonly #cannotCompare = new Set<string>()
   readonly #owners = new Set<string>()
   readonly #finished = deferred()
+  /** The members that had to wait at the last step, because too many were being contacted. */
+  #waiting: string[] = []
   #isAdvanceDue = false
   #isOver = false
 
@@ -84,12 +86,13 @@ export class AnnouncementRound {
     const members = memberlist.members().filter((member) => !member.isSelf && isLive(member) && isIncluded(member))
     // A member that lists this name at its previous address acknowledges a packet without accepting it.
     const usesPackets = this.#isStart && members.length >= MAX_FULLY_CONNECTED_MEMBERS && !memberlist.hasMoved
-    const uncontacted = members.filter(({ name }) => !this.#verdicts.has(name) && !this.#inFlight.has(name))
     const due = usesPackets ? this.#dueRequests(members) : []
     for (const name of due) void this.#contact(name, false)
-    for (const { name } of uncontacted)
-      if (this.#inFlight.size < MAX_ANNOUNCEMENTS_AT_ONCE && !this.#inFlight.has(name))
-        void this.#contact(name, usesPackets)
+    this.#waiting = members
+      .map(({ name }) => name)
+      .filter((name) => !this.#verdicts.has(name) && !this.#inFlight.has(name))
+    while (this.#inFlight.size < MAX_ANNOUNCEMENTS_AT_ONCE && this.#waiting.length > 0)
+      void this.#contact(this.#waiting.shift()!, usesPackets)
     const isAwaited = ({ name, status }: Member): boolean =>
       status === 'alive' && (this.#inFlight.has(name) || !this.#verdicts.has(name))
     if (this.#isStart ? !members.some(isAwaited) : this.#inFlight.size === 0) this.#finish()
@@ -108,10 +111,15 @@ export class AnnouncementRound {
   async #contact(name: string, isPacketEnough: boolean): Promise<void> {
     this.#inFlight.add(name)
     const introduced = this.#isStart && this.#host.memberlist.introduceTo(name)
-    const isListed = (isPacketEnough && (await introduced)) || (!this.#isOver && (await this.#request(name)))
+    const isAcknowledged = isPacketEnough && (await introduced)
+    const isListed = isAcknowledged || (!this.#isOver && (await this.#request(name)))
     this.#verdicts.set(name, isListed)
     this.#inFlight.delete(name)
-    this.#advanceSoon()
+    // An acknowledgement reveals no other member, so the next one follows without another look at the member list.
+    const isNextDue = isAcknowledged && !this.#isOver && this.#inFlight.size < MAX_ANNOUNCEMENTS_AT_ONCE
+    const next = isNextDue ? this.#waiting.shift() : undefined
+    if (next === undefined) this.#advanceSoon()
+    else void this.#contact(next, true)
   }
 
   async #request(name: string): Promise<boolean> {

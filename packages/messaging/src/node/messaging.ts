@@ -169,7 +169,10 @@ export class Messaging implements MessagingMethods {
       onGap: (member) => gap(member, true),
       onDeclaredDead: declaredDead,
       onConnected: (member, isConnected) => {
-        if (!isConnected) return void this.#continuity.disconnected(member)
+        if (!isConnected) {
+          replacements.disconnected(member)
+          return void this.#continuity.disconnected(member)
+        }
         this.#continuity.connected(member)
         replacements.connected(member)
         goodbye.connected(member)

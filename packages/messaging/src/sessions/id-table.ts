@@ -1,7 +1,8 @@
 /**
  * A table keyed by request ID. IDs are nearly consecutive and short-lived, which makes a `Map` rehash constantly and
  * promotes its entries to the old generation. Values are therefore stored in a slot array, and a `Map` holds only the
- * collisions.
+ * collisions. The slots take 2 kB, and most sessions of a large cluster carry a few requests in their life, so the
+ * `Map` also holds the first {@link SLOT_COUNT} values.
  */
 const SLOT_COUNT = 128
 
@@ -10,6 +11,7 @@ export class IdTable<Value> {
   #slots: { readonly ids: number[]; readonly values: (Value | undefined)[] } | undefined
   #others: Map<number, Value> | undefined
   #size = 0
+  #addedCount = 0
 
   get size(): number {
     return this.#size
@@ -27,9 +29,10 @@ export class IdTable<Value> {
   /** Adds a value. The ID must not be in the table. */
   add(id: number, value: Value): void {
     const slot = id % SLOT_COUNT
-    this.#slots ??= { ids: new Array<number>(SLOT_COUNT).fill(FREE), values: new Array(SLOT_COUNT).fill(undefined) }
+    if (++this.#addedCount > SLOT_COUNT)
+      this.#slots ??= { ids: new Array<number>(SLOT_COUNT).fill(FREE), values: new Array(SLOT_COUNT).fill(undefined) }
     this.#size++
-    if (this.#slots.ids[slot] === FREE) {
+    if (this.#slots?.ids[slot] === FREE) {
       this.#slots.ids[slot] = id
       this.#slots.values[slot] = value
       return
