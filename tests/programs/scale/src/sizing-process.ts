@@ -35,7 +35,7 @@ interface Phase {
   readonly name: string
   readonly durationMs: number
   begin?(): void
-  /** What every member must reach within the phase. It is checked every `everyMs`. */
+  /** What every member must reach, which is checked every `everyMs`. The phase lasts at least until then. */
   readonly goal?: { readonly everyMs: number; isMet(node: HearsayNode): boolean }
 }
 
@@ -49,6 +49,7 @@ const DNS_NAME = 'members.internal'
 const REPLACED_COUNT = 3
 const REPLACE_EVERY_MS = 3000
 const CRASHED_COUNT = 10
+const GOAL_LIMIT_MS = 60_000
 const KEY = defineKey<string>('greeting')
 /** The keys on whose owners all members must agree. */
 const SAMPLE_KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`)
@@ -61,7 +62,8 @@ const { world, hosts } = simulation
 const counter = new ByteCounter()
 const warnings: string[] = []
 const replicas: Replica[] = []
-const crashed = new Set<string>()
+const stopped = new Set<string>()
+let crashedCount = 0
 let hostCount = 0
 let dials = 0
 let stoppedPushPulls = 0
@@ -120,7 +122,7 @@ async function start(): Promise<void> {
     logger: codeLogger(warnings),
   })
   node.on('member', ({ type, member }) => {
-    if (type === 'fail' && !crashed.has(member.name)) fail(`${node.name} has declared ${member.name} dead, which runs`)
+    if (type === 'fail' && !stopped.has(member.name)) fail(`${node.name} has declared ${member.name} dead, which runs`)
   })
   replicas.push({ ip, node, host })
 }
@@ -128,6 +130,7 @@ async function start(): Promise<void> {
 /** Takes a replica out of the list of running ones, and out of DNS. */
 function remove(index: number): Replica {
   const replica = replicas.splice(index, 1)[0]!
+  stopped.add(replica.node.name)
   world.names.set(
     DNS_NAME,
     world.names.get(DNS_NAME)!.filter((ip) => ip !== replica.ip),
@@ -143,9 +146,8 @@ async function stopOldest(): Promise<void> {
 
 function crash(): void {
   const random = world.random('crashes')
-  while (crashed.size < CRASHED_COUNT) {
+  for (; crashedCount < CRASHED_COUNT; crashedCount++) {
     const { node, host } = remove(Math.floor(random() * replicas.length))
-    crashed.add(node.name)
     stoppedPushPulls += node.metrics().membership.pushPullsInitiated
     host.crash()
   }
@@ -154,17 +156,16 @@ function crash(): void {
 async function measure({ name, durationMs, begin, goal }: Phase): Promise<Cost> {
   const before = totals()
   const startMs = world.now
-  const endMs = startMs + durationMs
   begin?.()
   let agreedAfterMs: number | undefined
   if (goal) {
-    while (replicas.length < count - crashed.size || !replicas.every(({ node }) => goal.isMet(node))) {
-      if (world.now >= endMs) fail(`the phase "${name}" did not reach its goal within ${durationMs} ms`)
+    while (replicas.length < count - crashedCount || !replicas.every(({ node }) => goal.isMet(node))) {
+      if (world.now - startMs >= GOAL_LIMIT_MS) fail(`the phase "${name}" missed its goal for ${GOAL_LIMIT_MS} ms`)
       await simulation.wait(goal.everyMs)
     }
     agreedAfterMs = world.now - startMs
   }
-  await simulation.wait(Math.max(0, endMs - world.now))
+  await simulation.wait(Math.max(0, startMs + durationMs - world.now))
   const after = totals()
   const dispute = disputed()
   if (dispute) fail(`after the phase "${name}", ${dispute}`)
@@ -185,7 +186,7 @@ async function measure({ name, durationMs, begin, goal }: Phase): Promise<Cost> 
 
 /** Describes the first difference between a member's view and the replicas that really run. */
 function disputed(): string | undefined {
-  if (replicas.length !== count - crashed.size) return `${replicas.length} members run`
+  if (replicas.length !== count - crashedCount) return `${replicas.length} members run`
   const running = new Set(replicas.map(({ node }) => node.name))
   const isEveryone = (names: string[]) => names.length === running.size && names.every((name) => running.has(name))
   const ownersOn = (node: HearsayNode) => SAMPLE_KEYS.map((key) => node.ring(RING).owner(key).instance.id)
