@@ -1,6 +1,5 @@
 /** Takes a simulated cluster from its cold start to a crash, checks each phase, and reports its cost. */
 import { defineKey, type HearsayNode } from '@hearsay/node'
-import type { HostProcess } from '@hearsay/simulator'
 import { ByteCounter } from '../../../kit/simulation/byte-counter.ts'
 import { codeLogger } from '../../../kit/simulation/loggers.ts'
 import { Simulation } from '../../../kit/simulation/simulation.ts'
@@ -42,7 +41,7 @@ interface Phase {
 interface Replica {
   readonly ip: string
   readonly node: HearsayNode
-  readonly host: HostProcess
+  readonly host: { crash(): void; resources(): { readonly connections: number } }
 }
 
 const DNS_NAME = 'members.internal'

@@ -61,15 +61,18 @@ it.each([20, ...nightlyOnly(40)])(
   },
 )
 
-it('the store of a starting member does not list all members for each one that it discovers', async () => {
+it('a store does not list all members for each one that a push/pull adds', async () => {
   const cluster = new Cluster()
-  const members = await group(cluster, 'a', 20)
+  const [, { node }] = (await group(cluster, 'a', 2)) as [Member, Member]
+  const others = await group(cluster, 'b', 10)
   const peerNames = vi.spyOn(Memberlist.prototype, 'peerNames')
   onTestFinished(() => peerNames.mockRestore())
-  await cluster.start('new', members[0])
-  const listings = peerNames.mock.contexts.filter((memberlist) => (memberlist as Memberlist).name === 'new')
+  await cluster.finish(node.join([others[0]!.node.address]))
+  await cluster.wait(20)
+  expect(node.members()).toHaveLength(12)
+  const listings = peerNames.mock.contexts.filter((memberlist) => (memberlist as Memberlist).name === node.name)
   expect(listings.length).toBeGreaterThan(0)
-  expect(listings.length).toBeLessThan(members.length / 2)
+  expect(listings.length).toBeLessThan(others.length / 2)
 })
 
 it('a start gossips neither the fetched state nor the latest changes', async () => {
