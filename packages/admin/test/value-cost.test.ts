@@ -161,18 +161,14 @@ describe.each(collections.slice(0, 2))('a body with many entries of a $type.code
   })
 })
 
-it('keeps both forms of a set element that occur far apart in a large body, as it does in a small one', async () => {
-  const stored = async (fillerCount: number) => {
-    const { call } = setUp()
-    const filler = Object.fromEntries(Array.from({ length: fillerCount }, (_, at) => [keyOf(at), {}]))
-    const elements = { x: { value: { a: 1, b: 2 }, ttlMs: 60_000 }, ...filler, y: { value: { b: 2, a: 1 } } }
-    await call('/api/v1/kv/set?codec=hearsay.orSet', { method: 'PUT', body: { elements } })
-    const all = Object.entries<object>(Object(await (await call('/api/v1/kv/set')).json()).elements)
-    return all
-      .filter(([name]) => !name.startsWith('key/'))
-      .map(([name, each]) => [name, /expires/.test(JSON.stringify(each))])
-  }
-  expect(await stored(100)).toEqual(await stored(0))
+it('keeps both additions of a set element whose two forms occur far apart in a large body', async () => {
+  const { call } = setUp()
+  const added = (value: object, writer: string) => ({ value, additions: { [writer]: { addedAtMs: Date.now() } } })
+  const filler = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [keyOf(at), {}]))
+  const elements = { x: added({ a: 1, b: 2 }, 'one'), ...filler, y: added({ b: 2, a: 1 }, 'two') }
+  await call('/api/v1/kv/set?codec=hearsay.orSet', { method: 'PUT', body: { elements } })
+  const stored = Object.values<{ additions: object }>(Object(await (await call('/api/v1/kv/set')).json()).elements)
+  expect(stored.flatMap(({ additions }) => Object.keys(additions))).toEqual(expect.arrayContaining(['one', 'two']))
 })
 
 it('converts only the sent owner for a PUT into a large partition ring', async () => {
