@@ -4,13 +4,17 @@
 import { createRequire } from 'node:module'
 import { findProgram, requirePrograms } from '../../../scripts/debian-packages.mjs'
 
+/** Chromium without a user interface, which needs half the CPU time. */
+const HEADLESS_SHELL = 'chromium-headless-shell'
+
 /** Returns the path of the executable, and installs it first if necessary. */
 export function chromiumPath() {
   const found =
-    process.env.HEARSAY_CHROMIUM ?? ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean)
+    process.env.HEARSAY_CHROMIUM ??
+    [HEADLESS_SHELL, 'chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean)
   if (found) return found
-  requirePrograms({ chromium: 'chromium' })
-  return findProgram('chromium')
+  requirePrograms({ [HEADLESS_SHELL]: HEADLESS_SHELL })
+  return findProgram(HEADLESS_SHELL)
 }
 
 /** Launches a headless browser, which the caller must close. */
