@@ -109,7 +109,8 @@ const writeHints: Readonly<Record<string, string>> = {
   DELETE: `. ${DELETE_SCOPE}`,
 }
 
-function resources(parts: Parts): Readonly<Record<string, Handlers>> {
+/** Returns the handlers by path and method. */
+export function resources(parts: Parts): Readonly<Record<string, Handlers>> {
   const { options, system, streams, registry } = parts
   const { maxBodyBytes = DEFAULT_MAX_BODY_BYTES } = options
   const started = (): AdminNode => {

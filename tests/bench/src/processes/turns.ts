@@ -4,6 +4,8 @@
 const usage = (process as { threadCpuUsage?: () => NodeJS.CpuUsage }).threadCpuUsage ?? process.cpuUsage
 
 export function threadNs(): number {
+  // Linux updates a thread's figure only at a scheduler tick, or when the process's figure is read.
+  process.cpuUsage()
   const { user, system } = usage.call(process)
   return (user + system) * 1000
 }

@@ -3,18 +3,25 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 
 /** One operation, which leaves the size of the collection unchanged. `turn` counts the calls. */
-export type Operation = (turn: number) => unknown
+export type Operation = ((turn: number) => unknown) & { readonly isWhole?: boolean }
+
+/** Operations by title. A title has the public calls, routes and commands that it measures in backquotes. */
+export type Operations = Readonly<Record<string, Operation>>
+
+/** Marks operations whose input or result is the whole collection, and which may therefore grow with it. */
+export const whole = (operations: Operations): Operations =>
+  Object.fromEntries(Object.entries(operations).map(([title, run]) => [title, Object.assign(run, { isWhole: true })]))
 
 /** Something that a user can grow. */
 export interface Collection {
   /** The items, as a plural noun. */
   readonly items: string
-  /** The small and the large size, at least a factor of 100 apart. */
-  readonly sizes: readonly [small: number, large: number]
+  /** The large size. The usual size is a tenth of it. */
+  readonly size: number
   /** Runs the only operation once a second, and reports these figures, so that background work counts. */
   readonly paced?: readonly ('cpu' | 'disk' | 'turn')[]
   /** Builds the collection, and returns its operations by title. `directory` is an unused temporary path. */
-  prepare(size: number, directory: string): Promise<Readonly<Record<string, Operation>>>
+  prepare(size: number, directory: string): Promise<Operations>
 }
 
 export type Collections = Readonly<Record<string, Collection>>
@@ -54,6 +61,14 @@ export async function until(holds: () => boolean): Promise<void> {
   for (const deadline = performance.now() + ARRIVAL_TIMEOUT_MS; !holds(); await sleep(10))
     if (performance.now() > deadline) throw new Error(`still false after ${ARRIVAL_TIMEOUT_MS} ms: ${holds}`)
 }
+
+/** Opens a stream, reads its first item and closes it. */
+export async function firstOf(stream: AsyncIterable<unknown>): Promise<void> {
+  for await (const _ of stream) return
+}
+
+/** Eight hexadecimal digits that look random, and differ for each index. */
+export const idOf = (at: number): string => (Math.imul(at + 1, 2_654_435_761) >>> 0).toString(16).padStart(8, '0')
 
 /** Reads a stream in the background, which also keeps it from being garbage-collected. */
 export function keepReading(stream: AsyncIterable<unknown>): void {

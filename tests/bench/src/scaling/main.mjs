@@ -1,4 +1,4 @@
-// Checks that an operation costs at most three times as much when a collection is 100 times larger.
+// Times every public call, route, command and page at a usual size and at ten times that size.
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { cpus, loadavg, tmpdir } from 'node:os'
@@ -13,23 +13,30 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'scaling')
 
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const FLAGS = ['--expose-gc', '--no-memory-reducer']
-const RULE = { most: 3 }
-const pacedFigures = {
-  cpu: { title: 'CPU', unit: 'ns/s', aim: RULE },
-  disk: { title: 'written', unit: 'B/s', aim: RULE },
-  turn: { title: 'longest turn', unit: 'ns', aim: { most: 50e6, isAbsolute: true } },
-}
+const FACTOR = 10
+/** An operation may grow twice as much as its input and result do. */
+const MOST_EXCESS = 2
+const TURN_AIM = { most: 50e6, isAbsolute: true }
+/** CPU time for all rounds of a slow operation. If one call takes longer, the first call is the figure. */
+const ROUNDS_NS = 500e6
+const pacedFigures = { cpu: { title: 'CPU', unit: 'ns/s' }, disk: { title: 'written', unit: 'B/s' } }
 
 /**
  * `settleS` covers two saves of what was prepared and the first small save, which creates the spare copy. `windowS`
  * covers one push/pull interval.
  */
-const fullTimes = { warmUpMs: 500, roundMs: 80, rounds: 5, settleS: 22, windowS: 30 }
+const fullTimes = { warmUpMs: 100, roundMs: 15, rounds: 5, settleS: 22, windowS: 30 }
 const quickTimes = { warmUpMs: 1, roundMs: 5, rounds: 1, settleS: 0, windowS: 1 }
+
+const bundleProcess = () =>
+  bundle({
+    entryPoints: ['process.ts', 'command-thread.ts'].map((name) => join(import.meta.dirname, name)),
+    outdir: folder,
+  })
 
 /** Measures all collections, or those named in `only`, and prints or writes the table. */
 export async function scaling({ only, quick, json, write, profile }) {
-  await bundle({ entryPoints: [join(import.meta.dirname, 'process.ts')], outdir: folder })
+  await bundleProcess()
   const wanted = await selectCollections(only, quick)
   const times = quick ? quickTimes : fullTimes
   const environment = {
@@ -37,18 +44,29 @@ export async function scaling({ only, quick, json, write, profile }) {
     cpu: `${cpus().length} × ${cpus()[0]?.model ?? 'unknown CPU'}`,
     load: loadavg()[0],
   }
-  // Paced collections are mostly idle, so they share one window.
-  const batches = [...wanted.filter(({ paced }) => !paced).map((each) => [each]), wanted.filter(({ paced }) => paced)]
-  const found = []
-  for (const batch of batches) found.push(...(await measureBatch(batch, times, profile)))
-
-  const rows = wanted
-    .flatMap(({ name }) => found.filter((row) => row.name === name))
-    .map((row) => withRatio(row, quick))
+  const inSequence = async (collections) => {
+    const rows = []
+    for (const each of collections) rows.push(...(await measureBatch([each], times, profile)))
+    return rows
+  }
+  // Paced collections are mostly idle, so they run beside the others.
+  const found = await Promise.all([
+    measureBatch(
+      wanted.filter(({ paced }) => paced),
+      times,
+      profile,
+    ),
+    inSequence(wanted.filter(({ paced }) => !paced)),
+  ])
+  const rows = found
+    .flat()
+    .map((row) => withGrowth(row, quick))
+    .sort((a, b) => b.ratio / b.expected - a.ratio / a.expected)
   if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
   else print(rows, environment)
   if (write) writePage(rows, environment)
-  return rows
+  const turns = rows.filter(({ turn, mayBlock }) => turn !== undefined && !mayBlock && !quick)
+  return [...rows, ...turns.map((row) => ({ ...row, what: 'longest turn', unit: 'ns', ours: row.turn, aim: TURN_AIM }))]
 }
 
 const start = (profile) =>
@@ -62,7 +80,7 @@ async function selectCollections(only, quick) {
   if (unknown !== undefined) throw new Error(`nothing is called ${unknown}; there are ${Object.keys(all).join(', ')}`)
   return Object.entries(all)
     .filter(([name]) => !only || only.includes(name))
-    .map(([name, { sizes, ...rest }]) => ({ name, ...rest, sizes: quick ? [sizes[0], 2 * sizes[0]] : sizes }))
+    .map(([name, { size, ...rest }]) => ({ name, ...rest, sizes: [size / FACTOR, quick ? size / FACTOR : size] }))
 }
 
 /** Prepares each collection in one process per size, and then measures all of them at once. */
@@ -76,9 +94,11 @@ async function measureBatch(batch, times, profile) {
       const sides = sizes.map((size) => start(profile && join(profile, `${name}-${size}`)))
       children.push(...sides)
       const prepare = (size, at) => sides[at].ask(`prepare ${name} ${size} ${join(directory, `${name}-${size}`)}`)
-      const titles = JSON.parse((await Promise.all(sizes.map(prepare)))[0])
+      const operations = JSON.parse((await Promise.all(sizes.map(prepare)))[0])
       measurements.push(async () => {
-        const rows = await (paced ? pacedRows(sides, titles[0], paced, times) : repeatedRows(sides, titles, times))
+        const rows = await (paced
+          ? pacedRows(sides, operations[0], paced, times)
+          : repeatedRows(sides, operations, times))
         return rows.map((row) => ({ name, items, sizes, ...row }))
       })
     }
@@ -91,30 +111,60 @@ async function measureBatch(batch, times, profile) {
 
 const askBoth = (sides, line) => Promise.all(sides.map(async (side) => JSON.parse(await side.ask(line))))
 
-async function repeatedRows(sides, titles, { warmUpMs, roundMs, rounds }) {
+async function repeatedRows(sides, operations, { warmUpMs, roundMs, rounds }) {
   const rows = []
-  for (const [index, operation] of titles.entries()) {
-    await askBoth(sides, `repeat ${index} ${warmUpMs}`)
-    const found = await takeTurns(sides, rounds, async (side) => Number(await side.ask(`repeat ${index} ${roundMs}`)))
-    rows.push({ operation, unit: 'ns', aim: RULE, small: median(found[0]), large: median(found[1]) })
+  for (const [index, operation] of operations.entries()) {
+    const first = await askBoth(sides, `warm ${index} ${warmUpMs}`)
+    const count = Math.min(rounds, Math.floor(ROUNDS_NS / first[1].ns))
+    const found = await takeTurns(sides, count, async (side) => Number(await side.ask(`repeat ${index} ${roundMs}`)))
+    const [small, large] = first.map(({ ns }, at) => (count === 0 ? ns : median(found[at])))
+    rows.push({
+      ...operation,
+      unit: 'ns',
+      small,
+      large,
+      turn: first[1].turn,
+      mayBlock: operation.isWhole && !first[1].isAsync,
+    })
   }
   return rows
 }
 
-async function pacedRows(sides, operation, figures, { settleS, windowS }) {
-  const settling = await askBoth(sides, `pace ${settleS}`)
+async function pacedRows(sides, { operation }, figures, { settleS, windowS }) {
+  const [, settling] = await askBoth(sides, `pace ${settleS}`)
+  const [small, large] = await askBoth(sides, `pace ${windowS}`)
   // Turns also count while settling, which is when whole snapshots are written.
-  const [small, large] = (await askBoth(sides, `pace ${windowS}`)).map((side, at) => ({
-    ...side,
-    turn: Math.max(side.turn, settling[at].turn),
-  }))
-  return figures.map((figure) => {
-    const { title, unit, aim } = pacedFigures[figure]
-    return { operation: `${operation}: ${title}`, unit, aim, small: small[figure], large: large[figure] }
-  })
+  const turn = figures.includes('turn') ? Math.max(large.turn, settling.turn) : undefined
+  return Object.entries(pacedFigures)
+    .filter(([figure]) => figures.includes(figure))
+    .map(([figure, { title, unit }]) => ({
+      operation: `${operation}: ${title}`,
+      unit,
+      small: small[figure],
+      large: large[figure],
+      turn,
+    }))
 }
 
-/** Adds the figures that an aim can apply to. Aims apply only to the full sizes. */
-function withRatio(row, quick) {
-  return { ...row, ours: row.large, ratio: row.large / row.small, aim: quick ? undefined : row.aim }
+/** Adds the growth and its aim. Aims apply only to the full sizes. */
+function withGrowth(row, quick) {
+  const expected = row.isWhole ? FACTOR : 1
+  const aim = quick ? undefined : { most: MOST_EXCESS * expected }
+  return { ...row, ours: row.large, ratio: row.large / row.small, expected, aim }
+}
+
+/** Returns the titles of all operations. It builds each collection at a tiny size, in one process. */
+export async function titles() {
+  const directory = await mkdtemp(join(tmpdir(), 'hearsay-bench-'))
+  await bundleProcess()
+  const child = start()
+  try {
+    const all = []
+    for (const name of Object.keys(JSON.parse(await child.ask('list'))))
+      all.push(...JSON.parse(await child.ask(`prepare ${name} 3 ${join(directory, name)}`)))
+    return all.map(({ operation }) => operation)
+  } finally {
+    await child.stop()
+    await rm(directory, { recursive: true })
+  }
 }

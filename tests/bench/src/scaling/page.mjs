@@ -12,15 +12,29 @@ const isNumber = (column) => column > 2
 const about = ({ node, cpu, load }) => `Node ${node}; ${cpu}, with a load of ${load.toFixed(1)} before.`
 
 const linesOf = (rows) => [
-  ['name', 'collection', 'operation', 'sizes', 'small', 'large', 'ratio', 'aim', 'met?'],
-  ...rows.map(({ name, items, operation, sizes, unit, small, large, ratio, ours, aim }) => [
+  [
+    'name',
+    'collection',
+    'operation',
+    'large size',
+    'usual',
+    'large',
+    'growth',
+    'expected',
+    'longest turn',
+    'aim',
+    'met?',
+  ],
+  ...rows.map(({ name, items, operation, sizes, unit, small, large, ratio, expected, turn, ours, aim }) => [
     name,
     items,
     operation,
-    sizes.map((size) => size.toLocaleString('en')).join(' and '),
+    sizes[1].toLocaleString('en'),
     format(small, unit),
     format(large, unit),
     Number.isFinite(ratio) ? ratio.toFixed(2) : '–',
+    String(expected),
+    turn === undefined ? '–' : amount(turn, 'ns'),
     formatAim({ unit, ratio, aim }),
     verdictOf({ unit, ours, ratio, aim }),
   ]),
@@ -36,8 +50,10 @@ export function writePage(rows, environment) {
   const parts = [
     '# Cost as collections grow',
     '',
-    'An operation should cost at most three times as much when a collection is 100 times larger. This page measures that for the collections that an application can grow.',
-    'Times are CPU time, and the ratio is large divided by small. The command is `npm run bench -- --scaling --write`, and',
+    'This page times the public calls, HTTP routes, pages and commands at a usual size, and at a large size that is ten times that.',
+    'Times are CPU time. Growth is large divided by usual. The expected growth is 10 if the input or the result is the whole collection, and otherwise 1.',
+    'The rows that exceed it most come first. The longest turn is the longest time for which the event loop was blocked at the large size.',
+    'The command is `npm run bench -- --scaling --write`, and',
     '[bench](../../tests/bench/README.md#scaling) has the method.',
     '',
     about(environment),

@@ -2,7 +2,8 @@
  * One collection at one size, as a process. It answers lines:
  *
  *   list                   all collections by name, as JSON
- *   prepare NAME SIZE DIR  builds a collection; the titles of its operations, as JSON
+ *   prepare NAME SIZE DIR  builds a collection; its operations, as JSON
+ *   warm INDEX MS          calls an operation once in each turn of the event loop; the figures, as JSON
  *   repeat INDEX MS        repeats an operation for MS of CPU time; nanoseconds of CPU time for one
  *   pace SECONDS           runs the operation once a second; the figures, as JSON
  */
@@ -12,15 +13,20 @@ import { longestTurnNs, threadNs } from '../processes/turns.ts'
 import type { Collection, Collections, Operation } from './collection.ts'
 import { cluster } from './collections/cluster.ts'
 import { expiry } from './collections/expiry.ts'
+import { keys } from './collections/keys.ts'
 import { messaging } from './collections/messaging.ts'
+import { rings } from './collections/rings.ts'
 import { store } from './collections/store.ts'
 import { values } from './collections/values.ts'
 import { writtenBytes } from './counting-disk.ts'
+import { commandNs } from './interfaces.ts'
 
-const collections: Collections = { ...store, ...values, ...expiry, ...messaging, ...cluster }
+const collections: Collections = { ...keys, ...store, ...values, ...expiry, ...messaging, ...cluster, ...rings }
 
-/** Operations between two turns of the event loop, in which the other node receives them. */
+/** Most operations between two turns of the event loop, in which the other node receives them. */
 const OPERATIONS_PER_TURN = 20
+/** An operation that mostly waits is repeated for this multiple of the CPU time, in elapsed time. */
+const ELAPSED_FACTOR = 3
 
 let collection: Collection
 let operations: readonly Operation[]
@@ -32,19 +38,37 @@ async function prepare(name: string, size: number, directory: string): Promise<s
   operations = Object.values(byTitle)
   // The garbage of the preparation must not be charged to the operations.
   globalThis.gc!()
-  return JSON.stringify(Object.keys(byTitle))
+  return JSON.stringify(Object.entries(byTitle).map(([operation, { isWhole = false }]) => ({ operation, isWhole })))
 }
 
-async function repeat(operation: Operation, ms: number): Promise<string> {
-  const [firstTurn, startNs] = [turn, threadNs()]
-  while (threadNs() - startNs < ms * 1e6) {
-    for (let count = 0; count < OPERATIONS_PER_TURN; count++) {
+async function repeat(operation: Operation, ms: number, mostPerTurn: number): Promise<number> {
+  const usedNs = (): number => threadNs() + commandNs()
+  const [firstTurn, startNs, endMs] = [turn, usedNs(), performance.now() + ms * ELAPSED_FACTOR]
+  // Batches start small, so that a slow operation runs only once.
+  for (let batch = 1; turn === firstTurn || (usedNs() - startNs < ms * 1e6 && performance.now() < endMs); batch++) {
+    for (let count = Math.min(batch, mostPerTurn); count > 0; count--) {
       const result = operation(turn++)
       if (result instanceof Promise) await result
     }
     await nextTurn()
   }
-  return String((threadNs() - startNs) / (turn - firstTurn))
+  return (usedNs() - startNs) / (turn - firstTurn)
+}
+
+/** The first call is included, because it builds the indexes that later calls use. */
+async function warm(operation: Operation, ms: number): Promise<string> {
+  let [ns, isAsync] = [0, false]
+  const observed: Operation = (turn) => {
+    const result = operation(turn)
+    isAsync = result instanceof Promise
+    return result
+  }
+  const turnNs = await longestTurnNs(async () => {
+    ns = await repeat(observed, ms, 1)
+    // The timer that measures turns must fire once more.
+    await sleep(2)
+  })
+  return JSON.stringify({ ns, isAsync, turn: turnNs })
 }
 
 async function pace(seconds: number): Promise<string> {
@@ -64,6 +88,7 @@ async function pace(seconds: number): Promise<string> {
 answerLines({
   list: () => JSON.stringify(collections),
   prepare: ([name, size, ...path]) => prepare(name!, Number(size), path.join(' ')),
-  repeat: ([index, ms]) => repeat(operations[Number(index)]!, Number(ms)),
+  warm: ([index, ms]) => warm(operations[Number(index)]!, Number(ms)),
+  repeat: async ([index, ms]) => String(await repeat(operations[Number(index)]!, Number(ms), OPERATIONS_PER_TURN)),
   pace: ([seconds]) => pace(Number(seconds)),
 })

@@ -1,31 +1,22 @@
-/** Members, rings, sharded state and leases. */
+/** Members, sharded state and leases. */
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { RingDesc, ringDesc } from '@hearsay/ring'
+import { createNode, type HearsayNode, memoryNetwork, observe, register } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
-import { encodePair } from '../../../../../packages/kv/src/replica/codec.ts'
+import { encodePacket, Part } from '@hearsay/wire'
+import { encodeMemberTags } from '@hearsay/wire/internal'
 import { createLeases, memoryLeases } from '../../../../../packages/lease/src/index.ts'
 import { aliveOf } from '../../inputs.ts'
 import { machineOf, tell } from '../../membership/member.ts'
-import { NOW_S, ringOf } from '../../ring/rings.ts'
-import {
-  type Collections,
-  editedIndex,
-  fill,
-  HOUR_MS,
-  keepReading,
-  startNode,
-  startPair,
-  until,
-} from '../collection.ts'
+import { type Collections, editedIndex, fill, firstOf, HOUR_MS, idOf, startNode, until, whole } from '../collection.ts'
+import { interfacesOf, monitoring } from '../interfaces.ts'
 
-/** The heartbeats of a generated ring are years old, and must not time out. */
-const ringOptions = { heartbeatTimeoutMs: Date.now() - NOW_S * 1000 + HOUR_MS }
+const tagsOf = (at: number) => ({ role: at % 7 ? 'worker' : 'gateway', zone: `eu-west-1${'abc'[at % 3]}`, port: 8080 })
 
 export const cluster: Collections = {
-  members: {
+  'member-table': {
     items: 'members',
-    sizes: [100, 10_000],
+    size: 10_000,
     async prepare(size) {
       const machine = machineOf(size)
       return {
@@ -36,57 +27,107 @@ export const cluster: Collections = {
       }
     },
   },
-  instances: {
-    items: 'ring instances',
-    sizes: [30, 3000],
+  members: {
+    items: 'members',
+    size: 2000,
     async prepare(size) {
-      const node = await startNode()
-      const initial = ringOf({ instances: size, zones: 3, tokens: 512 })
-      await node.kv.mergeIn('ring', ringDesc, ringDesc.decode(ringDesc.encode(initial)))
-      const ring = node.ring('ring', ringOptions)
-      keepReading(ring.changes())
-      const entries = [...initial]
-      const delegate = node.kv.delegate()
+      // The members exist only as messages on a network in memory, so the node must not probe them.
+      const network = memoryNetwork()
+      const node = await createNode({ transport: network, logger: false, tuning: { probe: { intervalMs: HOUR_MS } } })
+      const sender = network.transport()
+      await sender.listen({ onPacket() {}, onStream() {}, onDrop() {} })
+      const nameOf = (at: number) => `checkout-7d9f8b6c5-${idOf(at)}`
+      const announce = (at: number, incarnation: number) => {
+        const meta = encodeMemberTags({ ...tagsOf(at), incarnation }, (message) => new Error(message))
+        return sender.send(
+          node.address,
+          encodePacket([new Part({ ...aliveOf(at), node: nameOf(at), meta, incarnation })]),
+          'probe',
+        )
+      }
+      await fill(size, (at) => announce(at, 1))
+      await until(() => node.members().length > size)
+      const change = async (turn: number) => {
+        const at = editedIndex(turn, size)
+        announce(at, turn + 2)
+        while (node.member(nameOf(at))!.tags.incarnation !== turn + 2) await nextTurn()
+      }
+      const { http, command } = await interfacesOf(node)
       return {
-        '`owner()`': (turn) => assert(ring.owner(`key-${turn}`)),
-        'receive a heartbeat, and read the ring': async (turn) => {
-          const [id, entry] = entries[turn % size]!
-          const value = ringDesc.encode(RingDesc.single(id, entry.withDate(NOW_S + 1 + Math.floor(turn / size))))
-          const pair = { key: 'ring', value, codecId: ringDesc.codecId, deleted: false, updateTimeMs: 0 as never }
-          const before = node.kv.get('ring')
-          delegate.onMessage(encodePair(pair), { from: node.address, channel: 'packet' })
-          while (node.kv.get('ring') === before) await nextTurn()
-          assert(ring.owner(`key-${turn}`) && ring.instances().length === size)
-        },
+        'receive new tags': change,
+        '`HearsayNode.member`': (turn) => assert(node.member(nameOf(turn % size))),
+        '`HearsayNode.members`': () => assert(node.members().length > size),
+        '`HearsayNode.published`': () => node.published('load'),
+        '`HearsayNode.events`': () => node.events().return?.(),
+        '`HearsayNode.problems`': () => node.problems(),
+        '`GET /ready`': () => http('GET /ready'),
+        '`GET /api/v1/events`, `hearsay events`': () => command('events'),
+        ...whole({
+          ...monitoring(node),
+          '`HearsayNode.members` after a change': (turn) => change(turn).then(() => node.members()),
+          '`GET /api/v1/members`': () => http('GET /api/v1/members'),
+          '`GET /memberlist`': () => http('GET /memberlist'),
+          '`hearsay members`': () => command('members'),
+        }),
       }
     },
   },
-  rings: {
-    items: 'rings',
-    sizes: [10, 1000],
+  peers: {
+    items: 'running members',
+    size: 30,
     async prepare(size) {
-      const [one, two] = await startPair()
-      two.handle('echo', (body) => body)
-      await fill(size, (at) => two.ring(`ring-${at}`, { heartbeatPeriodMs: 30_000 }).join({ tokens: 4 }))
-      await fill(size, (at) => until(() => one.ring(`ring-${at}`).owner('key') !== undefined))
-      return { '`ring.request()`': (turn) => one.ring(`ring-${editedIndex(turn, size)}`).request('key', 'echo', turn) }
+      const node = await startNode({ tags: tagsOf(0) })
+      const start = (at: number) => startNode({ join: [node.address], tags: tagsOf(at) })
+      const peers: HearsayNode[] = []
+      for (let at = 1; at < size; at++) peers.push(await start(at))
+      await until(() => peers.every((peer) => peer.members().length === size))
+      const { command } = await interfacesOf(node)
+      return {
+        '`HearsayNode.send`': (turn) => node.send(peers[0]!.name, turn),
+        ...whole({
+          '`HearsayNode.broadcast`': (turn) => node.broadcast(turn),
+          '`HearsayNode.announce`': () => node.announce(),
+          '`HearsayNode.join`': () => node.join([peers[0]!.address]),
+          '`KvStore.whenPropagated`': (turn) =>
+            node.kv.update('flag', register, (flag) => flag.set(turn)).then(() => node.kv.whenPropagated('flag')),
+          '`observe`': () => observe([node.address]),
+          '`hearsay doctor`': () => command('doctor', node.address),
+          '`createNode`, `HearsayNode.leave`': async (turn) => (await start(turn)).leave(),
+        }),
+      }
     },
   },
   sharding: {
     items: 'sharded keys',
-    sizes: [500, 50_000],
+    size: 50_000,
     async prepare(size) {
-      const counts = await shardedState(await startNode(), 'counts', {
+      const node = await startNode()
+      const counts = await shardedState(node, 'counts', {
         load: () => ({ count: 0 }),
         methods: { add: (state) => ++state.count },
       })
       await fill(size, (at) => counts.for(`key-${at}`).add())
-      return { call: (turn) => counts.for(`key-${editedIndex(turn, size)}`).add() }
+      return {
+        '`ShardedState.for`, and a call': (turn) => counts.for(`key-${editedIndex(turn, size)}`).add(),
+        '`ShardedState.unload`': () =>
+          counts
+            .for('brief')
+            .add()
+            .then(() => counts.unload('brief')),
+        '`ShardedState.delete`': () =>
+          counts
+            .for('brief')
+            .add()
+            .then(() => counts.delete('brief')),
+        '`ShardedState.metrics`': () => counts.metrics(),
+        ...monitoring(node),
+        ...whole({ '`ShardedState.keys`': async () => assert.equal((await counts.keys()).length, size) }),
+      }
     },
   },
   checkpoints: {
     items: 'sharded keys with `save`',
-    sizes: [500, 50_000],
+    size: 50_000,
     paced: ['cpu'],
     async prepare(size) {
       const counts = await shardedState(await startNode(), 'counts', {
@@ -101,11 +142,17 @@ export const cluster: Collections = {
   },
   leases: {
     items: 'held leases',
-    sizes: [100, 10_000],
+    size: 10_000,
     async prepare(size) {
       const leases = createLeases({ store: memoryLeases(), durationMs: HOUR_MS })
       await fill(size, (at) => leases.hold(`held-${at}`))
-      return { 'acquire and release another': (turn) => leases.run(`other-${editedIndex(turn, size)}`, () => {}) }
+      return {
+        '`Leases.run`': (turn) => leases.run(`other-${editedIndex(turn, size)}`, () => {}),
+        '`Leases.hold`': async (turn) => (await leases.hold(`other-${editedIndex(turn, size)}`)).release(),
+        '`Leases.runOnce`': (turn) => leases.runOnce('report', () => 'sent', { tick: new Date(turn * 1000) }),
+        '`Leases.leader`': () => leases.leader('scheduler').close(),
+        '`Leases.watch`': (turn) => firstOf(leases.watch(`held-${turn % size}`)),
+      }
     },
   },
 }

@@ -17,7 +17,7 @@ const expiring = <State>(
   edit: (name: string, ttlMs: number) => { readonly key: string; readonly state: State },
 ): Collection => ({
   items,
-  sizes: [500, 50_000],
+  size: 50_000,
   async prepare(size) {
     const machine = new KvMachine({ leftIngestersTimeoutMs: RETENTION_MS, obsoleteEntriesTimeoutMs: RETENTION_MS })
     let now = 0

@@ -1,13 +1,17 @@
 /** The parts of one value. */
-import { counter, lastWriterMap, orSet } from '@hearsay/node'
+import assert from 'node:assert/strict'
+import { counter, type HearsayNode, lastWriterMap, orSet } from '@hearsay/node'
 import type { ValueType } from '../../../../../packages/kv/src/index.ts'
-import { type Collections, editedIndex, startPair, until } from '../collection.ts'
+import { type Collections, editedIndex, startPair, until, whole } from '../collection.ts'
+import { interfacesOf } from '../interfaces.ts'
 
 const KEY = 'value'
 const PARTS_PER_WRITE = 1000
 
 /** A key on two connected nodes. */
 interface ReplicatedValue<State> {
+  readonly node: HearsayNode
+  get(): State
   update(edit: (state: State) => State): Promise<unknown>
   /** Applies `edit` for each index below `count`, and waits until the other node has `expectedSize` parts. */
   updateAll(count: number, edit: (state: State, at: number) => State, expectedSize?: number): Promise<void>
@@ -16,6 +20,8 @@ interface ReplicatedValue<State> {
 async function replicated<State extends { size: number }>(type: ValueType<State>): Promise<ReplicatedValue<State>> {
   const [one, two] = await startPair()
   return {
+    node: one,
+    get: () => one.kv.get(KEY, type)!,
     update: (edit) => one.kv.update(KEY, type, edit),
     async updateAll(count, edit, expectedSize = count) {
       for (let from = 0; from < count; from += PARTS_PER_WRITE) {
@@ -36,15 +42,34 @@ async function mapOf(size: number): Promise<ReplicatedValue<ReturnType<typeof la
 export const values: Collections = {
   map: {
     items: 'entries of a map',
-    sizes: [500, 50_000],
+    size: 50_000,
     async prepare(size) {
-      const { update } = await mapOf(size)
-      return { 'edit and merge one': (turn) => update((map) => map.set(`entry-${editedIndex(turn, size)}`, turn)) }
+      const { node, get, update } = await mapOf(size)
+      const { http, command } = await interfacesOf(node)
+      const nameOf = (turn: number) => `entry-${editedIndex(turn, size)}`
+      const edit = (turn: number) => update((map) => map.set(nameOf(turn), turn))
+      const oneEntry = (turn: number) => ({ entries: { [nameOf(turn)]: { value: turn } } })
+      return {
+        '`LastWriterMap.set`': edit,
+        '`LastWriterMap.delete`': (turn) =>
+          update((map) => map.set('brief', turn)).then(() => update((map) => map.delete('brief'))),
+        '`LastWriterMap.get`, `LastWriterMap.has`': (turn) =>
+          assert(get().has(nameOf(turn)) && get().get(nameOf(turn)) !== undefined),
+        '`KvStore.whenPropagated` after an edit': (turn) => edit(turn).then(() => node.kv.whenPropagated(KEY)),
+        '`hearsay kv put` of one entry': (turn) =>
+          command('kv', 'put', '--stored', KEY, JSON.stringify(oneEntry(turn))),
+        ...whole({
+          '`LastWriterMap.entries` after an edit': (turn) =>
+            edit(turn).then(() => assert.equal([...get().entries()].length, size)),
+          '`GET /api/v1/kv/{key}` after an edit': (turn) => edit(turn).then(() => http(`GET /api/v1/kv/${KEY}`)),
+          '`GET /memberlist` of the key': () => http(`GET /memberlist?viewKey=${KEY}&format=json`),
+        }),
+      }
     },
   },
   'map-background': {
     items: 'entries of a map',
-    sizes: [500, 100_000],
+    size: 100_000,
     paced: ['cpu'],
     async prepare(size) {
       const { update } = await mapOf(size)
@@ -53,21 +78,23 @@ export const values: Collections = {
   },
   tombstones: {
     items: 'tombstones of a map',
-    sizes: [200, 20_000],
+    size: 20_000,
     async prepare(size) {
       const { update, updateAll } = await mapOf(size)
       await updateAll(size, (map, at) => map.delete(`entry-${at}`), 0)
-      return { 'edit and merge an entry': (turn) => update((map) => map.set('live', turn)) }
+      return { '`LastWriterMap.set`': (turn) => update((map) => map.set('live', turn)) }
     },
   },
   set: {
     items: 'elements of a set',
-    sizes: [200, 20_000],
+    size: 20_000,
     async prepare(size) {
-      const { update, updateAll } = await replicated(orSet)
+      const { get, update, updateAll } = await replicated(orSet)
       await updateAll(size, (set, at) => set.add(at))
       return {
-        'delete, add and merge one': async (turn) => {
+        '`OrSet.has`': (turn) => assert(get().has(turn % size)),
+        ...whole({ '`OrSet.values`': () => assert.equal([...get().values()].length, size) }),
+        '`OrSet.delete`, `OrSet.add`': async (turn) => {
           await update((set) => set.delete(editedIndex(turn, size)))
           await update((set) => set.add(editedIndex(turn, size)))
         },
@@ -76,13 +103,21 @@ export const values: Collections = {
   },
   counter: {
     items: 'past writers of a counter',
-    sizes: [50, 5000],
+    size: 5000,
     async prepare(size) {
       const [one, two] = await startPair()
       const counts = Array.from({ length: size }, (_, at) => [`writer-${at}`, { epochMs: Date.now(), added: 1 }])
       await one.kv.mergeIn(KEY, counter, counter.fromJson!({ counts: Object.fromEntries(counts) }))
       await until(() => two.kv.get(KEY, counter)?.value === size)
-      return { 'add and merge': () => one.kv.update(KEY, counter, (count) => count.add(1)) }
+      return {
+        '`Counter.add`': () => one.kv.update(KEY, counter, (count) => count.add(1)),
+        ...whole({
+          '`Counter.clear`': () =>
+            one.kv
+              .update(KEY, counter, (count) => count.add(1))
+              .then(() => one.kv.update(KEY, counter, (count) => count.clear())),
+        }),
+      }
     },
   },
 }
