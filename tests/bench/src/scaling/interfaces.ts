@@ -43,7 +43,7 @@ export async function interfacesOf(node: HearsayNode): Promise<Interfaces> {
   const admin = adminOf(node)
   const { url } = await serveHttp('127.0.0.1', 0, admin)
   const commandWithInput = async (stdin: string, ...args: string[]): Promise<void> => {
-    thread ??= new Worker(new URL('command-thread.mjs', import.meta.url))
+    thread ??= new Worker(new URL('command-thread.mjs', import.meta.url), { execArgv: [] })
     thread.postMessage({ args: ['--http', url, ...args], stdin })
     const [{ status, errors, usedNs }] = await once(thread, 'message')
     assert(status === exitCodes.ok || status === exitCodes.findings, `hearsay ${args.join(' ')}: ${errors}`)

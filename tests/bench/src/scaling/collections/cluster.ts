@@ -31,9 +31,14 @@ export const cluster: Collections = {
     items: 'members',
     size: 2000,
     async prepare(size) {
-      // The members exist only as messages on a network in memory, so the node must not probe them.
+      // The members exist only as messages on a network in memory, so the node must not probe or dial them.
       const network = memoryNetwork()
-      const node = await createNode({ transport: network, logger: false, tuning: { probe: { intervalMs: HOUR_MS } } })
+      const node = await createNode({
+        transport: network,
+        replication: 'gossip',
+        logger: false,
+        tuning: { probe: { intervalMs: HOUR_MS } },
+      })
       const sender = network.transport()
       await sender.listen({ onPacket() {}, onStream() {}, onDrop() {} })
       const nameOf = (at: number) => `checkout-7d9f8b6c5-${idOf(at)}`

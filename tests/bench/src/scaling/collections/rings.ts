@@ -169,10 +169,12 @@ export const rings: Collections = {
       const lasting = { autoForgetAfterMs: Number.POSITIVE_INFINITY }
       const all = Array.from({ length: size }, (_, at) => defineRing(`ring-${at}`, { replicationFactor: 1 }))
       await fill(size, (at) =>
-        two.ring(all[at]!, { heartbeatPeriodMs: 30_000, ...lasting }).join({ tokens: 4, keepOnLeave: true }),
+        two
+          .ring(all[at]!, { instanceId: 'store-0', heartbeatPeriodMs: 30_000, ...lasting })
+          .join({ tokens: 4, keepOnLeave: true }),
       )
       await fill(size, (at) => until(() => one.ring(all[at]!, lasting).owner('key') !== undefined))
-      const ring = (turn: number) => one.ring(all[editedIndex(turn, size)]!)
+      const ring = (turn: number) => one.ring(all[editedIndex(turn, size)]!, lasting)
       const { http } = await interfacesOf(one)
       return {
         '`Ring.request`': (turn) => ring(turn).request('key', 'echo', [turn]),
