@@ -353,7 +353,7 @@ it('RecentMap keeps the most recent half of its limit, and never more than the l
 it("ShardCache draws a shard only if it is not among the tenant's last 8 draws", () => {
   fc.assert(
     fc.property(history('a', 'a', 'a', 'b'), (steps) => {
-      const cache = new ShardCache<string>()
+      const cache = new ShardCache<string>(() => 1)
       const draws = { a: [] as string[], b: [] as string[] }
       for (const { action: tenant, pick } of steps) {
         const shard = `${tenant} ${pick % 5} ${pick % 2}`

@@ -73,10 +73,29 @@ it('`gained` takes fewer steps than a ring of 1,000 instances has tokens', () =>
   expect(change.gained.length).toBeGreaterThan(TOKENS / 2)
 })
 
-it('the shard of the first of 20,000 tenants is not drawn again', () => {
+it('the shard of the first of 20,000 tenants is still cached, and takes no memory for tokens', () => {
   const view = new RingView(ringOf(1000), nowS * 1000)
-  view.shard('builds the index', 3)
-  const drawing = countSteps(() => view.shard('tenant 0', 3))
-  for (let tenant = 1; tenant < 20_000; tenant++) view.shard(`tenant ${tenant}`, 3)
-  expect(countSteps(() => view.shard('tenant 0', 3))).toBeLessThan(0.75 * drawing)
+  const first = view.shard('tenant 0', 9)
+  for (let tenant = 1; tenant < 20_000; tenant++) view.shard(`tenant ${tenant}`, 9)
+  expect(view.shard('tenant 0', 9) === first).toBe(true)
+
+  const late = Array.from({ length: 100 }, (_, at) => view.shard(`tenant ${19_000 + at}`, 9))
+  late[0]!.preferred('key', 1)
+  const before = process.memoryUsage().arrayBuffers
+  const owners = late.map((shard) => shard.preferred('key', 1)[0]!.id)
+  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(late.length * 9 * TOKENS * 4)
+  expect(owners).toEqual(late.map((shard) => shard.owner('key')!.instance.id))
+})
+
+it('a heartbeat does not compute the hash again, and a change of state does', () => {
+  const desc = ringOf(100)
+  const id = 'instance-0'
+  const entry = desc.get(id)!
+  const next = (changed: InstanceDesc) => new RingView(desc.with([[id, changed]]), nowS * 1000, {}, view)
+  const view = new RingView(desc, nowS * 1000)
+  const hash = view.hash()
+  const renewed = next(entry.withDate(nowS + 1))
+  expect(countSteps(() => renewed.hash())).toBeLessThan(100)
+  expect(renewed.hash()).toBe(hash)
+  for (const change of [{ state: 1 }, { addr: 'elsewhere' }]) expect(next(entry.with(change)).hash()).not.toBe(hash)
 })

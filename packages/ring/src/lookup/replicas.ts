@@ -103,6 +103,23 @@ interface KnownPlan<Found> {
 /** Maximum number of tokens for which a small subring builds its own token index. */
 const MAX_OWN_TOKENS = 4096
 const OWN_TOKENS_PART = 1 / 16
+/**
+ * Maximum number of tokens that all subrings of a ring index or cache results for, until its instances or tokens
+ * change. Further subrings search the whole ring's tokens.
+ */
+const MAX_SUBRING_TOKENS = 2 * 1024 * 1024
+
+const isSmall = ({ whole, places, holdingCount }: Topology): boolean =>
+  holdingCount <= MAX_OWN_TOKENS && places.length < whole!.names.length * OWN_TOKENS_PART
+
+const subringBudget = () => ({ tokensLeft: MAX_SUBRING_TOKENS })
+
+/** Takes a subring's share of {@link MAX_SUBRING_TOKENS}. Returns whether enough was left. */
+function reserveTokens(part: Topology): boolean {
+  const budget = part.whole!.cached(subringBudget)
+  budget.tokensLeft -= isSmall(part) ? part.holdingCount : MAX_CACHED_TOKENS
+  return budget.tokensLeft >= 0
+}
 
 /**
  * Finds the replicas of keys in a ring snapshot. A subring searches the whole ring's tokens and skips instances outside
@@ -112,6 +129,7 @@ export class ReplicaLookup {
   readonly #rules: ViewRules
   readonly #part: Roster
   readonly #isEmpty: boolean
+  readonly #mayCache: boolean
   /**
    * The topology to search. `#places` maps a subring's positions into it, and is `undefined` if the subring has its own
    * index.
@@ -127,8 +145,8 @@ export class ReplicaLookup {
   constructor(roster: Roster, rules: ViewRules) {
     const { topology } = roster
     const { whole, places, holdingCount } = topology
-    const isApart =
-      whole === undefined || (holdingCount <= MAX_OWN_TOKENS && places.length < whole.names.length * OWN_TOKENS_PART)
+    this.#mayCache = whole === undefined || topology.cached(reserveTokens)
+    const isApart = whole === undefined || (this.#mayCache && isSmall(topology))
     this.#rules = rules
     this.#part = roster
     this.#isEmpty = holdingCount === 0
@@ -221,7 +239,7 @@ export class ReplicaLookup {
 
   #memory(): undefined[] | undefined {
     const { length } = this.#topology.tokens
-    return length > MAX_CACHED_TOKENS ? undefined : new Array(length)
+    return this.#mayCache && length <= MAX_CACHED_TOKENS ? new Array(length) : undefined
   }
 
   #wanted(roles: Uint8Array, wanted: number): Wanted {

@@ -12,7 +12,7 @@ import { type OwnershipShare, ownershipShares, replicaRanges, type TokenRanges }
 import { type Operation, operations, servesIn } from './operations.ts'
 import { ReplicaLookup, type ReplicationSet, rolesFor, servingInstances, wholeRingSet } from './replicas.ts'
 import { Roster } from './roster.ts'
-import { drawShard, MAX_DRAWN_TENANTS, ShardCache } from './shuffle-shards.ts'
+import { drawShard, ShardCache, shardBytes } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
 import { type ViewOptions, type ViewRules, viewRules, ZONE_AWARENESS_REQUIRED } from './view-options.ts'
 
@@ -56,7 +56,7 @@ export class RingView {
   readonly #topology: Topology
   readonly #roster: Roster
   readonly #lookup: ReplicaLookup
-  readonly #shards = new ShardCache<RingView>()
+  #shards: ShardCache<RingView> | undefined
   #instances: readonly InstanceView[] | undefined
   #hash: string | undefined
 
@@ -76,6 +76,7 @@ export class RingView {
     this.#roster = isDesc && this.#rules.excludedZones.length > 0 ? this.#withoutExcluded(earlier) : this.#whole
     this.#topology = this.#roster.topology
     this.#lookup = new ReplicaLookup(this.#roster, this.#rules)
+    if (earlier !== undefined && this.#roster.routesLike(earlier.#roster)) this.#hash = earlier.#hash
   }
 
   /** The time until which no heartbeat times out, or `Infinity` if none ever will. */
@@ -183,14 +184,13 @@ export class RingView {
   shard(identifier: string, size: number, { since }: ShardOptions<number> = {}): RingView {
     const sinceS = since === undefined ? undefined : Math.floor(since / 1000)
     const window = sinceS === undefined ? -1 : this.#topology.changesSince(sinceS)
+    this.#shards ??= new ShardCache((shard) => shardBytes(shard.#topology))
     return this.#shards.get(identifier, size, window, () => {
       assertShardArguments(identifier, size, since)
       const isZoneAware = this.#rules.zoneAwareness
-      const { shards, draws } = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
+      const shards = this.#topology.cached(isZoneAware ? zoneAwareShards : zonelessShards)
       const topology = shards.get(identifier, size, window, () => {
-        const positions = draws.get(identifier, size, window, () =>
-          drawShard(this.#topology, { identifier, size, isZoneAware, sinceS }),
-        )
+        const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS })
         return positions && this.#topology.part(positions)
       })
       return topology === undefined ? this : this.part(topology)
@@ -254,12 +254,8 @@ export class RingView {
 }
 
 // A topology has a shard cache for each kind of reader. A cached `undefined` means that the shard is the whole ring.
-const shardCaches = () => ({
-  shards: new ShardCache<Topology | undefined>(),
-  draws: new ShardCache<readonly number[] | undefined>(MAX_DRAWN_TENANTS),
-})
-const zoneAwareShards = () => shardCaches()
-const zonelessShards = () => shardCaches()
+const zoneAwareShards = () => new ShardCache(shardBytes)
+const zonelessShards = () => new ShardCache(shardBytes)
 
 /** Returns a key's position in the ring. Throws OPTION_INVALID for anything but a {@link RingKey}. */
 export function tokenOf(key: RingKey): number {

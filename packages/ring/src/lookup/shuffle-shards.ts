@@ -124,10 +124,16 @@ class ShardDraw {
   }
 }
 
-/** Maximum number of tenants whose shards are cached with their lookup tables. */
-const MAX_TENANTS = 4096
-/** Maximum number of tenants for which the choice of instances is cached, which takes far less memory than a shard. */
-export const MAX_DRAWN_TENANTS = 65_536
+/** Maximum estimated memory for a ring's cached shards. It keeps 20,000 shards of 9 among 1,000 instances. */
+export const MAX_SHARD_CACHE_BYTES = 256 * 1024 * 1024
+/** Estimated memory for a shard's view, topology and lookup plan, and what each of its instances adds. */
+const SHARD_BYTES = 4000
+const BYTES_PER_INSTANCE = 64
+
+/** Estimates the memory for a cached shard. A lookup plan has one byte for each instance of the whole ring. */
+export const shardBytes = (shard: Topology | undefined): number =>
+  SHARD_BYTES + (shard?.whole ? BYTES_PER_INSTANCE * shard.names.length + shard.whole.names.length : 0)
+
 /** Maximum number of shards cached per tenant, for different sizes and lookback periods. */
 const MAX_SHARDS_EACH = 8
 
@@ -141,9 +147,13 @@ interface CachedShard<Shard> {
 export class ShardCache<Shard> {
   // Invariant: a tenant's list holds its last `MAX_SHARDS_EACH` draws, at most one for each size and window.
   readonly #tenants: RecentMap<string, CachedShard<Shard>[]>
+  readonly #bytesOf: (shard: Shard) => number
 
-  constructor(maxTenants: number = MAX_TENANTS) {
-    this.#tenants = new RecentMap(maxTenants)
+  constructor(bytesOf: (shard: Shard) => number) {
+    this.#bytesOf = bytesOf
+    this.#tenants = new RecentMap(MAX_SHARD_CACHE_BYTES, (known, identifier) =>
+      known.reduce((sum, { shard }) => sum + bytesOf(shard), identifier.length),
+    )
   }
 
   get(identifier: string, size: number, window: number, draw: () => Shard): Shard {
@@ -155,6 +165,7 @@ export class ShardCache<Shard> {
     const shard = draw()
     if (known.length === MAX_SHARDS_EACH) known.shift()
     known.push({ size, window, shard })
+    this.#tenants.addWeight(this.#bytesOf(shard))
     return shard
   }
 }
@@ -164,13 +175,16 @@ const noShards = <Shard>(): CachedShard<Shard>[] => []
 /** A bounded cache that evicts the less recently used half of its capacity at a time. */
 export class RecentMap<Key, Value> {
   readonly #limit: number
-  // Invariant: each generation has at most half of `#limit` values, and together they hold the most recently used half.
+  readonly #weigh: (value: Value, key: Key) => number
+  #recentWeight = 0
+  // Invariant: a generation ends when it weighs half of `#limit`, so the two hold the most recently used half.
   #recent = new Map<Key, Value>()
   /** The older generation of values, evicted next unless they are used again. */
   #former = new Map<Key, Value>()
 
-  /** `limit` is even, and at least 2. */
-  constructor(limit: number) {
+  /** `limit` is even, and at least 2. By default it is a number of values. */
+  constructor(limit: number, weigh: (value: Value, key: Key) => number = () => 1) {
+    this.#weigh = weigh
     this.#limit = limit
   }
 
@@ -178,12 +192,19 @@ export class RecentMap<Key, Value> {
     const found = this.#recent.get(key)
     if (found !== undefined) return found
     const value = this.#former.get(key) ?? make()
-    if (this.#recent.size >= this.#limit / 2) {
+    if (this.#recentWeight >= this.#limit / 2) {
       this.#former = this.#recent
       this.#recent = new Map()
+      this.#recentWeight = 0
     }
     this.#recent.set(key, value)
+    this.addWeight(this.#weigh(value, key))
     return value
+  }
+
+  /** Accounts for the growth of the value that {@link get} has just returned. */
+  addWeight(weight: number): void {
+    this.#recentWeight += weight
   }
 }
 
