@@ -1,5 +1,5 @@
 /** `/api/v1/rings`: hash rings, and removing an instance. */
-import type { InstanceView, OwnershipShare } from '@hearsay/ring'
+import type { InstanceView } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
 import type { RingFacts, ServerFacts } from '../checks/facts.ts'
@@ -7,6 +7,7 @@ import { whyNotForgettable } from '../checks/forget-rule.ts'
 import { isListedAsRunning } from '../checks/member-checks.ts'
 import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
 import { assumedTimeoutJson } from '../checks/ring-health.ts'
+import { arrayText, jsonResponse, objectText } from '../http/json-text.ts'
 import { noSuchName } from '../http/parameters.ts'
 import { asProblem, ProblemError } from '../http/requests.ts'
 
@@ -61,21 +62,24 @@ export const ringsJson = (node: AdminNode, servers?: ServerFacts): { readonly ri
   })),
 })
 
-/** Returns a ring with its instances. Throws a {@link ProblemError} if the key does not hold a ring. */
-export function ringJson(node: AdminNode, key: string, servers?: ServerFacts): RingJson {
+/** Responds with a {@link RingJson}. Throws a {@link ProblemError} if the key does not hold a ring. */
+export function getRing(node: AdminNode, key: string, servers?: ServerFacts): Promise<Response> {
   const ring = ringOf(node, key, servers)
-  const remembered = rememberedIn(node, key, ring.view)
-  return { ...ringViewJson(key, ring.view), ...assumedTimeoutJson(ring), ...(remembered.length > 0 && { remembered }) }
+  const { view } = ring
+  const remembered = rememberedIn(node, key, view)
+  const fields = { ...ringFields(key, view), ...assumedTimeoutJson(ring), ...(remembered.length > 0 && { remembered }) }
+  return jsonResponse(objectText(fields, { instances: arrayText(view.instances, (each) => instanceJson(each, view)) }))
 }
 
 /** Converts a ring snapshot to its API form. */
-export function ringViewJson(key: string, view: AdminRingView): RingJson {
-  const shares = view.ownership()
-  return {
-    ...summary(key, view),
-    at: new Date(view.wallNow).toISOString(),
-    instances: view.instances.map((instance) => instanceJson(instance, shares.get(instance.id))),
-  }
+export const ringViewJson = (key: string, view: AdminRingView): RingJson => ({
+  ...ringFields(key, view),
+  instances: view.instances.map((instance) => instanceJson(instance, view)),
+})
+
+function ringFields(key: string, view: AdminRingView): Omit<RingJson, 'instances'> {
+  const { instances: _count, ...fields } = summary(key, view)
+  return { ...fields, at: new Date(view.wallNow).toISOString() }
 }
 
 /** Throws a {@link ProblemError} if the key does not hold a ring. */
@@ -102,7 +106,8 @@ function summary(key: string, view: AdminRingView): RingSummaryJson {
   }
 }
 
-function instanceJson(instance: InstanceView, share: OwnershipShare | undefined): InstanceJson {
+function instanceJson(instance: InstanceView, view: AdminRingView): InstanceJson {
+  const share = view.ownership().get(instance.id)
   return {
     id: instance.id,
     addr: instance.address,

@@ -32,6 +32,17 @@ export function* membersText<T>(items: Iterable<T>, memberOf: (item: T) => reado
   yield '}'
 }
 
+/** Returns the text of an array with the JSON form of each item. */
+export function* arrayText<T>(items: Iterable<T>, jsonOf: (item: T) => object): JsonText {
+  let separator = ''
+  yield '['
+  for (const item of items) {
+    yield `${separator}${JSON.stringify(jsonOf(item))}`
+    separator = ','
+  }
+  yield ']'
+}
+
 /** A JSON document as UTF-8. */
 export class EncodedJson {
   readonly chunks: Uint8Array[] = []

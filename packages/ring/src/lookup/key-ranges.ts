@@ -32,7 +32,8 @@ export function ownershipShares(topology: Topology): ReadonlyMap<string, Ownersh
   const previousOfZone: (number | undefined)[] = zones.map((_name, position) =>
     tokens.findLast((_token, at) => zoneOf[owners[at]!] === position),
   )
-  for (const [at, token] of tokens.entries()) {
+  for (let at = 0; at < tokens.length; at++) {
+    const token = tokens[at]!
     const owner = owners[at]!
     const itsZone = zoneOf[owner]!
     ring[owner]! += distance(previous!, token)
