@@ -1,5 +1,5 @@
-// Goal: the scaling benchmark leaves out no public call, route, page or command without a reason. Method: the lists come
-// from the route table, the OpenAPI description, the commands' help and the compiler.
+// Goal: the scaling benchmark leaves out no public call, route, page or command without a reason. Method: the lists
+// come from the route table, the OpenAPI description, the commands' help and the compiler.
 import ts from 'typescript'
 import { expect, it } from 'vitest'
 import { openapi } from '../../packages/admin/src/openapi/document.ts'

@@ -286,8 +286,8 @@ export const fullStateBytes = (pairs: readonly EncodedPair[]): number =>
   pairs.reduce((total, pair) => total + LENGTH_BYTES + pair.length, 0)
 
 /**
- * Encodes the user state of a push/pull: a sequence of length-prefixed pairs. It starts with the chunks of `head`, which
- * together must be such a sequence too.
+ * Encodes the user state of a push/pull: a sequence of length-prefixed pairs. It starts with the chunks of `head`,
+ * which together must be such a sequence too.
  */
 export function encodeFullState(pairs: readonly EncodedPair[], head: readonly Uint8Array[] = []): Uint8Array {
   const state = new Uint8Array(chunkBytes(head) + fullStateBytes(pairs))
@@ -307,8 +307,8 @@ export function encodeFullState(pairs: readonly EncodedPair[], head: readonly Ui
 }
 
 /**
- * Returns the head of a full state for a pair with a deletion log, given as `chunks`. The chunks are not copied, as they
- * may be megabytes.
+ * Returns the head of a full state for a pair with a deletion log, given as `chunks`. The chunks are not copied, as
+ * they may be megabytes.
  */
 export function logHead(pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array[] {
   const logBytes = chunkBytes(chunks)

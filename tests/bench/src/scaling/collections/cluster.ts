@@ -61,7 +61,6 @@ export const cluster: Collections = {
       return {
         'receive new tags': change,
         '`HearsayNode.member`': (turn) => assert(node.member(nameOf(turn % size))),
-        '`HearsayNode.members`': () => assert(node.members().length > size),
         '`HearsayNode.published`': () => node.published('load'),
         '`HearsayNode.events`': () => node.events().return?.(),
         '`HearsayNode.problems`': () => node.problems(),
@@ -81,7 +80,7 @@ export const cluster: Collections = {
     items: 'running members',
     size: 30,
     async prepare(size) {
-      const node = await startNode({ tags: tagsOf(0) })
+      const node = await startNode()
       const start = (at: number) => startNode({ join: [node.address], tags: tagsOf(at) })
       const peers: HearsayNode[] = []
       for (let at = 1; at < size; at++) peers.push(await start(at))
@@ -91,6 +90,7 @@ export const cluster: Collections = {
         '`HearsayNode.send`': (turn) => node.send(peers[0]!.name, turn),
         ...whole({
           '`HearsayNode.broadcast`': (turn) => node.broadcast(turn),
+          '`HearsayNode.updateMeta`': (turn) => node.updateMeta(Uint8Array.of(turn)),
           '`HearsayNode.announce`': () => node.announce(),
           '`HearsayNode.join`': () => node.join([peers[0]!.address]),
           '`KvStore.whenPropagated`': (turn) =>

@@ -2,9 +2,11 @@
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { defineRequest, defineRing, type HearsayNode, type Ring } from '@hearsay/node'
-import { InstanceDesc, operations, RingDesc, ringDesc } from '@hearsay/ring'
+import { InstanceDesc, operations, PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { encodePair } from '../../../../../packages/kv/src/replica/codec.ts'
 import { InstanceState } from '../../../../../packages/ring/src/instances/instance-desc.ts'
+import { PartitionState, partition } from '../../../../../packages/ring/src/partitions/partition-ring-desc.ts'
+import { partitionTokens } from '../../../../../packages/ring/src/tokens/tokens.ts'
 import { NOW_S, ringOf } from '../../ring/rings.ts'
 import {
   type Collections,
@@ -142,6 +144,23 @@ export const rings: Collections = {
           '`Ring.claimTokens`': joined(forgetting((id) => ring.claimTokens(id))),
           '`Ring.setReadOnly`': joined((turn) => ring.setReadOnly(turn % 2 === 0)),
         }),
+      }
+    },
+  },
+  partitions: {
+    items: 'partitions',
+    size: 300,
+    async prepare(size) {
+      const node = await startNode()
+      const all = Array.from({ length: size }, (_, id) =>
+        partition({ id, state: PartitionState.Active, stateTimestamp: NOW_S, tokens: partitionTokens(id) }),
+      )
+      await node.kv.mergeIn(KEY, partitionRingDesc, PartitionRingDesc.empty.with(all, []))
+      const { http } = await interfacesOf(node)
+      return {
+        '`HearsayNode.partitionRing`, and a lookup': (turn) =>
+          node.partitionRing(KEY).view().activePartition(seriesOf(turn)),
+        ...whole({ '`GET /rings/{key}`': () => http(`GET /rings/${KEY}`) }),
       }
     },
   },
