@@ -1,5 +1,5 @@
 /** `/api/v1/kv/{key}/watch`: a value and its changes as server-sent events. */
-import { type KvChange, type KvEntry, register } from '@hearsay/kv'
+import type { KvChange, KvEntry } from '@hearsay/kv'
 import type { AdminNode } from '../admin-node.ts'
 import type { ServerEvent } from '../http/event-stream.ts'
 import { EncodedJson, objectText } from '../http/json-text.ts'
@@ -46,7 +46,7 @@ async function* valueThenChanges(
     if (version <= (entry?.version ?? 0)) continue
     const type = node.kv.type(codecId)
     const textOf = (state: unknown) => (type ? valueText(type, state) : ['null'])
-    const isRegister = codecId === register.codecId
+    const isRegister = codecId === 'hearsay.register'
     if (!isRegister && !isTooLarge)
       isTooLarge = (await EncodedJson.of(textOf(value), MAX_REPEATED_VALUE_BYTES)).sizeBytes > MAX_REPEATED_VALUE_BYTES
     const states = { change: textOf(change), value: isTooLarge && !isRegister ? [OMITTED] : textOf(value) }
