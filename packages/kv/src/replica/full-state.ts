@@ -1,6 +1,6 @@
 /** Builds the local state for a push/pull from all entries that may be sent. */
 
-import { type EncodedPair, encodePair, fullStateBytes, type KvPair } from './codec.ts'
+import { type EncodedPair, encodeFullState, encodePair, fullStateBytes, type KvPair, LENGTH_BYTES } from './codec.ts'
 import type { EntryTable } from './entries.ts'
 import { type Entry, pairOf } from './entry.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
@@ -29,18 +29,33 @@ export class FullStates {
   }
 
   /**
-   * Returns the pairs of a full state, from {@link encodable} entries. Entries beyond the
-   * size limit are omitted, and the next state starts with them: concurrent writers can exceed the limit together,
-   * and a peer would reject an oversized state entirely. Rings and published state are always included, so that a new
-   * member has them once it has joined. `extensionsOf` gives hearsay's additional fields of an entry's pair.
+   * Encodes a full state from {@link encodable} entries. `extensionsOf` gives hearsay's additional fields of an entry's
+   * pair, and `headOf` what precedes the pairs, given the bytes that they leave free.
    */
-  pairs(entries: readonly Entry[], extensionsOf: (entry: Entry) => Partial<KvPair> | undefined): EncodedPair[] {
+  encode(
+    entries: readonly Entry[],
+    extensionsOf: (entry: Entry) => Partial<KvPair> | undefined,
+    headOf?: (freeBytes: number) => readonly Uint8Array[],
+  ): Uint8Array {
+    let freeBytes = this.#maxBytes()
     const all = entries.map((entry) => {
       const extensions = extensionsOf(entry)
-      return extensions ? encodePair({ ...pairOf(entry, entry.value), ...extensions }) : entry.encoded
+      const pair = extensions ? encodePair({ ...pairOf(entry, entry.value), ...extensions }) : entry.encoded
+      freeBytes -= LENGTH_BYTES + pair.length
+      return pair
     })
+    if (freeBytes >= 0) return encodeFullState(all, headOf?.(freeBytes))
+    const fitting = this.#fitting(entries)
+    return encodeFullState(fitting, headOf?.(this.#maxBytes() - fullStateBytes(fitting)))
+  }
+
+  /**
+   * Omits the entries beyond the size limit, and makes the next state start with them: concurrent writers can exceed
+   * the limit together, and a peer would reject an oversized state entirely. Rings and published state are always
+   * included, so that a new member has them once it has joined.
+   */
+  #fitting(entries: readonly Entry[]): EncodedPair[] {
     const maxBytes = this.#maxBytes()
-    if (fullStateBytes(all) <= maxBytes) return all
     const fitting: EncodedPair[] = []
     const pairs: EncodedPair[] = []
     let left = maxBytes
@@ -68,21 +83,24 @@ export class FullStates {
     return fitting
   }
 
-  /** Returns the entries that can be encoded. By default, only types that may be sent are included. */
-  encodable(onSkipped?: OnSkipped, wants: (codecId: string) => boolean = this.#maySend): Entry[] {
+  /**
+   * Returns the entries that can be encoded, in the form that `asSent` gives them, if any. By default, only types that
+   * may be sent are included.
+   */
+  encodable(
+    onSkipped?: OnSkipped,
+    wants: (codecId: string) => boolean = this.#maySend,
+    asSent: (entry: Entry) => Entry | undefined = (entry) => entry,
+  ): Entry[] {
     const entries: Entry[] = []
     for (const entry of this.#entries.byKey.values()) {
-      if (!wants(entry.type.codecId)) continue
-      try {
-        if (entry.encoded) entries.push(entry)
-      } catch (cause) {
-        onSkipped?.(entry.key, cause)
-      }
+      const sent = wants(entry.type.codecId) && isEncodable(entry, onSkipped) && asSent(entry)
+      if (sent) entries.push(sent)
     }
     return entries
   }
 
-  /** Encodes the changed keys in steps. Large values of types without `encodeInSteps` are left to {@link pairs}. */
+  /** Encodes the changed keys in steps. Large values of types without `encodeInSteps` are left to {@link encode}. */
   *encodeInSteps(): Generator<unknown, void> {
     const entries = this.#entries
     // Keys that change meanwhile wait for the next call.
@@ -95,5 +113,14 @@ export class FullStates {
       yield* entry.encodeInSteps()
       if (entries.byKey.get(key) === entry) entries.measure(key)
     }
+  }
+}
+
+function isEncodable(entry: Entry, onSkipped: OnSkipped | undefined): boolean {
+  try {
+    return entry.isEncoded || entry.encoded !== ''
+  } catch (cause) {
+    onSkipped?.(entry.key, cause)
+    return false
   }
 }

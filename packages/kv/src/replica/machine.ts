@@ -8,7 +8,7 @@ import { isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.
 import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Incoming } from '../rules/type-rules.ts'
-import { type EncodedPair, encodeFullState, encodePair, fullStateBytes, type KvPair, unpackBytes } from './codec.ts'
+import { type EncodedPair, encodePair, type KvPair, unpackBytes } from './codec.ts'
 import type { BucketDigests } from './digests.ts'
 import { EntryTable, type KeyTombstones } from './entries.ts'
 import type { Entry } from './entry.ts'
@@ -315,9 +315,8 @@ export class KvMachine {
   }
 
   /**
-   * See {@link FullStates.pairs}. `isWithheld` leaves out the values that the deletion log covers, and `isOwnOnly` all
-   * entries of other programs. `isKnown` selects the types that the recipient knows. `headOf` returns what precedes
-   * the pairs, given the bytes that they leave free.
+   * See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers, and `isOwnOnly` all
+   * entries of other programs. `isKnown` selects the types that the recipient knows.
    */
   fullState(
     onSkipped?: (key: string, cause: unknown) => void,
@@ -331,16 +330,13 @@ export class KvMachine {
       this.#replica.maySend(codecId) &&
       isKnown(codecId) &&
       !(isWithheld && this.#replica.types.get(codecId)?.logs === 'parts')
-    const entries = this.#fullStates
-      .encodable(onSkipped, isSent)
-      .map((entry) => this.foreignEntries.sendable(entry, isOwnOnly))
-      .filter((entry) => entry !== undefined)
-    const pairs = this.#fullStates.pairs(entries, ({ key, type }) => {
+    const asSent = (entry: Entry): Entry | undefined => this.foreignEntries.sendable(entry, isOwnOnly)
+    const extensionsOf = ({ key, type }: Entry): Partial<KvPair> | undefined => {
       const savedAtMs = this.#restorer.savedAtOf(key, now)
       const ownNames = type.without && this.foreignEntries.ownNames(key)
       return savedAtMs ? { savedAtMs } : ownNames && { ownNames }
-    })
-    return encodeFullState(pairs, headOf?.(this.maxStateBytes - fullStateBytes(pairs)))
+    }
+    return this.#fullStates.encode(this.#fullStates.encodable(onSkipped, isSent, asSent), extensionsOf, headOf)
   }
 
   /** The entries of {@link fullState}. */
