@@ -49,6 +49,9 @@ export interface Opening {
   readonly label: string
 }
 
+/** Size of an application state from which a reply is encoded in an event-loop turn of its own. */
+const DEFERRED_STATE_BYTES = 4 * 1024 * 1024
+
 /** The parts of the network layer that streams share with packets. */
 export interface StreamNetwork {
   readonly settings: NetworkSettings
@@ -153,7 +156,15 @@ export class Streams {
   }
 
   /** Sends the reply to an inbound request, if there is one, and closes the stream. */
-  close({ exchange, reply }: EffectOf<'close-stream'>): void {
+  close(effect: EffectOf<'close-stream'>): void {
+    const { reply } = effect
+    // A large state has just taken long to build. A timer lets probes be answered before it is copied and encrypted.
+    if (reply?.type === 'push-pull' && reply.userState.length >= DEFERRED_STATE_BYTES)
+      this.#settings.system.arm(1, () => this.#stopped || this.#closeNow(effect))
+    else this.#closeNow(effect)
+  }
+
+  #closeNow({ exchange, reply }: EffectOf<'close-stream'>): void {
     const incoming = this.#incoming.get(exchange)
     if (!incoming) return
     if (reply) {
