@@ -13,12 +13,15 @@ function source(page, section) {
 
 const DEFAULT_PROFILE = 'hearsay, default profile'
 const YJS = 'Yjs 13.6.33'
+const ENCRYPTED_WRITE = 'register with encryptionKeys: CPU of a write and its remote merge'
 const PUBLISH = 'CPU to publish one object at a time to 3 subscribers'
 
 /** The text of a peer's figure, by the name in the column "beside". `%` stands for the figure. */
 const peerTexts = {
   [YJS]: 'Yjs %',
+  [`${YJS}, unencrypted`]: 'unencrypted Yjs %',
   Map: '`Map` %',
+  'Moleculer, no TLS': 'unencrypted Moleculer %',
   'Moleculer, TCP': 'Moleculer %',
   'NATS, TLS': 'NATS with TLS %',
   'sorting their tokens': '% to sort its tokens',
@@ -83,13 +86,10 @@ export const quotes = {
       zoneDeaths('hearsay', '30/30/1'),
       `memberlist ${zoneDeaths('memberlist', '30/30/1')}`,
     ],
-    'Throughput of one-way messages, 120-byte objects': messages('objects, one way', 'NATS'),
+    'Throughput of one-way messages, 120-byte objects': messages('objects, one way, with encryptionKeys', 'NATS, TLS'),
     'Memory per process': registrations('RSS per process', 'dskit '),
-    'CPU time to write a value and merge it on another member': cost(
-      'register: CPU of a write and its remote merge',
-      YJS,
-    ),
-    'CPU time of a single publish to 3 subscribers': messages(PUBLISH, 'NATS'),
+    'CPU time to write a value and merge it on another member': cost(ENCRYPTED_WRITE, `${YJS}, unencrypted`),
+    'CPU time of a single publish to 3 subscribers': messages(`${PUBLISH}, with encryptionKeys`, 'NATS, TLS'),
   },
   'docs/performance.md': {
     'Registration, median': registrations('median to the last member'),
@@ -107,6 +107,7 @@ export const quotes = {
     ],
 
     'CPU time of a register write and its remote merge': cost('register: CPU of a write and its remote merge', YJS),
+    'CPU time of that write with `encryptionKeys`': cost(ENCRYPTED_WRITE, `${YJS}, unencrypted`),
     'Memory per register': cost('register: memory per key', YJS, 'Map'),
     'Memory per map with one entry': cost('map with one entry: memory per key', YJS),
     'CPU time of a join with 100,000 registers': cost('register: CPU of a join with 100,000 keys', YJS),
@@ -142,10 +143,16 @@ export const quotes = {
     ),
 
     'One-way messages between two processes, 120-byte objects': messages('objects, one way', 'NATS'),
+    'One-way messages with `encryptionKeys`': messages('objects, one way, with encryptionKeys', 'NATS, TLS'),
     'Requests with the same objects, 64 in flight': messages(
       'requests with objects, 64 in flight',
       'Moleculer, TCP',
       'NATS',
+    ),
+    'Requests with `encryptionKeys`, 64 in flight': messages(
+      'requests with objects, 64 in flight, with encryptionKeys',
+      'NATS, TLS',
+      'Moleculer, no TLS',
     ),
     'Topic deliveries, 1 subscribing process': messages(
       'deliveries of objects by topic, 1 subscribing process',
