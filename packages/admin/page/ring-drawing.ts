@@ -33,7 +33,7 @@ export interface Segment {
    * in tone.
    */
   readonly colour: string
-  /** The displayed state: `dead`, `unhealthy`, or otherwise the instance's ring state. */
+  /** The displayed state: `dead`, `unhealthy`, or otherwise the instance's ring state and read-only flag. */
   readonly condition: string
   readonly tone: 'alive' | 'suspect' | 'dead'
 }
@@ -42,7 +42,7 @@ export interface Segment {
 export function segments({ instances }: RingPictureJson, members: ReadonlyMap<string, MemberJson>): readonly Segment[] {
   const zones = [...new Set(instances.map(({ zone }) => zone))]
   const places = new Map<string, number>()
-  return instances.map(({ id, zone, state, healthy, ownership, effectiveOwnership }, index) => {
+  return instances.map(({ id, zone, state, healthy, readOnly, ownership, effectiveOwnership }, index) => {
     const place = places.get(zone) ?? 0
     places.set(zone, place + 1)
     const colour = zones.length > 1 ? `hue${zones.indexOf(zone) % HUES} tone${place % 3}` : `hue${index % HUES} tone0`
@@ -53,7 +53,7 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
       ownership: effectiveOwnership ?? ownership,
       covered: ownership,
       colour,
-      condition: isDead ? 'dead' : healthy ? state.toLowerCase() : 'unhealthy',
+      condition: isDead ? 'dead' : healthy ? `${state.toLowerCase()}${readOnly ? ', read-only' : ''}` : 'unhealthy',
       tone: !healthy ? 'dead' : state === 'ACTIVE' ? 'alive' : 'suspect',
     }
   })

@@ -23,12 +23,14 @@ export interface Entry {
 
 /** Consecutive events of the same type are grouped if they are less than this far apart. */
 const GROUP_WINDOW_MS = 5000
-/** Minimum number of events in a group that is shown as a single entry. */
+/** Minimum number of members in a group that is shown as a single entry. */
 const CROWD = 4
 /** Maximum time between the alive and the leave message of a takeover, which are sent in one packet. */
 const REVIVAL_WINDOW_MS = 1000
 /** A takeover's leave is 1 to 3 below the new process's incarnation, which refutations may raise before it joins. */
 const MAX_TAKEOVER_LEAD = 8
+/** How long a crash may go unnoticed, so that its replacement starts first. */
+export const UNNOTICED_MS = 10_000
 
 const verbs: Readonly<Record<Happening['type'], readonly [one: string, many: string]>> = {
   join: ['joined', 'joined'],
@@ -45,7 +47,8 @@ const verbs: Readonly<Record<Happening['type'], readonly [one: string, many: str
 /**
  * Marks as a replacement each leave that a new process at another address sent for its crashed predecessor. Such a
  * leave has a new incarnation, just below that of the new process, whereas a member's own leave keeps the one that it
- * had. If the predecessor is suspect or dead, the new process first announces it as alive, which is omitted.
+ * had. If the predecessor is suspect or dead, the new process first announces it as alive, which is omitted. A new
+ * process at the same address sends no leave, and only ends the suspicion.
  */
 function withReplacements(events: readonly TimelineJson[]): readonly Happening[] {
   const shown = new Map<string, Happening>()
@@ -54,8 +57,9 @@ function withReplacements(events: readonly TimelineJson[]): readonly Happening[]
     shown.set(event.id, event)
     if (event.type === 'conflict') continue
     const history = histories.get(event.member.name) ?? []
-    const [leave, previous, accusation] = [history.at(-1), history.at(-2), history.at(-3)]
     histories.set(event.member.name, [...history.slice(-2), event])
+    if (isRestart(history.at(-1), event)) shown.set(event.id, { ...event, type: 'replaced' })
+    const [leave, previous, accusation] = [history.at(-1), history.at(-2), history.at(-3)]
     if (event.type !== 'join' || leave?.type !== 'leave' || isSameAddress(leave, event)) continue
     const lead = event.member.incarnation - leave.member.incarnation
     if (lead < 1 || lead > MAX_TAKEOVER_LEAD) continue
@@ -67,6 +71,16 @@ function withReplacements(events: readonly TimelineJson[]): readonly Happening[]
   }
   return [...shown.values()]
 }
+
+/**
+ * Whether a new process ended the suspicion. A refutation adds 1 to the incarnation, whereas a new process takes it
+ * from the clock. The start time rules out a member whose earlier refutations did not arrive here.
+ */
+const isRestart = (suspicion: TimelineJson | undefined, { type, member, startedAtMs = 0 }: TimelineJson): boolean =>
+  type === 'alive' &&
+  suspicion?.type === 'suspect' &&
+  member.incarnation > suspicion.member.incarnation + 1 &&
+  startedAtMs >= Date.parse(suspicion.at) - UNNOTICED_MS
 
 const isSameAddress = ({ member: one }: TimelineJson, { member: other }: TimelineJson): boolean =>
   one.addr === other.addr && one.port === other.port
@@ -92,7 +106,15 @@ export function timeline(events: readonly TimelineJson[]): readonly Entry[] {
     if (last && isSame) last.push(event)
     else groups.push([event])
   }
-  return groups.flatMap((group) => (group.length >= CROWD ? [crowd(group)] : group.map(entry))).reverse()
+  return groups
+    .map(oncePerMember)
+    .flatMap((group) => (group.length >= CROWD ? [crowd(group)] : group.map(entry)))
+    .reverse()
+}
+
+function oncePerMember(events: readonly Happening[]): readonly Happening[] {
+  const seen = new Set<string>()
+  return events.filter(({ member: { name } }) => !seen.has(name) && seen.add(name))
 }
 
 /**

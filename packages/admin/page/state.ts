@@ -1,13 +1,7 @@
 /** The page's copy of the overview, updated row by row from the server's stream. */
 import type { ApplicationJson } from '../src/overview/application.ts'
-import {
-  keyOfRow,
-  type ListName,
-  type NodeJson,
-  type OverviewJson,
-  rowKeys,
-  type UpdateJson,
-} from '../src/overview/overview.ts'
+import type { NodeJson, OverviewJson, UpdateJson } from '../src/overview/overview.ts'
+import { keyOfRow, type ListName, rowKeys } from '../src/overview/rows.ts'
 
 /** All data that the page can display. Rows are in order of arrival. */
 export interface State {

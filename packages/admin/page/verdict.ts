@@ -3,7 +3,7 @@ import type { MemberJson } from '../src/api/members.ts'
 import type { NodeJson, TimelineJson } from '../src/overview/overview.ts'
 import { names } from '../src/text.ts'
 import { clock, count } from './format.ts'
-import { reasonFor } from './sentence.ts'
+import { reasonFor, UNNOTICED_MS } from './sentence.ts'
 
 /** The cluster status that the page displays. */
 export interface Verdict {
@@ -14,8 +14,8 @@ export interface Verdict {
 
 /** How long a dead member is reported as missing. It matches the GossipMembersDead alert. */
 const MISSED_MS = 3_600_000
-/** How long a crash may go unnoticed, so that its replacement joins first. */
-const UNNOTICED_MS = 10_000
+/** How long a name conflict is reported. Its event recurs whenever the rejected process tries to join. */
+const CONFLICT_MS = 60_000
 
 const UNKNOWN_CAUSE = 'From here, a crash and a network partition look the same.'
 
@@ -36,32 +36,52 @@ export function verdict(
   const named = (state: MemberJson['state']) =>
     members.flatMap((member) => (member.state === state ? [member.name] : []))
   const [alive, suspect, dead] = [named('alive'), named('suspect'), named('dead')]
-  const known = alive.length + suspect.length + dead.length
-  const lost = suspect.length + dead.length
+  const missing = missed(members, events, nowMs)
+  const lost = [...missing, ...dead, ...suspect]
+  const known = alive.length + lost.length
   if (!node.joined) return notJoined(node, alive.length)
   const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
   const links = node.problems?.filter(({ code }) => code === 'HEARSAY_LINK_BROKEN') ?? []
   // Clock skew and broken links are only warnings, so that they cannot hide a failure: the skew may be remote, and
   // links are relayed.
   const problem = node.problems?.find((each) => !skews.includes(each) && !links.includes(each))
-  const warnings = [...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message))
+  const disputes = conflicts(members, events, nowMs)
+  const warnings = [
+    ...disputes.slice(0, 3).map(describeConflict),
+    ...[...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message)),
+  ]
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
   const finding = node.findings?.[0]
   const otherFaults = [...(finding ? [`${finding.summary}.`] : []), ...warnings].map((text) => ` ${text}`).join('')
-  if (lost >= 2 && lost * 3 >= known)
+  if (lost.length >= 2 && lost.length * 3 >= known) {
+    const cause =
+      missing.length > 0
+        ? ` stopped answering within the last hour. ${UNKNOWN_CAUSE}`
+        : '. This many failures at once suggest a network partition.'
     return {
       tone: 'bad',
-      headline: `${count(lost)} of ${count(known)} members are unreachable`,
-      detail: `${names([...dead, ...suspect], 6)}. This many failures at once suggest a network partition.${otherFaults}`,
+      headline: `${count(lost.length)} of ${count(known)} members are unreachable`,
+      detail: `${names(lost, 6)}${cause}${otherFaults}`,
     }
+  }
+  const alsoMissing = missing.length > 0 ? `Still missing: ${names(missing, 6)}. ` : ''
   if (dead.length > 0)
     return {
       tone: 'bad',
       headline: dead.length === 1 ? `${dead[0]} is dead` : `${count(dead.length)} members are dead`,
-      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${UNKNOWN_CAUSE} ${others(alive.length)}${otherFaults}`,
+      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${UNKNOWN_CAUSE} ${alsoMissing}${others(alive.length)}${otherFaults}`,
     }
   if (finding?.severity === 'error')
     return { tone: 'bad', headline: finding.summary, detail: [advice(node), ...warnings].join(' ') }
+  if (disputes.length > 0)
+    return {
+      tone: 'warn',
+      headline:
+        disputes.length === 1
+          ? `${disputes[0]!.member.name} has a name conflict`
+          : `${count(disputes.length)} members have name conflicts`,
+      detail: `${otherFaults.trim()} Give each member a unique name.`,
+    }
   if (links.length > 0)
     return {
       tone: 'warn',
@@ -82,7 +102,6 @@ export function verdict(
       detail: `Its own probes are late or lost (health score ${node.healthScore}); the other members appear healthy.${otherFaults}`,
     }
   if (finding?.severity === 'warning') return { tone: 'warn', headline: finding.summary, detail: advice(node) }
-  const missing = missed(members, events, nowMs)
   if (missing.length > 0)
     return {
       tone: 'warn',
@@ -122,6 +141,20 @@ function missed(members: readonly MemberJson[], events: readonly TimelineJson[],
   const missing = [...dead].filter((name) => !known.has(name))
   return missing.length > newcomers.length ? missing : []
 }
+
+/** Returns the latest recent conflict of each member that still holds its name. */
+function conflicts(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): TimelineJson[] {
+  const latest = new Map<string, TimelineJson>()
+  for (const event of events)
+    if (event.type === 'conflict' && Date.parse(event.at) >= nowMs - CONFLICT_MS) latest.set(event.member.name, event)
+  return members.flatMap(({ name, state, addr, port }) => {
+    const event = latest.get(name)
+    return state === 'alive' && event?.member.addr === addr && event.member.port === port ? [event] : []
+  })
+}
+
+const describeConflict = ({ member, claimedBy }: TimelineJson): string =>
+  `Within the last minute, a second process at ${claimedBy} claimed the name ${member.name}.`
 
 /** Returns the remedy of the first finding, followed by the summaries of the next two. */
 function advice({ findings = [] }: NodeJson): string {

@@ -81,3 +81,10 @@ it("hides the versions of a ring's entries in recent changes, but not a field of
     .toEqual([expect.stringMatching(/^app /)])
   expect(paths()).toContain('workers ingesters.a.state')
 })
+
+it('the overview says which instances are read-only', async () => {
+  const { node, ring } = await survivor('workers')
+  await ring.setReadOnly(true)
+  const { instances } = ringPictures(ringFacts(node), [])[0]!
+  expect(instances.map(({ readOnly }) => readOnly)).toEqual([true, false, false])
+})

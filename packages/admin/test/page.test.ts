@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { timeline } from '../page/sentence.ts'
 import { verdict } from '../page/verdict.ts'
 import { memberJson } from '../src/api/members.ts'
-import type { NodeJson, TimelineJson } from '../src/overview/overview.ts'
+import { type NodeJson, type TimelineJson, timelineJson } from '../src/overview/overview.ts'
 import { member, setUp } from './fake-node.ts'
 
 describe('the live page', () => {
@@ -95,7 +95,7 @@ describe('the cluster status', () => {
     }))
   it.each([
     ['n9 is missing', 'warn', happened([1, 'join', 'n9'], [2, 'fail', 'n9'], [3, 'reap', 'n9'])],
-    ['2 members are missing', 'warn', happened([2, 'fail', 'n8'], [2, 'fail', 'n9'], [3, 'join', 'n1'])],
+    ['2 of 4 members are unreachable', 'bad', happened([2, 'fail', 'n8'], [2, 'fail', 'n9'], [3, 'join', 'n1'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n1'], [3, 'join', 'n1'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [3, 'join', 'n1'])],
     ['All 2 members are healthy', 'good', happened([1.95, 'join', 'n1'], [2, 'suspect', 'n9'], [2.5, 'fail', 'n9'])],
@@ -109,8 +109,36 @@ describe('the cluster status', () => {
 
   it('reports missing members instead of a new cluster when only one member is left', () => {
     const { headline, detail } = verdict(node, members('alive'), happened([2, 'fail', 'n8'], [2, 'fail', 'n9']), 0)
-    expect(headline).toBe('2 members are missing')
+    expect(headline).toBe('2 of 3 members are unreachable')
     expect(detail).toMatch(/^n8 and n9 stopped answering .* a crash and a network partition look the same/)
+  })
+
+  it('keeps counting the far side of a partition while its members are reaped', () => {
+    const events = happened([2, 'fail', 'n3'], [2, 'fail', 'n4'], [2, 'fail', 'n5'])
+    for (const listed of [6, 5, 4, 3]) {
+      const seen = members('alive', 'alive', 'alive', 'dead', 'dead', 'dead').slice(0, listed)
+      expect(verdict(node, seen, events, 3 * 60_000).headline).toBe('3 of 6 members are unreachable')
+    }
+  })
+
+  it('names a missing member beside a dead one', () => {
+    const seen = members('dead', 'alive', 'alive', 'alive', 'alive', 'alive')
+    expect(verdict(node, seen, happened([2, 'fail', 'n9']), 3 * 60_000).detail).toContain('Still missing: n9.')
+  })
+
+  const claims = happened([1, 'conflict', 'n1'], [2, 'conflict', 'n1']).map((each) => ({ ...each, claimedBy: 'h:2' }))
+  it.each([
+    ['n1 has a name conflict', 2.5, members('alive', 'alive')],
+    ['All 2 members are healthy', 3.5, members('alive', 'alive')],
+    ['All 2 members are healthy', 2.5, members('alive', 'left', 'alive')],
+    ['All 2 members are healthy', 2.5, members('alive', 'alive').map((each) => ({ ...each, port: 2 }))],
+  ])('after a name conflict has the headline: %s (case %#)', (headline, minutes, seen) => {
+    expect(verdict(node, seen, claims, minutes * 60_000).headline).toBe(headline)
+  })
+
+  it('reports a name conflict beside a failure', () => {
+    const { detail } = verdict(node, members('alive', 'alive', 'dead'), claims, 2.5 * 60_000)
+    expect(detail).toContain('a second process at h:2 claimed the name n1')
   })
 })
 
@@ -194,6 +222,33 @@ describe('the timeline', () => {
         .map(({ what }) => what)
         .reverse(),
     ).toEqual(expected)
+  })
+
+  /** The incarnation of a hearsay member that started this many seconds after the suspicion below. */
+  const started = (seconds: number): number => (Date.UTC(2026, 0, 1) - Date.UTC(2020, 0, 1)) / 1000 + seconds
+  it.each([
+    ['a restart at the same address', started(-5000), started(-1), replaced],
+    ['a restart of a young process', started(-5), started(0), replaced],
+    ['a refutation by a young process', started(-2), started(-1), 'refuted the suspicion'],
+    ['the last of several refutations', started(-5000), started(-4990), 'refuted the suspicion'],
+    ['the last of several refutations by a Go member', 1, 5, 'refuted the suspicion'],
+  ])('describes %s', (_, before, after, what) => {
+    const step = (id: number, type: TimelineJson['type'], incarnation: number) =>
+      timelineJson(
+        String(id),
+        event(id, { type, at: '2026-01-01T00:00:00Z', member: memberJson(member('n', { incarnation })) }),
+      )
+    expect(timeline([step(1, 'suspect', before), step(2, 'alive', after)])[0]!.what).toBe(what)
+  })
+
+  it.each([
+    [1, 'has a name conflict'],
+    [4, 'have name conflicts'],
+  ])('names each of %i members once when its event repeats', (count, what) => {
+    const events = Array.from({ length: 9 }, (_, id) =>
+      event(id, { type: 'conflict', member: memberJson(member(`n${id % count}`)) }),
+    )
+    expect(timeline(events)).toMatchObject([{ what, members: ['n0', 'n1', 'n2', 'n3'].slice(0, count) }])
   })
 
   it('combines many similar events into one entry', () => {

@@ -48,6 +48,13 @@ it.each([
   ],
   [1, '1', [{ name: '', before: '1', after: '"1"' }]],
   [`${long}a`, `${long}b`, [{ name: '' }]],
+  [`${long}Aa`, `${long}BB`, [{ name: '' }]],
+  [[...'12345678', 'Aa'], [...'12345678', 'BB'], [{ name: '' }]],
+  [new Date(0), new Date(0).toISOString(), [{ before: 'Date(1970-01-01T00:00:00.000Z)' }]],
+  [[{ at: new Date(0) }], [{ at: new Date(0).toISOString() }], [{ after: '[{"at":"1970-01-01T00:00:00.000Z"}]' }]],
+  [{ a: Buffer.from('hi') }, { a: 'aGk=' }, [{ name: 'a', before: 'Bytes(aGk=)', after: '"aGk="' }]],
+  [Number.NaN, 'NaN', [{ before: 'NaN', after: '"NaN"' }]],
+  [2n ** 60n, `${2n ** 60n}`, [{ before: `${2n ** 60n}n` }]],
 ])('lists the difference when a register changes (case %#)', async (first, second, fields) => {
   const { kv, after } = await setUp()
   await after(kv.update('key', register, (value) => value.set(first)))

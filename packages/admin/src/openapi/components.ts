@@ -68,6 +68,7 @@ const membership: Readonly<Record<string, Schema>> = {
   },
   MembershipEvent: object({
     'id?': meaning(text, 'Present in overviews'),
+    'startedAtMs?': meaning(count, 'In overviews: when a hearsay member started, estimated from its incarnation'),
     type: oneOf('join', 'update', 'suspect', 'alive', 'leave', 'fail', 'reap', 'conflict'),
     at: moment,
     member: ref('Member'),
@@ -273,6 +274,7 @@ const overview: Readonly<Record<string, Schema>> = {
             zone: text,
             state: text,
             healthy: flag,
+            readOnly: flag,
             tokens: count,
             ownership: meaning(share, 'Share that its tokens cover, within its zone if the ring has zones'),
             effectiveOwnership: meaning(

@@ -2,7 +2,9 @@
  * Splits a value into the entries and fields that the list of changes shows. Only the value's type decides what is a
  * writer or a time, so the names in an application's data have no meaning here.
  */
+import { createHash } from 'node:crypto'
 import type { AnyValueType, KvChange } from '@hearsay/kv'
+import { decodeValue, toJsonValue } from '@hearsay/kv/internal'
 
 /** Strings in the overview are truncated to this length. */
 const MAX_TEXT_LENGTH = 120
@@ -55,11 +57,13 @@ const named = (json: Json, collection: string, read: (entry: Json, path: string,
 
 const join = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('.')
 
-function lastWrite({ value, writer, timestampMs }: Json, path: string, name: string): Entry {
+function lastWrite({ value, encoded, writer, timestampMs }: Json, path: string, name: string): Entry {
+  // `encoded` is present if the JSON form has turned a part of the value, such as a date, into a string.
+  const exact = typeof encoded === 'string' ? decodeValue(Buffer.from(encoded, 'base64')) : value
   return {
     path: join(path, 'value'),
     name,
-    fields: value === undefined ? new Map() : leavesOf(value),
+    fields: exact === undefined ? new Map() : leavesOf(exact),
     // A node's writer ID is its name, a slash and its boot ID. The store marks a repeated write with `~again`.
     ...(typeof writer === 'string' && { writer: writer.replace(/\/.*|~again$/, '') }),
     ...(typeof timestampMs === 'number' && {
@@ -111,15 +115,32 @@ const layouts = new Map<string, (json: Json) => readonly Entry[]>([
 
 /** Returns the display text of each leaf by its path, in which any name that could be ambiguous is quoted. */
 function leavesOf(json: unknown, path = '', leaves = new Map<string, string>()): Map<string, string> {
-  const properties = typeof json === 'object' && json !== null && !Array.isArray(json) ? Object.entries(json) : []
+  const properties = isRecord(json) ? Object.entries(json) : []
   if (properties.length === 0) leaves.set(path, textOf(json))
   for (const [name, value] of properties)
     leavesOf(value, join(path, /^[^."]+$/.test(name) ? name : JSON.stringify(name)), leaves)
   return leaves
 }
 
+const isRecord = (value: unknown): value is Json =>
+  typeof value === 'object' &&
+  value !== null &&
+  !(Array.isArray(value) || value instanceof Date || value instanceof Uint8Array)
+
+/** Like JSON, but no two different values have the same text, because changes are found by comparing texts. */
+function literal(value: unknown): string {
+  if (typeof value === 'bigint') return `${value}n`
+  if (typeof value === 'number') return Object.is(value, -0) ? '-0' : String(value)
+  if (value instanceof Date) return `Date(${toJsonValue(value)})`
+  if (value instanceof Uint8Array) return `Bytes(${toJsonValue(value)})`
+  if (Array.isArray(value)) return `[${value.map(literal).join()}]`
+  if (!isRecord(value)) return JSON.stringify(value) ?? 'null'
+  const properties = Object.entries(value).map(([name, item]) => `${JSON.stringify(name)}:${literal(item)}`)
+  return `{${properties.join()}}`
+}
+
 function textOf(json: unknown): string {
-  const text = JSON.stringify(json) ?? 'null'
+  const text = literal(json)
   return Array.isArray(json) && json.length > MAX_ITEMS ? `${json.length} items (${digest(text)})` : truncated(text)
 }
 
@@ -127,9 +148,4 @@ function textOf(json: unknown): string {
 const truncated = (text: string): string =>
   text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}… (${digest(text)})` : text
 
-/** Returns a 32-bit hash in hexadecimal. */
-function digest(text: string): string {
-  let hash = 0
-  for (let index = 0; index < text.length; index++) hash = (Math.imul(hash, 31) + text.charCodeAt(index)) | 0
-  return (hash >>> 0).toString(16).padStart(8, '0')
-}
+const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12)
