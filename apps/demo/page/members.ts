@@ -2,7 +2,7 @@
 import type { DemoJson, MemberJson } from '../src/page/state.ts'
 import { perform } from './client.ts'
 import { byId, element, enable, keeper, mark, onPress, say } from './dom.ts'
-import { type Opinion, opinions, opinionsOf, worst } from './opinions.ts'
+import { describe, type Opinion, opinionsOf, worst } from './opinions.ts'
 
 const controls = [
   ['kill', 'Kill', 'End the process without warning, like kill -9'],
@@ -37,7 +37,7 @@ const showRows = keeper<readonly [MemberJson, readonly Opinion[]], HTMLElement>(
     else mark(part('name'), 'href', `http://${location.hostname}:${pagePort}/`)
     say(part('condition'), condition)
     mark(part('condition'), 'class', `condition ${condition}`)
-    say(part('seen'), describe(given))
+    say(part('seen'), condition === 'starting' ? '' : describe(given))
     mark(part('seen'), 'class', `seen ${worst(given)}`)
     enable(part('kill'), condition !== 'killed')
     enable(part('restart'), condition !== 'starting')
@@ -47,13 +47,4 @@ const showRows = keeper<readonly [MemberJson, readonly Opinion[]], HTMLElement>(
 
 export function showMembers({ members }: DemoJson): void {
   showRows(members.map((member) => [member, opinionsOf(member, members)]))
-}
-
-/** Returns a text such as `2 see it dead, 1 alive`. Members that do not know it are left out. */
-function describe(given: readonly Opinion[]): string {
-  return opinions
-    .map((opinion) => [opinion, given.filter((each) => each === opinion).length] as const)
-    .filter(([opinion, count]) => count > 0 && opinion !== 'unknown')
-    .map(([opinion, count], index) => `${count} ${index > 0 ? '' : count === 1 ? 'sees it ' : 'see it '}${opinion}`)
-    .join(', ')
 }

@@ -5,7 +5,7 @@ import type { MemberJson } from '../src/page/state.ts'
 export type Opinion = MemberStatus | 'unknown'
 
 /** From worst to best. */
-export const opinions: readonly Opinion[] = ['dead', 'left', 'suspect', 'unknown', 'alive']
+const opinions: readonly Opinion[] = ['dead', 'left', 'suspect', 'unknown', 'alive']
 
 export const opinionOf = (observer: MemberJson, { name }: MemberJson): Opinion => observer.statuses[name] ?? 'unknown'
 
@@ -14,3 +14,18 @@ export const opinionsOf = (member: MemberJson, all: readonly MemberJson[]): read
   all.filter((other) => other !== member && other.condition === 'running').map((other) => opinionOf(other, member))
 
 export const worst = (given: readonly Opinion[]): Opinion => opinions.find((each) => given.includes(each)) ?? 'alive'
+
+/**
+ * Returns a text such as `2 see it dead, 1 alive`. A member cannot reach one that it does not list, which it has either
+ * never met or removed some time after its death.
+ */
+export function describe(given: readonly Opinion[]): string {
+  return opinions
+    .map((opinion) => [opinion, given.filter((each) => each === opinion).length] as const)
+    .filter(([, count]) => count > 0)
+    .map(([opinion, count], index) => {
+      const verb = index > 0 ? '' : count === 1 ? 'sees it ' : 'see it '
+      return `${count} ${verb}${opinion === 'unknown' ? 'unreachable' : opinion}`
+    })
+    .join(', ')
+}

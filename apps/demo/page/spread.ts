@@ -13,6 +13,7 @@ const routes: Readonly<Record<Arrival['route'], string>> = {
   'push-pull': 'push/pull',
   waiting: 'waiting …',
   killed: 'killed first',
+  lost: 'never arrived',
 }
 
 const showBars = keeper<{ readonly arrival: Arrival; readonly share: number }, HTMLElement>(byId('arrivals'), {
@@ -47,12 +48,13 @@ export function showSpread({ spread, members, isStarting, settingsText, earlierS
   const change = spread && `${spread.writer} made its ring instance ${spread.readOnly ? 'read-only' : 'writable'}.\n`
   say(byId('spread-change'), `${change ?? ''}Settings: ${settingsText}.`)
   byId('earlier').hidden = earlierSpreads.length === 0
-  showEarlier(earlierSpreads.map(({ lastAfterMs, settings }) => ({ at: lastAfterMs, text: settings })))
+  showEarlier(earlierSpreads.map(({ lastAfterMs, conditions }) => ({ at: lastAfterMs, text: conditions })))
 }
 
-function resultOf({ arrivals, lastAfterMs }: SpreadJson): string {
+function resultOf({ arrivals, isLost, lastAfterMs }: SpreadJson): string {
+  if (isLost) return 'The change is lost: no living member has it.'
   const count = arrivals.filter((arrival) => 'afterMs' in arrival).length
-  const reached = `The change reached ${count} of ${arrivals.length} members`
+  const reached = `The change reached ${count} of ${arrivals.length} member${arrivals.length === 1 ? '' : 's'}`
   return lastAfterMs === undefined ? `${reached} so far.` : `${reached} in ${duration(lastAfterMs)}.`
 }
 

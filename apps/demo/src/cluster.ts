@@ -7,8 +7,8 @@ import type { MemberStatus } from '@hearsay/node'
 import { Refusal } from './actions.ts'
 import { duration } from './duration.ts'
 import type { EventLog } from './event-log.ts'
-import { MemberProcess } from './member-process.ts'
-import { type EntryVersion, MAX_KEYS, type MemberOptions, type Notice } from './messages.ts'
+import type { MemberProcess } from './member-process.ts'
+import { type EntryVersion, MAX_KEYS, type MemberOptions, type Notice, now } from './messages.ts'
 import { type Settings, withSettings } from './settings.ts'
 import { Spread } from './spread.ts'
 
@@ -22,8 +22,6 @@ const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
   tuning: {
     probe: { intervalMs: 500, timeoutMs: 250 },
     rejoin: { intervalMs: 1000 },
-    // A killed member restarts on another port. By default, the others would reject the new address for 30 seconds.
-    deadNodeReclaimMs: 1,
   },
   // A heartbeat carries the instance's whole entry, so frequent ones would repair a change before push/pull does.
   ring: { heartbeatPeriodMs: 30_000, heartbeatTimeoutMs: 120_000 },
@@ -34,6 +32,9 @@ export interface PageAccess {
   readonly host: string
   readonly apiToken: string
 }
+
+/** Starts the process of a member. */
+export type Launcher = (options: MemberOptions) => MemberProcess
 
 /** The fields of a member that the demo displays. */
 export interface ShownMember {
@@ -69,6 +70,7 @@ export const MAX_NODES = 26
 const SIDES_APART = 'each side has declared the other dead'
 const TOGETHER = 'the cluster has merged again'
 const foundDead = (name: string): string => `all members have declared ${name} dead`
+const foundAlive = (name: string): string => `all members see ${name} as alive`
 
 export class Cluster {
   readonly settings: Settings
@@ -78,15 +80,17 @@ export class Cluster {
   spread: Spread | undefined
   readonly #members: ClusterMember[] = []
   readonly #access: PageAccess
+  readonly #launcher: Launcher
   readonly #log: EventLog
   readonly #onChange: () => void
   /** For each key, the text of the pending expectation that its latest write spreads. */
   readonly #writes = new Map<string, string>()
   #isClosed = false
 
-  constructor(settings: Settings, access: PageAccess, log: EventLog, onChange: () => void) {
+  constructor(settings: Settings, access: PageAccess, launcher: Launcher, log: EventLog, onChange: () => void) {
     this.settings = settings
     this.#access = access
+    this.#launcher = launcher
     this.#log = log
     this.#onChange = onChange
   }
@@ -138,12 +142,13 @@ export class Cluster {
     const member = this.#findRunning(name)
     member.process.send({ do: 'stall', forMs: STALL_MS })
     member.condition = 'stalled'
+    this.spread?.disturb('a stall')
     this.#log.add(`${name} stalls for ${STALL_MS / 1000} s: it neither receives nor sends`)
     setTimeout(() => {
       if (member.condition !== 'stalled' || this.#isClosed) return
       member.condition = 'running'
       this.#log.add(`${name} resumes and refutes any suspicion`)
-      this.#log.expect(`all members see ${name} as alive`, () => this.#haveAllStatus(name, 'alive'))
+      this.#expect(foundAlive(name), [[member]], () => this.#haveAllStatus(name, 'alive'))
     }, STALL_MS).unref()
   }
 
@@ -158,9 +163,10 @@ export class Cluster {
     this.#cutNetwork()
     this.#log.add(`the network is partitioned into groups of ${half} and ${living.length - half}`)
     this.#log.forget(TOGETHER)
-    this.#log.expect(SIDES_APART, () =>
-      this.#running().every(({ side, statuses }) =>
-        this.#running().every((other) => other.side === side || (statuses.get(other.name) ?? 'dead') === 'dead'),
+    this.spread?.disturb('a partition')
+    this.#expect(SIDES_APART, this.#sides(), () =>
+      this.#listening().every(({ side, statuses }) =>
+        this.#members.every((other) => other.side === side || (statuses.get(other.name) ?? 'dead') === 'dead'),
       ),
     )
   }
@@ -169,11 +175,12 @@ export class Cluster {
   heal(): void {
     if (!this.#isSplit) throw new Refusal('the network is not partitioned')
     this.#log.forget(SIDES_APART)
+    const sides = this.#sides()
     for (const member of this.#members) member.side = 0
     this.#cutNetwork()
     for (const member of this.#listening()) if (member.isUnknownAcross) this.#joinOthers(member)
     this.#log.add('the partition heals; the members must detect that themselves')
-    this.#log.expect(TOGETHER, () => this.#running().every(({ name }) => this.#haveAllStatus(name, 'alive')))
+    this.#expect(TOGETHER, sides, () => this.#listening().every(({ name }) => this.#haveAllStatus(name, 'alive')))
   }
 
   /** Makes the named member write a key. */
@@ -185,8 +192,8 @@ export class Cluster {
     this.#log.forget(this.#writes.get(key) ?? '')
     this.#writes.set(key, text)
     this.#log.add(`${name} sets ${key} to ${value}`)
-    this.#log.expect(text, () =>
-      this.#running().every((other) => (side > 0 && other.side !== side) || other.values.get(key) === value),
+    this.#expect(text, [this.#members.filter((other) => other.side === side)], () =>
+      this.#listening().every((other) => (side > 0 && other.side !== side) || other.values.get(key) === value),
     )
     process.send({ do: 'write', key, value })
   }
@@ -200,7 +207,14 @@ export class Cluster {
       name,
       entry,
       this.#listening().map((member) => member.name),
+      now(),
     )
+    // A fault lasts until the cluster has recovered from it.
+    if (this.#isSplit || this.#log.isExpecting(TOGETHER)) spread.disturb('a partition')
+    for (const member of this.#members) {
+      if (member.condition === 'stalled' || this.#log.isExpecting(foundAlive(member.name))) spread.disturb('a stall')
+      if (this.#log.isExpecting(foundDead(member.name))) spread.disturb('a kill')
+    }
     this.spread = spread
     this.#log.add(`${name} changes the ring: its instance becomes ${spread.readOnly ? 'read-only' : 'writable'}`)
     process.send({ do: 'set-read-only', readOnly: spread.readOnly })
@@ -218,7 +232,7 @@ export class Cluster {
     const seed = [...this.#running(), ...this.#listening()].find((other) => other.side === side)
     const join = seed ? [seed.address] : []
     const unreachable = this.#addressesAcross(side)
-    const process = new MemberProcess({ ...withSettings(options, this.settings), name, join, unreachable }, 'ignore')
+    const process = this.#launcher({ ...withSettings(options, this.settings), name, join, unreachable })
     const member: ClusterMember = {
       name,
       condition: 'starting',
@@ -245,7 +259,7 @@ export class Cluster {
     if (up.report.members.length === 1 || member.side !== side) this.#joinOthers(member)
     const contact = seed ?? this.#listening().find((other) => other !== member && other.side === member.side)
     this.#log.add(`${name} is up and ${contact ? `joins through ${contact.name}` : 'starts a new cluster'}`)
-    this.#log.expect(`all members know ${name}`, () => this.#haveAllStatus(name, 'alive'))
+    this.#expect(`all members know ${name}`, [[member]], () => this.#haveAllStatus(name, 'alive'))
     // A failure is logged by `#follow`.
     member.whenRegistered = process.request({ do: 'register', tokens: 64 }).catch(() => {})
     const served = await process.request({ do: 'serve-page', ...this.#access }).catch(() => undefined)
@@ -262,7 +276,7 @@ export class Cluster {
     process.on('ring-stored', (notice) => {
       if (!isCurrent()) return
       member.entry = notice.entries[name]
-      this.#ringStored(name, notice)
+      this.#measure((spread) => spread.stored(name, notice))
     })
     process.on('values', ({ values }) => {
       if (!isCurrent()) return
@@ -278,13 +292,18 @@ export class Cluster {
     member.condition = 'killed'
     member.statuses.clear()
     member.values = new Map()
-    this.spread?.killed(name)
     this.#log.add(`${name} ${what}`)
+    this.#measure((spread) => spread.killed(name))
     // Without a running member, every expectation would hold vacuously.
     if (this.#listening().length === 0) return this.#log.forgetAll()
     this.#log.expect(foundDead(name), () =>
       this.#listening().every(({ statuses }) => (statuses.get(name) ?? 'dead') === 'dead'),
     )
+  }
+
+  /** Expects a state that concerns these groups of processes. It would hold vacuously once a whole group is killed. */
+  #expect(text: string, groups: readonly (readonly ClusterMember[])[], isTrue: () => boolean): void {
+    this.#log.expect(text, isTrue, () => groups.some((group) => group.every(({ condition }) => condition === 'killed')))
   }
 
   #changed(): void {
@@ -305,10 +324,13 @@ export class Cluster {
     this.#changed()
   }
 
-  #ringStored(name: string, notice: Extract<Notice, { type: 'ring-stored' }>): void {
+  /** Updates the measurement of the ring change, and logs its end. */
+  #measure(update: (spread: Spread) => void): void {
     const { spread } = this
     if (!spread || spread.isComplete) return
-    spread.stored(name, notice)
+    const wasLost = spread.isLost
+    update(spread)
+    if (spread.isLost && !wasLost) this.#log.add('the ring change is lost: no living member has it')
     const { lastAfterMs, arrivals } = spread
     if (lastAfterMs === undefined) return
     const holders = arrivals.filter(({ route }) => route !== 'killed').length
@@ -333,12 +355,16 @@ export class Cluster {
     return this.#listening().flatMap((other) => (other.side === side ? [] : other.address))
   }
 
+  #sides(): readonly (readonly ClusterMember[])[] {
+    return [1, 2].map((side) => this.#members.filter((member) => member.side === side))
+  }
+
   get #isSplit(): boolean {
     return this.#members.some(({ side }) => side > 0)
   }
 
   #haveAllStatus(name: string, status: MemberStatus): boolean {
-    return this.#running().every(({ statuses }) => statuses.get(name) === status)
+    return this.#listening().every(({ statuses }) => statuses.get(name) === status)
   }
 
   #running(): readonly ClusterMember[] {

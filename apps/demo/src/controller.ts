@@ -1,8 +1,9 @@
 /** Performs the actions of the terminal and of the page, and plays a script of its own until the visitor acts. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Action, Refusal } from './actions.ts'
-import { Cluster, type PageAccess } from './cluster.ts'
+import { Cluster, type Launcher, type PageAccess } from './cluster.ts'
 import { EventLog } from './event-log.ts'
+import { MemberProcess } from './member-process.ts'
 import { now } from './messages.ts'
 import { describeSettings } from './output.ts'
 import type { Settings } from './settings.ts'
@@ -21,7 +22,8 @@ const script = ['write', 'kill', 'restart', 'change-ring', 'stall', 'split', 'wr
 
 /** A ring change that has reached all members. */
 export interface EarlierSpread {
-  readonly settings: string
+  /** The settings, and any faults during the measurement. */
+  readonly conditions: string
   readonly lastAfterMs: number
 }
 
@@ -37,10 +39,16 @@ export class Controller {
   earlierSpreads: readonly EarlierSpread[] = []
   onChange: () => void = () => {}
   readonly #access: PageAccess
+  readonly #launcher: Launcher
   #stepCount = 0
   #colourCount = 0
 
-  constructor(settings: Settings, access: PageAccess) {
+  constructor(
+    settings: Settings,
+    access: PageAccess,
+    launcher: Launcher = (options) => new MemberProcess(options, 'ignore'),
+  ) {
+    this.#launcher = launcher
     this.#access = access
     this.cluster = this.#newCluster(settings)
   }
@@ -102,7 +110,8 @@ export class Controller {
     if (!isDeepStrictEqual(settings, previous)) await this.#replaceCluster(settings)
     await this.cluster.changeRing(member)
     if (spread?.lastAfterMs === undefined) return
-    const earlier = { settings: describeSettings(previous), lastAfterMs: spread.lastAfterMs }
+    const faults = spread.faults.size > 0 ? ` (during ${[...spread.faults].join(' and ')})` : ''
+    const earlier = { conditions: describeSettings(previous) + faults, lastAfterMs: spread.lastAfterMs }
     this.earlierSpreads = [earlier, ...this.earlierSpreads].slice(0, MAX_EARLIER_SPREADS)
   }
 
@@ -148,6 +157,6 @@ export class Controller {
   }
 
   #newCluster(settings: Settings): Cluster {
-    return new Cluster(settings, this.#access, this.log, () => this.onChange())
+    return new Cluster(settings, this.#access, this.#launcher, this.log, () => this.onChange())
   }
 }

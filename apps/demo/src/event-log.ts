@@ -6,6 +6,13 @@ export interface LogLine {
   readonly text: string
 }
 
+interface Expectation {
+  readonly text: string
+  readonly isTrue: () => boolean
+  readonly isMoot: () => boolean
+  readonly since: number
+}
+
 /** Maximum number of lines kept in the demo's event log. */
 const MAX_LINES = 100
 
@@ -15,7 +22,7 @@ export class EventLog {
   readonly #now: () => number
   readonly #onChange: () => void
   readonly #startedAt: number
-  #expected: { readonly text: string; readonly isTrue: () => boolean; readonly since: number }[] = []
+  #expected: Expectation[] = []
 
   constructor(now: () => number, onChange: () => void) {
     this.#now = now
@@ -29,10 +36,17 @@ export class EventLog {
     this.#onChange()
   }
 
-  /** Logs the time until `isTrue` holds, unless it holds already. Replaces a pending expectation with the same text. */
-  expect(text: string, isTrue: () => boolean): void {
+  /**
+   * Logs the time until `isTrue` holds, unless it holds already or `isMoot` holds first. Replaces a pending expectation
+   * with the same text.
+   */
+  expect(text: string, isTrue: () => boolean, isMoot: () => boolean = () => false): void {
     this.forget(text)
-    if (!isTrue()) this.#expected.push({ text, isTrue, since: this.#now() })
+    if (!isTrue()) this.#expected.push({ text, isTrue, isMoot, since: this.#now() })
+  }
+
+  isExpecting(text: string): boolean {
+    return this.#expected.some((each) => each.text === text)
   }
 
   /** Cancels the pending expectation with this text. */
@@ -47,6 +61,7 @@ export class EventLog {
 
   /** Logs and removes the expectations that now hold. Call it after every state change. */
   check(): void {
+    this.#expected = this.#expected.filter(({ isMoot }) => !isMoot())
     const reached = this.#expected.filter(({ isTrue }) => isTrue())
     this.#expected = this.#expected.filter((each) => !reached.includes(each))
     for (const { text, since } of reached) this.add(`${text} after ${duration(this.#now() - since)}`)

@@ -136,7 +136,7 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
   const up = members.filter(({ condition }) => condition === 'running').length
   const help = keys.map(([key, does]) => `${paint('bold', key)} ${does}`).join('  ')
   return [
-    `${paint('bold', 'hearsay')}  ${up} members${scene.page ? `  Open ${paint('cyan', scene.page)}` : ''}`,
+    `${paint('bold', 'hearsay')}  ${up} member${up === 1 ? '' : 's'}${scene.page ? `  Open ${paint('cyan', scene.page)}` : ''}`,
     paint('dim', scene.subtitle ?? ''),
     paint(
       'dim',

@@ -5,7 +5,8 @@ import { Spread } from '../src/spread.ts'
 
 const stored = (at: number, route: Route | 'local', timestamp: number, readOnly: boolean) =>
   ({ type: 'ring-stored', at, route, entries: { ada: { timestamp, readOnly } } }) as const
-const newSpread = (): Spread => new Spread('ada', { timestamp: 10, readOnly: false }, ['ada', 'bob'])
+const newSpread = (members = ['ada', 'bob']): Spread =>
+  new Spread('ada', { timestamp: 10, readOnly: false }, members, 990)
 
 it("a ring change is timed from the writer's store, even if another member reports first", () => {
   const spread = newSpread()
@@ -29,4 +30,34 @@ it.each([
   spread.stored('ada', stored(1000, 'local', 12, true))
   spread.stored('bob', stored(1040, 'gossip', timestamp, readOnly))
   expect(spread.arrivals[1]).toEqual({ member: 'bob', route: 'waiting' })
+})
+
+it.each([
+  ['is killed', (spread: Spread) => spread.killed('bob')],
+  ['stores a newer entry without it', (spread: Spread) => spread.stored('bob', stored(2000, 'gossip', 12, false))],
+])('a ring change is lost when its last holder %s', (_name, lose) => {
+  const spread = newSpread(['ada', 'bob', 'cleo'])
+  spread.stored('ada', stored(1000, 'local', 11, true))
+  spread.stored('bob', stored(1040, 'gossip', 11, true))
+  spread.killed('ada')
+  expect(spread.isLost).toBe(false)
+  lose(spread)
+  expect(spread).toMatchObject({ isLost: true, lastAfterMs: undefined })
+  expect(spread.arrivals[2]).toEqual({ member: 'cleo', route: 'lost' })
+})
+
+it('a ring change that its writer sent just before it was killed is timed from the request', () => {
+  const spread = newSpread()
+  spread.killed('ada')
+  expect(spread.isLost).toBe(true)
+  spread.stored('bob', stored(1040, 'direct', 11, true))
+  expect(spread).toMatchObject({ isLost: false, lastAfterMs: 50 })
+})
+
+it('faults after the last arrival do not change a measurement', () => {
+  const spread = newSpread(['ada'])
+  spread.stored('ada', stored(1000, 'local', 11, true))
+  spread.disturb('a stall')
+  spread.killed('ada')
+  expect(spread).toMatchObject({ isLost: false, lastAfterMs: 0, faults: new Set() })
 })

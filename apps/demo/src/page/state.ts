@@ -20,6 +20,7 @@ export interface MemberJson extends Pick<ShownMember, 'name' | 'condition' | 'si
 export interface SpreadJson {
   readonly writer: string
   readonly readOnly: boolean
+  readonly isLost: boolean
   readonly elapsedMs: number
   readonly lastAfterMs: number | undefined
   readonly arrivals: readonly Arrival[]
@@ -56,6 +57,6 @@ function memberJson({ name, condition, side, statuses, values, page }: ShownMemb
   return { name, condition, side, statuses: Object.fromEntries(statuses), values: [...values], pagePort }
 }
 
-function spreadJson({ writer, readOnly, writtenAt = now(), lastAfterMs, arrivals }: Spread): SpreadJson {
-  return { writer, readOnly, elapsedMs: Math.max(0, now() - writtenAt), lastAfterMs, arrivals }
+function spreadJson({ writer, readOnly, isLost, writtenAt = now(), lastAfterMs, arrivals }: Spread): SpreadJson {
+  return { writer, readOnly, isLost, elapsedMs: Math.max(0, now() - writtenAt), lastAfterMs, arrivals }
 }

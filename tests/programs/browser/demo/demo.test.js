@@ -142,7 +142,7 @@ it('survives the death of all members, and restarts and adds members by touch', 
   await textOf('h1').toContain('All are dead')
   // The network is still split, so the new processes on each side know nothing of the other side.
   for (const name of ['Restart ada', 'Restart bob', 'Restart cleo', 'Add a member']) await button(name, phone).tap()
-  await textsOf('#members .seen').toEqual(Array(4).fill('1 sees it alive'))
+  await textsOf('#members .seen').toEqual(Array(4).fill('2 see it unreachable, 1 alive'))
   await button('Heal the network', phone).tap()
   await textOf('h1').toBe('All 4 members see each other')
   expect(await phone.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.viewport.width)
