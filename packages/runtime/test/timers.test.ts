@@ -31,7 +31,7 @@ it('watchers of the clock wake the process once a second together, also with ear
   const jumps: number[] = []
   for (now of [120, 450, 810]) watchClockJumps(clock, () => jumps.push(now))
   const wakes = new Set<number>()
-  while (wakes.size < 4) {
+  for (let check = 0; check < 12; check++) {
     const { at, run } = timers.shift()!
     now = at - 1
     if (now > 1500) offsetMs = 60_000
