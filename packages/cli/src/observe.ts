@@ -15,6 +15,7 @@ import { keyColumns, ringTable } from './api-commands.ts'
 import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { membersTable } from './members.ts'
+import { metaText } from './meta-text.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
 import { evaluateRings } from './ring-settings.ts'
 import { assertPrimaryKnown, readStored, type Stored } from './stored-rings.ts'
@@ -62,7 +63,7 @@ function observationText(observed: Observed, colour: boolean): string {
 
 function membersText(seen: Observation, colour: boolean): string {
   const { members } = membersJson(seen.members())
-  return `${seen.address} knows ${counted(members.length, 'member')}\n${membersTable(members, colour)}`
+  return `${seen.address} knows ${counted(members.length, 'member')}\n${membersTable(members, colour, metaText)}`
 }
 
 const failureLines = ({ failures }: Stored): readonly string[] =>

@@ -29,7 +29,7 @@ import {
   variableSyntaxOf,
 } from './mimir.ts'
 import { advertisesListener, isServerOnly } from './setting-scopes.ts'
-import { whyUnreadable } from './system.ts'
+import { whyUnreadable } from './unreadable.ts'
 import { type Expansion, expandVariables, type MissingVariable } from './variables.ts'
 import { hasOddSpace, repairWhitespace } from './whitespace.ts'
 import { NOT_YAML, readYaml } from './yaml.ts'

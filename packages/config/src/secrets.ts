@@ -5,7 +5,8 @@ import { codeOf } from '@hearsay/runtime/internal'
 import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import type { FlagProblem } from './flags/flag.ts'
 import { keyTextOf } from './key-file-edit.ts'
-import { isRegularFile, whyUnreadable } from './system.ts'
+import { isRegularFile } from './system.ts'
+import { whyUnreadable } from './unreadable.ts'
 import { LINE_BREAK } from './whitespace.ts'
 
 /** Maximum size of a key file. A larger file is most likely the wrong one. */

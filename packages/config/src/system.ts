@@ -20,8 +20,7 @@ import { BlockList, isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { codeOf, listInterfaces, readFailure } from '@hearsay/runtime/internal'
-import { NotTextError } from '@hearsay/runtime/internal/files'
+import { listInterfaces } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
 
@@ -39,12 +38,6 @@ export function isLocalAddress(address: string): boolean {
 
 /** Returns eight random hex digits, like the suffix that dskit adds to member names. */
 export const randomSuffix = (): string => randomBytes(4).toString('hex')
-
-/** Describes an error of `readAtMost` or `decodeText`. */
-export function whyUnreadable(error: unknown, file: string): string {
-  if (error instanceof RangeError || error instanceof NotTextError) return `${file} ${error.message}`
-  return codeOf(error) === 'ENOENT' ? `there is no file ${file}` : `cannot read ${file} (${readFailure(error, file)})`
-}
 
 /** Decompresses gzip data. Throws a `RangeError` if the result exceeds `maxBytes`. */
 export const gunzipAtMost = (bytes: Uint8Array, maxBytes: number): Buffer =>

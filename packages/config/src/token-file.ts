@@ -3,7 +3,7 @@
 import { codeOf } from '@hearsay/runtime/internal'
 import { decodeText, readAtMost } from '@hearsay/runtime/internal/files'
 import type { FlagProblem } from './flags/flag.ts'
-import { whyUnreadable } from './system.ts'
+import { whyUnreadable } from './unreadable.ts'
 
 /** Maximum size of the file of the API token, including white space. */
 const MAX_TOKEN_FILE_BYTES = 64 * 1024
