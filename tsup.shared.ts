@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs'
 import type { Options } from 'tsup'
+import { builtinsByCall } from './tsup.builtins.ts'
 import { writeDeclarations } from './tsup.declarations.ts'
+import { INTERNAL_ENTRY, OWN_PACKAGE, PUBLIC_ENTRY, throughInternalEntries, writePublicEntry } from './tsup.modules.ts'
 
 /**
  * esbuild emits a class that refers to itself as `var Name = class _Name`, so an uncaught error would print
@@ -12,23 +14,41 @@ function restoreClassNames(code: string): string {
   return names.length === 0 ? code : code.replace(new RegExp(`(?<![\\w$#])_(${names.join('|')})\\b`, 'g'), ' $1')
 }
 
-/** A published library: ESM with one file per entry point, and declarations. Dependencies are not bundled. */
-export const library = (entry: string[] = ['src/index.ts']): Options => ({
-  entry,
-  format: ['esm'],
-  target: 'node20',
-  sourcemap: true,
-  clean: true,
-  // Parsing takes most of the time of an import. Names stay, so that stack traces are readable, and lines stay short,
-  // because Node.js prints the line of an uncaught error.
-  minifyWhitespace: true,
-  minifySyntax: true,
-  esbuildOptions(options) {
-    options.lineLimit = 120
-  },
-  plugins: [{ name: 'class-names', renderChunk: (code) => ({ code: restoreClassNames(code) }) }],
-  onSuccess: async () => writeDeclarations(entry),
-})
+/**
+ * Parsing takes most of the time of an import. Names stay, so that stack traces are readable, and lines stay short,
+ * because Node.js prints the line of an uncaught error.
+ */
+export const COMPACT = { minifyWhitespace: true, minifySyntax: true, lineLimit: 120 } as const
+
+/**
+ * A published library: ESM with one file per entry point, and declarations. Dependencies are not bundled. `andThen`
+ * runs after the build.
+ */
+export function library(entry: string[] = [PUBLIC_ENTRY], andThen?: () => Promise<void>): Options {
+  const hasInternal = entry.includes(INTERNAL_ENTRY)
+  const { lineLimit, ...minifying } = COMPACT
+  return {
+    entry: entry.filter((each) => !hasInternal || each !== PUBLIC_ENTRY),
+    format: ['esm'],
+    target: 'node20',
+    sourcemap: true,
+    clean: true,
+    ...minifying,
+    esbuildOptions(options) {
+      options.lineLimit = lineLimit
+    },
+    // Without these two options, tsup marks the imports as external before the plugins see them.
+    removeNodeProtocol: false,
+    noExternal: [OWN_PACKAGE],
+    esbuildPlugins: [throughInternalEntries, builtinsByCall],
+    plugins: [{ name: 'class-names', renderChunk: (code) => ({ code: restoreClassNames(code) }) }],
+    async onSuccess() {
+      if (hasInternal) await writePublicEntry()
+      writeDeclarations(entry)
+      await andThen?.()
+    },
+  }
+}
 
 /** Options that bundle dependencies into a library. `licenses` maps each name to its license file. */
 export function bundling(licenses: Readonly<Record<string, URL>>): Options {

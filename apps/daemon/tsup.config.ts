@@ -2,41 +2,17 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { defineConfig } from 'tsup'
-import { writeDeclarations } from '../../tsup.declarations.ts'
-import { library, REQUIRE_BANNER } from '../../tsup.shared.ts'
+import { library } from '../../tsup.shared.ts'
+import { commands } from './tsup.commands.ts'
 
-const entry = ['src/index.ts', 'src/internal.ts']
+// A second tsup configuration would run while this one cleans `dist`.
+export default defineConfig(library(['src/index.ts', 'src/internal.ts'], bundleCommands))
 
-export default defineConfig({
-  ...library(entry),
-  // Bundle in this hook, because a second tsup configuration would run while this one cleans `dist`.
-  async onSuccess() {
-    writeDeclarations(entry)
-    await bundleCommands()
-  },
-})
-
-/**
- * Bundles both commands with their dependencies, because loading hundreds of modules takes half of their start-up time.
- */
 async function bundleCommands(): Promise<void> {
-  const { metafile } = await build({
-    absWorkingDir: process.cwd(),
-    entryPoints: ['src/hearsayd.ts', 'src/hearsay.ts'],
-    outdir: 'dist',
-    chunkNames: 'commands-[hash]',
-    bundle: true,
-    splitting: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
-    // Bundle from source, because a fresh clone builds this package before its dependencies.
-    conditions: ['@hearsay/source'],
-    banner: { js: REQUIRE_BANNER },
-    metafile: true,
-  })
+  const { metafile } = await build(commands)
+  // A path with a colon is not a file.
   const folders = Object.keys(metafile.inputs).flatMap(
-    (path) => /^.*node_modules\/(?!@hearsay\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? [],
+    (path) => /^[^:]*node_modules\/(?!@hearsay\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? [],
   )
   writeFileSync('dist/THIRD-PARTY-LICENSES.txt', [...new Set(folders)].map(licenseOf).sort().join('\n\n'))
 }

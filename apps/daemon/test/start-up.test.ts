@@ -1,21 +1,10 @@
 // Tests how much code `hearsay` loads before a command that only calls the HTTP API can run.
-import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { expect, it } from 'vitest'
+import { commands } from '../tsup.commands.ts'
 
 it('hearsay kv get loads a tenth of the bundle at most, and nothing of a member or a server', async () => {
-  const { metafile } = await build({
-    absWorkingDir: fileURLToPath(new URL('..', import.meta.url)),
-    entryPoints: ['src/hearsayd.ts', 'src/hearsay.ts'],
-    outdir: 'dist',
-    bundle: true,
-    splitting: true,
-    platform: 'node',
-    format: 'esm',
-    conditions: ['@hearsay/source'],
-    metafile: true,
-    write: false,
-  })
+  const { metafile } = await build({ ...commands, write: false })
   const { outputs } = metafile
   const loaded = new Set(['dist/hearsay.js'])
   for (const file of loaded)

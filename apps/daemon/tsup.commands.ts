@@ -1,0 +1,24 @@
+// Bundles both commands with their dependencies, because loading hundreds of modules takes half of their start-up time.
+
+import { fileURLToPath } from 'node:url'
+import type { BuildOptions } from 'esbuild'
+import { builtinsByCall } from '../../tsup.builtins.ts'
+import { COMPACT, REQUIRE_BANNER } from '../../tsup.shared.ts'
+
+export const commands = {
+  absWorkingDir: fileURLToPath(new URL('.', import.meta.url)),
+  entryPoints: ['src/hearsayd.ts', 'src/hearsay.ts'],
+  outdir: 'dist',
+  chunkNames: 'commands-[hash]',
+  bundle: true,
+  splitting: true,
+  platform: 'node',
+  format: 'esm',
+  target: 'node20',
+  ...COMPACT,
+  // Bundle from source, because a fresh clone builds this package before its dependencies.
+  conditions: ['@hearsay/source'],
+  plugins: [builtinsByCall],
+  banner: { js: REQUIRE_BANNER },
+  metafile: true,
+} satisfies BuildOptions
