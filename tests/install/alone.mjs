@@ -55,7 +55,7 @@ export async function checkAlone(folder, packages, installInto) {
     const lines = entries.map((entry, index) => `import * as entry${index} from '${entry}'\nexport { entry${index} }\n`)
     writeFileSync(join(home, 'all.mts'), lines.join(''))
     await check(`${each.name} alone: types are whole, and promise what there is`, () => {
-      const promised = valuesOf(join(home, 'all.mts'))
+      const promised = valuesOf(join(home, 'all.mts'), each.name)
       const program = `const promised = ${JSON.stringify(promised)}
 for (const [index, entry] of ${JSON.stringify(entries)}.entries()) {
   const there = await import(entry)
@@ -83,9 +83,9 @@ function cachingHost(options) {
 
 /**
  * Returns the names of the values in each module that a program imports. Throws on type errors, including those in
- * declarations.
+ * the declarations of the package `name` and of third parties.
  */
-function valuesOf(file) {
+function valuesOf(file, name) {
   const options = {
     module: ts.ModuleKind.NodeNext,
     target: ts.ScriptTarget.ES2022,
@@ -101,7 +101,11 @@ function valuesOf(file) {
   const program = ts.createProgram([file], options, cachingHost(options))
   // The declarations of Node.js and of the language are the same for every package, and take the longest to check.
   const installed = program.getSourceFiles().filter(({ fileName }) => !fileName.startsWith(join(root, 'node_modules')))
-  const problems = installed.flatMap((source) => ts.getPreEmitDiagnostics(program, source))
+  // Each of our other packages has its own turn, with the same files and the same dependencies.
+  const isOfOther = ({ fileName }) => /\/@hearsay\//.test(fileName) && !fileName.includes(`/node_modules/${name}/`)
+  const problems = installed
+    .filter((source) => !isOfOther(source))
+    .flatMap((source) => ts.getPreEmitDiagnostics(program, source))
   if (problems.length > 0)
     throw new Error(
       ts.formatDiagnostics(problems.slice(0, 20), {

@@ -67,10 +67,15 @@ const ring = memberlist.ring('workers')
 await ring.join()
 ${reporter}`
 
-/** `installInto` installs a package without making its dependencies importable. */
+const code = /^```js\n([\s\S]*?)^```$/m.exec(readFileSync(PAGE, 'utf8'))[1]
+const homesIn = (folder) => [join(folder, 'composed'), join(folder, 'node')]
+
+/**
+ * Runs a node in this process, so nothing may block it meanwhile. `installInto` installs a package without making its
+ * dependencies importable.
+ */
 export async function checkComposing(folder, installInto) {
-  const [home, nodeHome] = [join(folder, 'composed'), join(folder, 'node')]
-  const code = /^```js\n([\s\S]*?)^```$/m.exec(readFileSync(PAGE, 'utf8'))[1]
+  const [home, nodeHome] = homesIn(folder)
   await check('docs/composing.md: the program type-checks, and imports nothing internal', () => {
     assert.doesNotMatch(code, /\/internal|@hearsay\/node/)
     installAsReadmeSays(home, PAGE, installInto)
@@ -87,6 +92,11 @@ export async function checkComposing(folder, installInto) {
     assert.deepEqual(members, ['node'])
     assert.match(stderr, /HEARSAY_SEED_UNREACHABLE.*transport/s)
   })
+}
+
+/** `folder` is that of {@link checkComposing}, which has run. */
+export async function checkComposedCluster(folder) {
+  const [home, nodeHome] = homesIn(folder)
   await check(
     'docs/composing.md: three members share a ring with a node and dskit, through a crash, a restart and a leave',
     () => {

@@ -5,10 +5,10 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../scripts/lock.mjs'
-import { run } from '../../scripts/packages/run.mjs'
 import { withSourceModule } from '../kit/processes/typescript.mjs'
 import { check } from '../kit/reports/check.mjs'
 import { installAsReadmeSays } from './readme-alone.mjs'
+import { runAsync } from './run-async.mjs'
 import { typecheckProgram } from './stranger.mjs'
 
 /**
@@ -73,7 +73,10 @@ export async function checkFirstPrograms(folder, packages, installInto) {
           installAsReadmeSays(home, join(source, 'README.md'), installInto)
           writeFileSync(join(home, 'first.mjs'), code)
           typecheckProgram(home, 'first.mjs')
-          assert.equal(run(process.execPath, ['first.mjs'], home, { ETCD_ENDPOINTS: urlOf(server) }), withEtcd[name])
+          assert.equal(
+            await runAsync(process.execPath, ['first.mjs'], home, { ETCD_ENDPOINTS: urlOf(server) }),
+            withEtcd[name],
+          )
         }
       } finally {
         await server.stop()

@@ -26,11 +26,12 @@ import { unpackedPackages } from '../../scripts/packages/standalone.mjs'
 import { RELEASE, requireHistory } from '../../scripts/releases.mjs'
 import { check, finish } from '../kit/reports/check.mjs'
 import { checkAlone, strictInstaller } from './alone.mjs'
-import { checkComposing } from './composing.mjs'
+import { checkComposedCluster, checkComposing } from './composing.mjs'
 import { checkCorePages } from './core-pages.mjs'
 import { checkFirstPrograms } from './first-programs.mjs'
 import { followGettingStarted } from './getting-started.mjs'
 import { keepInstallation, takeInstallation } from './kept-installation.mjs'
+import { checkLoading } from './loading.mjs'
 import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRooms } from './rooms.mjs'
@@ -82,6 +83,7 @@ async function installPackages() {
       await check(`${name}: attw`, () => run('attw', ['--profile', 'esm-only', '--format', 'table', tarball], root))
   }
   await check('dependencies among the packages are pinned', () => assertPinned(packed))
+  await checkLoading(folder)
 
   const programs = writeReadmePrograms(folder, packages)
   const releases = {}
@@ -125,17 +127,24 @@ function buildAndInstall(tarballs, folder) {
 async function runPrograms({ work, programs, releases }) {
   const folder = join(work, 'user')
   const installInto = strictInstaller(join(work, 'store'), folder)
-  await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
-  await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
   await checkComposing(join(work, 'composing'), installInto)
-  if (values.full) await checkRooms(join(work, 'rooms'), installInto)
-  // The README programs have already run above, each with only the packages that it needs.
+  // The README programs run below, each with only the packages that it needs.
   await checkUse(folder, packages, [])
-  await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
-  for (const [release, earlier] of Object.entries(releases)) {
-    await checkTogether([earlier, folder], release)
-    await checkStored(earlier, folder, work, release)
+  const clusters = async () => {
+    await checkComposedCluster(join(work, 'composing'))
+    await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
+    for (const [release, earlier] of Object.entries(releases)) {
+      await checkTogether([earlier, folder], release)
+      await checkStored(earlier, folder, work, release)
+    }
   }
+  const samples = async () => {
+    await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
+    await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
+  }
+  // Both mostly wait for timers.
+  await Promise.all([clusters(), samples()])
+  if (values.full) await checkRooms(join(work, 'rooms'), installInto)
   for (const version of values.node.split(',').filter(Boolean))
     await checkUse(folder, packages, programs, nodeBinary(version))
   await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE]).map(nodeBinary), {

@@ -2,8 +2,8 @@
 
 import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from '../../scripts/packages/run.mjs'
 import { check } from '../kit/reports/check.mjs'
+import { runAsync } from './run-async.mjs'
 
 /** Installs into `home` the packages of the first `npm install` command in a Markdown file. */
 export function installAsReadmeSays(home, file, installInto) {
@@ -18,7 +18,7 @@ export async function checkReadmesAlone(folder, user, packages, programs, instal
     const shortName = name.split('/')[1]
     const own = programs.filter((program) => program.replace(/-\d+$/, '') === `readme-${shortName}`)
     if (own.length === 0) continue
-    await check(`${name}: the README's examples run with what it says to install`, () => {
+    await check(`${name}: the README's examples run with what it says to install`, async () => {
       const home = join(folder, shortName)
       installAsReadmeSays(home, join(source, 'README.md'), installInto)
       const sections = readFileSync(join(source, 'README.md'), 'utf8').split(/^```ts$/m)
@@ -27,7 +27,7 @@ export async function checkReadmesAlone(folder, user, packages, programs, instal
         for (const [, names] of sections[index].matchAll(/^npm install ((?:@hearsay\/[\w.-]+ ?)+)$/gm))
           for (const each of names.split(' ')) installInto(home, each)
         copyFileSync(join(user, `${program}.mjs`), join(home, `${program}.mjs`))
-        run(process.execPath, [`${program}.mjs`], home)
+        await runAsync(process.execPath, [`${program}.mjs`], home)
       }
     })
   }

@@ -11,6 +11,7 @@ import { run } from '../../scripts/packages/run.mjs'
 import { COMMITS, RELEASE } from '../../scripts/releases.mjs'
 import { withSourceModule } from '../kit/processes/typescript.mjs'
 import { check } from '../kit/reports/check.mjs'
+import { runAsync } from './run-async.mjs'
 import { install, pack } from './tarballs.mjs'
 
 /**
@@ -154,15 +155,14 @@ process.exit()
 
 /** Checks that the current packages can read a data directory written by the released packages. */
 export async function checkStored(earlier, today, work, what) {
-  await check(`today's packages open what ${what} stored`, () => {
+  await check(`today's packages open what ${what} stored`, async () => {
     const dataDir = join(work, `kept-${encodeURIComponent(what)}`)
-    const [before, after] = [
-      [earlier, 'write'],
-      [today, 'read'],
-    ].map(([folder, step]) => {
+    const open = (folder, step) => {
       writeFileSync(join(folder, 'keeper.mjs'), keeper)
-      return run(process.execPath, ['keeper.mjs', dataDir, step], folder)
-    })
+      return runAsync(process.execPath, ['keeper.mjs', dataDir, step], folder)
+    }
+    const before = await open(earlier, 'write')
+    const after = await open(today, 'read')
     if (!before.includes('"hits":3') || before !== after) throw new Error(`stored ${before}found  ${after}`)
   })
 }
