@@ -36,6 +36,7 @@ export const parts = [
   realTime('many-members', 'scale crowd --write', { isQuoted: true }),
   realTime('sizing', 'scale sizing --write', { isQuoted: true, clock: 'simulated' }),
   realTime('speed', 'bench --write', { isQuoted: true }),
+  realTime('start', 'bench --start --write', { isQuoted: true }),
   realTime('failover', 'bench --failover --write'),
   realTime('gossip-settings', 'bench --gossip --write'),
   realTime('sharding-speed', 'bench --sharding --write'),

@@ -56,6 +56,9 @@ const heartbeats = besideDskit('Heartbeats')
 const propagation = source('propagation')
 const speed = source('speed')
 
+/** @param {string} what */
+const besideBareNode = (what) => ['hearsay', 'theirs', 'ratio'].map((column) => source('start')(column, what))
+
 /** @param {string[]} row */
 const besideGo = (...row) => [speed('hearsay', ...row), speed('Go', ...row)]
 
@@ -188,7 +191,10 @@ export const quotes = {
       'packet of 1.4 kB by a whole node, at 3,000 a second',
     ),
     'Replica lookup for 1,000 keys, 99 instances': besideGo('key-lookups', '1000 keys, 99 instances in 3 zones'),
-    'First `import` of `@hearsay/node`': [speed('import', '@hearsay/node')],
+
+    'Import `@hearsay/node` and join a member': besideBareNode('import and join'),
+    'The same with a compile cache': besideBareNode('import and join, with a compile cache'),
+    '`hearsay kv get`': besideBareNode('hearsay kv get'),
 
     'Sent in 15 idle seconds, kB': bySize('sent, kB', 'idle'),
     'Sent in the 30 s of a cold start, kB': bySize('sent, kB', 'cold start'),

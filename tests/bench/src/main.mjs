@@ -7,6 +7,7 @@
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
 //   npm run bench -- --release
+//   npm run bench -- --start [--quick] [--json] [--write]
 //   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --ring-stores [--json]
@@ -39,6 +40,7 @@ import { sinceRelease } from './release/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
 import { scaling } from './scaling/main.mjs'
 import { sharding } from './sharding/main.mjs'
+import { start } from './start.mjs'
 import { terminalTable } from './table.mjs'
 
 /** The item groups, in table order. */
@@ -107,6 +109,7 @@ async function runSuite(options) {
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
+  if (options.start) return start(options)
   if (options.release) return sinceRelease()
   if (options['change-path']) return changePath(options)
   if (options.scaling) return scaling(options)
@@ -170,6 +173,7 @@ function optionsOf(args) {
       'ring-stores': { type: 'boolean', default: false },
       'deletion-log': { type: 'boolean', default: false },
       'change-path': { type: 'boolean', default: false },
+      start: { type: 'boolean', default: false },
       release: { type: 'boolean', default: false },
       checkout: { type: 'string' },
       scaling: { type: 'boolean', default: false },
