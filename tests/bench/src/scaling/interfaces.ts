@@ -13,6 +13,7 @@ export interface Interfaces {
   http(request: string, body?: string | URLSearchParams, accept?: string): Promise<void>
   /** Returns the body of a resource. */
   text(path: string): Promise<string>
+  events(path: string): Promise<AsyncIterable<Uint8Array>>
   /** Opens an event stream, and closes it when the first data arrives. */
   firstEvent(path: string): Promise<void>
   command(...args: string[]): Promise<void>
@@ -49,12 +50,13 @@ export async function interfacesOf(node: HearsayNode): Promise<Interfaces> {
     assert(status === exitCodes.ok || status === exitCodes.findings, `hearsay ${args.join(' ')}: ${errors}`)
     totalCommandNs += usedNs
   }
+  const events = async (path: string) => (await send(admin, `GET ${path}`, undefined, 'text/event-stream')).body!
   return {
+    events,
     http: (...request) => send(admin, ...request).then(drain),
     text: async (path) => (await send(admin, `GET ${path}`)).text(),
     async firstEvent(path) {
-      const { body } = await send(admin, `GET ${path}`, undefined, 'text/event-stream')
-      for await (const chunk of body!) if (Buffer.from(chunk).includes('data:')) return
+      for await (const chunk of await events(path)) if (Buffer.from(chunk).includes('data:')) return
     },
     command: (...args) => commandWithInput('', ...args),
     commandWithInput,

@@ -14,6 +14,8 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'scaling')
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const FLAGS = ['--expose-gc', '--no-memory-reducer']
 const FACTOR = 10
+/** The smallest size at which every operation works: one instance in each zone. */
+const SMALLEST = 3
 /** An operation may grow twice as much as its input and result do. */
 const MOST_EXCESS = 2
 const TURN_AIM = { most: 50e6, isAbsolute: true }
@@ -80,7 +82,11 @@ async function selectCollections(only, quick) {
   if (unknown !== undefined) throw new Error(`nothing is called ${unknown}; there are ${Object.keys(all).join(', ')}`)
   return Object.entries(all)
     .filter(([name]) => !only || only.includes(name))
-    .map(([name, { size, ...rest }]) => ({ name, ...rest, sizes: [size / FACTOR, quick ? size / FACTOR : size] }))
+    .map(([name, { size, ...rest }]) => ({
+      name,
+      ...rest,
+      sizes: quick ? [SMALLEST, 2 * SMALLEST] : [size / FACTOR, size],
+    }))
 }
 
 /** Prepares each collection in one process per size, and then measures all of them at once. */
@@ -93,7 +99,7 @@ async function measureBatch(batch, times, profile) {
       console.error(`measuring ${name} …`)
       const sides = sizes.map((size) => start(profile && join(profile, `${name}-${size}`)))
       children.push(...sides)
-      const prepare = (size, at) => sides[at].ask(`prepare ${name} ${size} ${join(directory, `${name}-${size}`)}`)
+      const prepare = (size, at) => sides[at].ask(`prepare ${name} ${size} ${join(directory, `${name}-${at}`)}`)
       const operations = JSON.parse((await Promise.all(sizes.map(prepare)))[0])
       measurements.push(async () => {
         const rows = await (paced
@@ -161,7 +167,7 @@ export async function titles() {
   try {
     const all = []
     for (const name of Object.keys(JSON.parse(await child.ask('list'))))
-      all.push(...JSON.parse(await child.ask(`prepare ${name} 3 ${join(directory, name)}`)))
+      all.push(...JSON.parse(await child.ask(`prepare ${name} ${SMALLEST} ${join(directory, name)}`)))
     return all.map(({ operation }) => operation)
   } finally {
     await child.stop()

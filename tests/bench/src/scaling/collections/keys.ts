@@ -1,7 +1,17 @@
 /** One node with many keys of mixed types, through every interface. */
 import assert from 'node:assert/strict'
 import { counter, defineKey, KvStore, lastWriterMap, orSet, register } from '@hearsay/node'
-import { type Collections, editedIndex, fill, firstOf, HOUR_MS, idOf, startNode, whole } from '../collection.ts'
+import {
+  type Collections,
+  editedIndex,
+  fill,
+  firstOf,
+  HOUR_MS,
+  idOf,
+  keepReading,
+  startNode,
+  whole,
+} from '../collection.ts'
 import { interfacesOf, monitoring } from '../interfaces.ts'
 
 const TENANTS = 97
@@ -83,6 +93,23 @@ export const keys: Collections = {
           '`hearsay observe`': () => command('observe', node.address, '--timeout', '1m'),
           '`hearsay doctor`': () => command('doctor', node.address, '--timeout', '1m'),
         }),
+      }
+    },
+  },
+  'live-page': {
+    items: 'keys, with the live page open',
+    size: 100_000,
+    paced: ['cpu', 'turn'],
+    async prepare(size) {
+      const node = await startNode()
+      await fill(size, (at) => add(node.kv, at))
+      const { events } = await interfacesOf(node)
+      return {
+        'one write a second': async (turn) => {
+          // Opening the page counts toward the longest turn.
+          if (turn === 0) keepReading(await events('/api/v1/overview'))
+          await add(node.kv, editedIndex(turn, size))
+        },
       }
     },
   },
