@@ -38,8 +38,15 @@ const besidePeers =
     return [cell('hearsay', what, ...peers.slice(0, 1)), theirs.join(', ')]
   }
 
+/** The quoted cluster sizes, each with its section of the page. */
+const SIZES = [
+  ['Cost per member', '30'],
+  ['Cost per member', '100'],
+]
+
 /** @type {(column: string, phase: string) => string[]} */
-const bySize = (column, phase) => [30, 100, 300].map((size) => source('sizing')(column, `${size} members, ${phase}`))
+const bySize = (column, phase) =>
+  SIZES.map(([section, size]) => source('sizing', section)(column, `${size} members, ${phase}`))
 
 const cost = besidePeers('cost')
 const messages = besidePeers('messaging-speed')
@@ -199,6 +206,8 @@ export const quotes = {
     'Sent in 15 idle seconds, kB': bySize('sent, kB', 'idle'),
     'Sent in the 30 s of a cold start, kB': bySize('sent, kB', 'cold start'),
     'Sent in 15 s that replace three members, kB': bySize('sent, kB', 'deploy'),
+    'Sent in the 30 s after ten members crash, kB': bySize('sent, kB', 'crash'),
+    'Time until all have declared the ten dead, ms': bySize('agreed after, ms', 'crash'),
     'Open connections': bySize('open connections', 'idle'),
     'Heap and buffers, MB': bySize('memory, MB', 'idle'),
   },
