@@ -3,8 +3,8 @@
  * writer or a time, so the names in an application's data have no meaning here.
  */
 import { createHash } from 'node:crypto'
-import type { AnyValueType, KvChange } from '@hearsay/kv'
-import { decodeValue, toJsonValue } from '@hearsay/kv/internal'
+import { type AnyValueType, decodeValue, type KvChange } from '@hearsay/kv'
+import { toJsonValue } from '@hearsay/kv/internal'
 
 /** Strings in the overview are truncated to this length. */
 const MAX_TEXT_LENGTH = 120
