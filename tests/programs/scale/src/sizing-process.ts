@@ -188,9 +188,9 @@ function disputed(): string | undefined {
   if (replicas.length !== count - crashedCount) return `${replicas.length} members run`
   const running = new Set(replicas.map(({ node }) => node.name))
   const isEveryone = (names: string[]) => names.length === running.size && names.every((name) => running.has(name))
-  const ownersOn = (node: HearsayNode) => SAMPLE_KEYS.map((key) => node.ring(RING).owner(key).instance.id)
+  const ownersOn = (node: HearsayNode) => SAMPLE_KEYS.map((key) => node.ring(RING).owner(key)?.instance.id ?? '')
   const owners = ownersOn(replicas[0]!.node)
-  if (!owners.every((owner) => running.has(owner))) return 'a key belongs to a member that has stopped'
+  if (!owners.every((owner) => running.has(owner))) return 'a key has no running owner'
   for (const { node } of replicas) {
     const working = node.ring(RING).working()
     if (!isEveryone(liveNames(node))) return `${node.name} has the wrong members`
