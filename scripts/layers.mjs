@@ -25,7 +25,7 @@ const layers = {
   'packages/lease': { etcd: 'any' },
   'packages/ring-stores': { encoding: 'any', etcd: 'any', ring: 'any', kv: 'type' },
   'packages/serf': { encoding: 'any', wire: 'any', membership: 'any' },
-  'packages/admin': { kv: 'type', membership: 'type', ring: 'type', wire: 'type' },
+  'packages/admin': { kv: 'any', membership: 'type', ring: 'type', wire: 'type' },
   'packages/simulator': {
     encoding: 'any',
     wire: 'any',
