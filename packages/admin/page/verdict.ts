@@ -123,8 +123,8 @@ export function verdict(
 }
 
 /**
- * Returns the members that were declared dead and reaped, or none if at least as many new members joined, since
- * restarts often change names.
+ * Returns the members that were declared dead and reaped. Restarts often change names, so each new member stands for
+ * one of them, the earliest first.
  */
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {
   const known = new Set(members.map(({ name }) => name))
@@ -138,8 +138,7 @@ function missed(members: readonly MemberJson[], events: readonly TimelineJson[],
   const newcomers = recent.filter(
     ({ type, at, member }) => type === 'join' && Date.parse(at) >= sinceMs && !dead.has(member.name),
   )
-  const missing = [...dead].filter((name) => !known.has(name))
-  return missing.length > newcomers.length ? missing : []
+  return [...dead].filter((name) => !known.has(name)).slice(newcomers.length)
 }
 
 /** Returns the latest recent conflict of each member that still holds its name. */

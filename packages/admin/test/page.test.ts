@@ -95,7 +95,8 @@ describe('the cluster status', () => {
     }))
   it.each([
     ['n9 is missing', 'warn', happened([1, 'join', 'n9'], [2, 'fail', 'n9'], [3, 'reap', 'n9'])],
-    ['2 of 4 members are unreachable', 'bad', happened([2, 'fail', 'n8'], [2, 'fail', 'n9'], [3, 'join', 'n1'])],
+    ['2 of 4 members are unreachable', 'bad', happened([2, 'fail', 'n8'], [2, 'fail', 'n9'])],
+    ['n9 is missing', 'warn', happened([1, 'fail', 'n8'], [2, 'join', 'n1'], [3, 'fail', 'n9'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n1'], [3, 'join', 'n1'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [3, 'join', 'n1'])],
     ['All 2 members are healthy', 'good', happened([1.95, 'join', 'n1'], [2, 'suspect', 'n9'], [2.5, 'fail', 'n9'])],
