@@ -63,6 +63,14 @@ describe('a node reports', () => {
     expect(warnings).toEqual([UNREACHABLE])
   })
 
+  it('no spare seed when it leaves within a minute of joining', async () => {
+    const cluster = new Cluster()
+    const first = await cluster.start('first')
+    const { node, warnings } = await cluster.start('second', undefined, { join: [first.node.address, NOBODY] })
+    await cluster.finish(node.leave())
+    expect(warnings).toEqual([])
+  })
+
   it('no seed that its provider has stopped listing', async () => {
     const cluster = new Cluster()
     const seeds = [(await cluster.start('first')).node.address, NOBODY]
