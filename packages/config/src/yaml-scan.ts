@@ -10,6 +10,18 @@ const MAX_YAML_DEPTH = 64
  */
 const MAX_YAML_TOKENS = 400_000
 
+/** Maximum number of characters of one key, value or comment in a YAML file. */
+const MAX_YAML_VALUE_LENGTH = 1024 * 1024
+
+/**
+ * Maximum number of characters in a YAML file, apart from the tenants of a runtime file. The parser needs about 32
+ * bytes for each character in double quotes.
+ */
+const MAX_YAML_LENGTH = 4 * 1024 * 1024
+
+/** Number of characters after which the parser pauses even if they hold few tokens. */
+const CHARACTERS_PER_STEP = 64 * 1024
+
 /** Number of tokens between two pauses, which take a few milliseconds to parse. */
 export const TOKENS_PER_STEP = 4096
 
@@ -48,8 +60,16 @@ export function* scanYaml(text: string, lines: LineCounter, skipping: Skipping |
   let isScalar = false
   let readCount = 0
   let droppedCount = 0
+  let droppedLength = 0
+  let pausedAt = 0
+  const exceeding = (offset: number, message: string): Scan => ({ ...scan, exceeded: { offset, message } })
   for (const source of new Lexer().lex(text)) {
     const { offset } = parser
+    if (source.length > MAX_YAML_VALUE_LENGTH)
+      return exceeding(
+        offset,
+        `has too long a value: the limit is ${MAX_YAML_VALUE_LENGTH} characters (MAX_YAML_VALUE_LENGTH)`,
+      )
     for (const token of parser.next(source)) {
       tokens.push(token)
       if (token.type === 'document') isFirstDocument = false
@@ -62,19 +82,22 @@ export function* scanYaml(text: string, lines: LineCounter, skipping: Skipping |
     else if (type === 'alias' && isFirstDocument && !anchors.has(source.slice(1)))
       danglingAliases.push({ name: source.slice(1), offset })
     // The stack begins with the document.
-    if (parser.stack.length > MAX_YAML_DEPTH + 1 && CST.isCollection(parser.stack.at(-1))) {
-      const message = `is nested too deeply: the limit is ${MAX_YAML_DEPTH} levels (MAX_YAML_DEPTH)`
-      return { ...scan, exceeded: { offset, message } }
-    }
-    if (++readCount - droppedCount > MAX_YAML_TOKENS) {
-      const message = `is too long: the limit is ${MAX_YAML_TOKENS} keys, values and separators (MAX_YAML_TOKENS)`
-      return { ...scan, exceeded: { offset, message } }
-    }
-    if (readCount % TOKENS_PER_STEP !== 0) continue
+    if (parser.stack.length > MAX_YAML_DEPTH + 1 && CST.isCollection(parser.stack.at(-1)))
+      return exceeding(offset, `is nested too deeply: the limit is ${MAX_YAML_DEPTH} levels (MAX_YAML_DEPTH)`)
+    if (++readCount - droppedCount > MAX_YAML_TOKENS)
+      return exceeding(
+        offset,
+        `is too long: the limit is ${MAX_YAML_TOKENS} keys, values and separators (MAX_YAML_TOKENS)`,
+      )
+    if (parser.offset - droppedLength > MAX_YAML_LENGTH)
+      return exceeding(offset, `is too long: the limit is ${MAX_YAML_LENGTH} characters (MAX_YAML_LENGTH)`)
+    if (readCount % TOKENS_PER_STEP !== 0 && parser.offset - pausedAt < CHARACTERS_PER_STEP) continue
+    pausedAt = parser.offset
     const block = skipping && isFirstDocument ? skippedBlock(parser.stack, skipping) : undefined
     const entries = block ? takeFinished(block, keptCounts) : []
     if (skipping && block && entries.length > 0) {
       droppedCount += sizeOf(entries)
+      droppedLength += sizeOf(entries, (text) => text.length)
       const directives = tokens.filter(({ type }) => type === 'directive')
       const document = { ...(parser.stack[0] as CST.Document), value: blockOf(block, entries) }
       if (!skipping.check([...directives, document], block.offset)) return scan
@@ -126,11 +149,14 @@ function blockOf(block: Block, entries: CST.CollectionItem[]): CST.Token {
   return { ...block, items, end: [{ ...block.start, type: 'flow-map-end', source: '}' }] }
 }
 
-/** Returns the number of tokens in a part of the syntax tree, or `Infinity` if one of them is an anchor. */
-function sizeOf(part: unknown): number {
+/**
+ * Returns the total size of the tokens in a part of the syntax tree, by default their number, or `Infinity` if one of
+ * them is an anchor.
+ */
+function sizeOf(part: unknown, sizeOfToken = (_text: string): number => 1): number {
   if (typeof part !== 'object' || part === null) return 0
   if ('type' in part && part.type === 'anchor') return Number.POSITIVE_INFINITY
-  let size = 'source' in part ? 1 : 0
-  for (const inner of Array.isArray(part) ? part : Object.values(part)) size += sizeOf(inner)
+  let size = 'source' in part ? sizeOfToken(String(part.source)) : 0
+  for (const inner of Array.isArray(part) ? part : Object.values(part)) size += sizeOf(inner, sizeOfToken)
   return size
 }

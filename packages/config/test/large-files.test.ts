@@ -84,6 +84,37 @@ describe('a runtime file with many tenants', () => {
   })
 })
 
+describe('a file with long values', () => {
+  const read = (text: string) => readMultiSwitch([fileWith(text + toEtcd)])
+  const block = (length: number) => `|\n${'      certificate line\n'.repeat(length / 23)}`
+
+  it.each([
+    ['in double quotes', `"${'abcd'.repeat(3_000_000)}"\n`],
+    ['in single quotes', `'${'ab'.repeat(600_000)}'\n`],
+    ['without quotes', `${'ab'.repeat(600_000)}\n`],
+    ['in a block', block(1_200_000)],
+  ])('is refused within the first step for one value %s', (_, value) => {
+    const step = readYamlInSteps(`overrides:\n  t:\n    x: ${value}`, () => true).next()
+    expect(step.value?.problems).toEqual([
+      { line: expect.any(Number), message: expect.stringContaining('MAX_YAML_VALUE_LENGTH') },
+    ])
+  })
+
+  it('may hold a certificate bundle of 1 MB', () => {
+    expect(read(`overrides:\n  t:\n    x: ${block(1_000_000)}`)).toEqual({ primary: 'etcd' })
+  })
+
+  it('is refused if the values that stay in memory are too long together', () => {
+    expect(() => read(lines(15, (at) => `x${at}: "${'a'.repeat(1_000_000)}"`))).toThrow('MAX_YAML_LENGTH')
+  })
+
+  it("is read with a pause after each tenant's long value, however long they are together", () => {
+    const text = `overrides:\n${lines(50, (at) => `  t${at}: '${'a'.repeat(100_000)}'`)}`
+    expect(read(text)).toEqual({ primary: 'etcd' })
+    expect([...readYamlInSteps(text, () => true)].length).toBeGreaterThanOrEqual(50)
+  })
+})
+
 describe('a configuration file', () => {
   function problemsOf(text: string): string {
     const request = parseConfig([`-config.file=${fileWith(text)}`], {})
