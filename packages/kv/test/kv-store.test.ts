@@ -1,7 +1,8 @@
 // Tests what a store receives and sends through its delegate.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
+import { Entry } from '../src/replica/entry.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import type { KvRejection } from '../src/store/subscribers.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
@@ -246,6 +247,18 @@ describe('reading a store', () => {
     expect(peer.store.entry('flags/a')).toMatchObject({ sizeBytes: encoded.length, type: mapType })
     expect(peer.store.entry('nothing')).toBeUndefined()
     expect(peer.store.get('flags/b', register<string>())?.value).toBe('on')
+  })
+})
+
+describe('listing tombstones', () => {
+  it('reads only the deleted keys, and sorts them', async () => {
+    const { store } = new StorePeer({})
+    for (let at = 0; at < 50; at++) await store.update(`k${at}`, mapType, (state) => state.set('a', 1))
+    for (const key of ['k7', 'k30']) await store.delete(key)
+    const reads = vi.spyOn(Entry.prototype, 'at')
+    onTestFinished(() => reads.mockRestore())
+    expect(store.tombstones().map(({ key }) => key)).toEqual(['k30', 'k7'])
+    expect(reads).toHaveBeenCalledTimes(2)
   })
 })
 

@@ -3,7 +3,7 @@
 import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType, Trimmed } from '../contract/value-type.ts'
 import { isEmpty } from '../rules/states.ts'
-import type { Times } from '../rules/type-rules.ts'
+import { NEVER, type Times } from '../rules/type-rules.ts'
 import { LENGTH_BYTES } from './codec.ts'
 import { DecodedStates } from './decoded-states.ts'
 import { BucketDigests } from './digests.ts'
@@ -64,8 +64,10 @@ const FIRST_RETRY_MS = 1000
 export class EntryTable {
   // Invariants: `totalBytes` is the sum of the entries' `sentBytes`, and `digests` and `reserved` cover exactly the
   // stored entries. Every other table has only stored keys. A key with an expiry is scheduled for a sweep, an evictable
-  // key has expired, and `purgeAt` is set while `#deletedKeys` has a key.
+  // key has expired, and `purgeAt` is set while `#purgeableKeys` has a key.
   readonly byKey = new Map<string, Entry>()
+  /** The keys that are deleted, or were written after a deletion, which applies again when that write expires. */
+  readonly deletedKeys = new Set<string>()
   /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
   /** Tombstones dropped from all values, including those of keys that have been purged since. */
@@ -98,7 +100,7 @@ export class EntryTable {
   #byPrefix: PrefixIndex | undefined
   /** The keys that `#byPrefix` lacks while it is being built. The iterator also reaches keys that are created later. */
   #unindexed: Iterator<string, undefined> | undefined
-  readonly #deletedKeys = new Set<string>()
+  readonly #purgeableKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
   readonly #clock: StoreClock
@@ -204,14 +206,14 @@ export class EntryTable {
    */
   purge(now: number): readonly Entry[] {
     const purged: Entry[] = []
-    for (const key of this.#deletedKeys) {
+    for (const key of this.#purgeableKeys) {
       const entry = this.byKey.get(key)
       // The key has been written again since its deletion.
-      if (!entry?.deleted) this.#deletedKeys.delete(key)
+      if (!entry?.deleted) this.#purgeableKeys.delete(key)
       else if (isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)) purged.push(entry)
     }
     for (const { key } of purged) this.remove(key)
-    this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
+    this.purgeAt = this.#purgeableKeys.size > 0 ? now + this.#purgeAfterMs : undefined
     return purged
   }
 
@@ -338,6 +340,8 @@ export class EntryTable {
     this.revision++
     this.byKey.set(key, entry)
     this.listedCount += Number(entry.isListed) - Number(before?.isListed ?? false)
+    if (entry.deleted || entry.deletedAt > NEVER) this.deletedKeys.add(key)
+    else this.deletedKeys.delete(key)
     if (before !== undefined) entry.succeed(before)
     else if (this.#unindexed === undefined) this.#byPrefix?.add(key)
     entry.trackDecoding(this.decoded.onDecoded)
@@ -347,7 +351,7 @@ export class EntryTable {
     const reserve = reserveOf(key, type.codecId)
     if (reserve) this.reserved[reserve].add(key)
     if (entry.deleted && this.#purgeAfterMs > 0 && !entry.rules.guardsRecreatedKeys) {
-      this.#deletedKeys.add(key)
+      this.#purgeableKeys.add(key)
       this.purgeAt ??= now + this.#purgeAfterMs
     }
   }
@@ -368,13 +372,14 @@ export class EntryTable {
     this.retiredVersion = Math.max(this.retiredVersion, entry.highestVersion)
     this.byKey.delete(key)
     this.listedCount -= Number(entry.isListed)
+    this.deletedKeys.delete(key)
     this.#byPrefix?.delete(key)
     for (const listener of this.keyListeners) listener(key)
     this.digests.removed(entry)
     this.totalBytes -= entry.sentBytes
     this.unencoded.delete(key)
     this.tombstones.delete(key)
-    this.#deletedKeys.delete(key)
+    this.#purgeableKeys.delete(key)
     this.reserved.rings.delete(key)
     this.reserved.published.delete(key)
     this.#unschedule(key)

@@ -190,6 +190,12 @@ export class KvMachine {
     return entries.keysWith(prefix).map((key) => entries.byKey.get(key)!)
   }
 
+  /** Returns the entries of {@link EntryTable.deletedKeys}, sorted by key. */
+  deletedEntries(): Entry[] {
+    const { deletedKeys, byKey } = this.#replica.entries
+    return [...deletedKeys].sort().map((key) => byKey.get(key)!)
+  }
+
   /** See {@link EntryTable.keysWith}. */
   keysWith(prefix: string, after: string, limit: number): string[] {
     return this.#replica.entries.keysWith(prefix, after, limit)
