@@ -82,3 +82,27 @@ it("ignores the result of a notification's handler", async () => {
   }
   expect([seen.size, warnings]).toEqual([4, []])
 })
+
+describe('an answer with too many elements', () => {
+  it.each([
+    ['alone', (list: unknown) => list],
+    ['after the result of a write', async (list: unknown, node: HearsayNode) => [await hit(node), list]],
+  ])('is refused without reading them, %s', async (_, answerWith) => {
+    const node = await start({ name: 'a', transport: memoryNetwork() })
+    let readCount = 0
+    const last = { enumerable: true, get: () => ++readCount }
+    const list = Object.defineProperty([], 5_000_000, last)
+    node.handle('get', () => answerWith(list, node))
+    await expect(node.request('a', 'get')).rejects.toThrow('MAX_VALUE_FIELDS')
+    expect(readCount).toBe(0)
+  })
+
+  it('is not read past the limit if its parts exceed it together', async () => {
+    const node = await start({ name: 'a', transport: memoryNetwork() })
+    let readCount = 0
+    const last = Object.defineProperty({}, 'id', { enumerable: true, get: () => ++readCount })
+    node.handle('get', () => [Array(5000).fill(Array(1000).fill(0)), last])
+    await expect(node.request('a', 'get')).rejects.toThrow('MAX_VALUE_FIELDS')
+    expect(readCount).toBe(0)
+  })
+})

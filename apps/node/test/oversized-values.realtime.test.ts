@@ -4,7 +4,8 @@ import { expect, it } from 'vitest'
 import { runCapped } from '../../../tests/kit/processes/capped.ts'
 
 const program = `
-import { createNode, lastWriterMap, orSet, register } from '@hearsay/node'
+import { createNode, defineKey, lastWriterMap, orSet, register } from '@hearsay/node'
+import { encodeValue } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 
 const rowsOf = (shared) => Array.from({ length: 20_000 }, (_, id) => ({ id, shared }))
@@ -30,6 +31,9 @@ const calls = {
   map: (name) => b.kv.update('m', lastWriterMap, (map) => map.set('x', values[name])),
   set: (name) => b.kv.update('s', orSet, (set) => set.add(values[name])),
   publish: (name) => b.publish('p', values[name]),
+  default: async (name) => defineKey('d', { default: values[name] }),
+  encodeValue: async (name) => encodeValue(values[name]),
+  tags: (name) => createNode({ transport: network, logger: false, tags: { name: values[name] } }),
 }
 const outcomes = {}
 for (const [call, run] of Object.entries(calls)) {
@@ -48,6 +52,7 @@ it('refuses values with shared objects, shared levels and shared text within a h
   expect(await runCapped(import.meta.dirname, program)).toEqual({
     answer: refusals('HANDLER_FAILED', 'TOO_LARGE MAX_BODY_BYTES'),
     ...{ request: message, send: message, broadcast: message, topic: message },
-    ...{ register: write, map: write, set: write, publish: write },
+    ...{ register: write, map: write, set: write, publish: write, default: write, encodeValue: write },
+    tags: Array(3).fill(expect.stringContaining('MAX_META_BYTES')),
   })
 })

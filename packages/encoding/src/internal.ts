@@ -30,6 +30,7 @@ export {
 } from './msgpack.ts'
 export { Scan, scanMsgpack } from './plain-data/scan.ts'
 export {
+  isSizeProblem,
   MAX_VALUE_DEPTH,
   MAX_VALUE_FIELDS,
   MAX_VALUE_ITEMS,

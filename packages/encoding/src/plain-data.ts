@@ -5,6 +5,7 @@
 import type { BytePages } from './bytes.ts'
 import { fastDecode } from './plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
+import { Preparation } from './plain-data/prepare.ts'
 import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
 import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue, type SizeLimit } from './plain-data/values.ts'
 
@@ -37,6 +38,13 @@ export function encodeData(value: unknown, path: string, invalid: InvalidData, l
   scratch ??= new Uint8Array(MAX_FAST_BYTES)
   const end = encodeExclusively(value, scratch, 0)
   return end < 0 ? referenceEncode(value, path, invalid, limit) : scratch.slice(0, end)
+}
+
+/** Throws what {@link encodeData} would throw, without building an encoding that repeats each shared part. */
+export function assertData(value: unknown, path: string, invalid: InvalidData): void {
+  scratch ??= new Uint8Array(MAX_FAST_BYTES)
+  if (isEncoding || encodeExclusively(value, scratch, 0) < 0)
+    new Preparation(invalid, undefined).prepare(value, path, 0)
 }
 
 /** The size of the buffers that {@link encodePooledData} shares between values. */

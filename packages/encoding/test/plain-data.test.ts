@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/index.ts'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
 import { referenceEncode } from '../src/plain-data/reference.ts'
-import { decodeData, encodeData, encodePooledData } from '../src/plain-data.ts'
+import { assertData, decodeData, encodeData, encodePooledData } from '../src/plain-data.ts'
 
 const invalid = (message: string): Error => new Error(message)
 
@@ -92,4 +92,14 @@ it('the plain data decoder rejects a __proto__ key on every attempt and in every
   const name = toHex(Buffer.from('__proto__'))
   for (const header of ['a9', 'a9', 'd909', 'da0009', 'db00000009'])
     expect(() => decodeData(fromHex(`82a16101${header}${name}81a16101`), invalid)).toThrow(/__proto__ is not allowed/)
+})
+
+describe('assertData', () => {
+  it('validates a large value without encoding it', () => {
+    const rows = Array(2000).fill({ text: 'x'.repeat(50_000) })
+    const before = process.memoryUsage().arrayBuffers
+    assertData(rows, 'state', (message) => new Error(message))
+    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(10_000_000)
+    expect(() => assertData([rows, Symbol()], 'state', (message) => new Error(message))).toThrow('state[1]: a symbol')
+  })
 })

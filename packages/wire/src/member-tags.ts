@@ -1,5 +1,5 @@
 /** Encodes member tags as memberlist metadata: a marker followed by a MessagePack map. */
-import { decodeData, encodeData, type InvalidData, type PlainValue } from '@hearsay/encoding/plain-data'
+import { decodeData, encodeData, type InvalidData, type PlainValue, type SizeLimit } from '@hearsay/encoding/plain-data'
 
 /** Plain data that a member announces about itself, such as its role or its HTTP port. */
 export type MemberTags = { readonly [name: string]: PlainValue | undefined }
@@ -14,8 +14,8 @@ const noTags: MemberTags = Object.freeze({})
 const malformed: InvalidData = (message) => new Error(message)
 
 /** Encodes tags as metadata. Throws the result of `invalid` for a value that is not plain data. */
-export function encodeMemberTags(tags: MemberTags, invalid: InvalidData): Uint8Array {
-  const map = encodeData(tags, 'tags', invalid)
+export function encodeMemberTags(tags: MemberTags, invalid: InvalidData, limit?: SizeLimit): Uint8Array {
+  const map = encodeData(tags, 'tags', invalid, limit)
   const meta = new Uint8Array(MARKER.length + map.length)
   meta.set(MARKER)
   meta.set(map, MARKER.length)

@@ -8,7 +8,7 @@ import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall, valueTypeProb
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import { Written } from '../values/lww-value.ts'
-import { decodeValue, encodeValueAt, type PlainValue } from '../values/msgpack.ts'
+import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 import type { OrSet } from '../values/or-set.ts'
 import type { Register } from '../values/register.ts'
 import { parse } from './schemas.ts'
@@ -94,7 +94,7 @@ export function defineKey(
     throw invalid('type must be a value type, such as counter, orSet or lastWriterMap')
   if (given === undefined) return type ? family(name, { type }) : family(name, { schema })
   if (type !== undefined) throw invalid('a key with a type has no default: it reads as empty until it is written')
-  const bytes = encodeValueAt(given as PlainValue, `the default of ${shown(name)}: $`)
+  const bytes = encodeWritten(given, `the default of ${shown(name)}: $`)
   if (schema) parse(schema, decodeValue(bytes), `${shown(name)}: the default`)
   return family(name, { schema, fallback: Written.edit(bytes, { ttlMs: undefined }) })
 }

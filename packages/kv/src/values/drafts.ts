@@ -4,7 +4,7 @@
  */
 import { compareBytes } from '@hearsay/encoding/internal'
 import { KvError } from '../contract/errors.ts'
-import { decodeValue, encodeValue, type PlainValue } from './msgpack.ts'
+import { decodeValue, encodeStored, encodeWritten } from './msgpack.ts'
 import { isReadOf } from './shared-value.ts'
 
 /** A store that may lack the cluster's values, because it has found its first peer only just now, or not yet. */
@@ -59,9 +59,7 @@ export class UpdateCall {
   get hasAssigned(): boolean {
     if (this.hasSetEarlierRead) return true
     try {
-      return [...(this.copies ?? [])].some(
-        ([copy, bytes]) => compareBytes(encodeValue(copy as PlainValue), bytes) !== 0,
-      )
+      return [...(this.copies ?? [])].some(([copy, bytes]) => compareBytes(encodeWritten(copy), bytes) !== 0)
     } catch {
       // Only an assignment can have made a decoded value impossible to encode.
       return true
@@ -77,7 +75,7 @@ export class UpdateCall {
       return value
     }
     const copy = decodeValue(bytes!)
-    this.copies.set(copy, encodeValue(copy))
+    this.copies.set(copy, encodeStored(copy))
     return copy
   }
 }

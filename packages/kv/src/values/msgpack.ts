@@ -23,18 +23,17 @@ export const invalidValue: InvalidData = (message) => new KvError('VALUE_INVALID
  * as 64-bit integers, because other languages do not accept floats for them. Lone surrogates become U+FFFD.
  *
  * Throws VALUE_INVALID, with the path, for anything that is not plain data: functions, symbols, class instances,
- * `undefined` outside a property, integers beyond 64 bits, or nesting deeper than 64 levels.
+ * `undefined` outside a property, integers beyond 64 bits, or nesting deeper than 64 levels. Throws STORE_FULL
+ * for a value whose encoding is larger than a store.
  */
 export function encodeValue<Value>(value: PlainArgument<Value>): Uint8Array
 export function encodeValue(value: PlainValue): Uint8Array
 export function encodeValue(value: PlainValue): Uint8Array {
-  return encodeValueAt(value, '$')
+  return encodeWritten(value)
 }
 
-/** Like {@link encodeValue}, for part of a larger value. Paths in error messages start with `path`. */
-export function encodeValueAt(value: PlainValue, path: string): Uint8Array {
-  return encodeData(value, path, invalidValue)
-}
+/** Like {@link encodeValue}, for data that a store already holds, whose size the store's own limit bounds. */
+export const encodeStored = (value: PlainValue): Uint8Array => encodeData(value, '$', invalidValue)
 
 /** Maximum size of a value that an application writes: the default size of a whole store. */
 const MAX_WRITTEN_BYTES = 64 * 1024 * 1024
@@ -48,11 +47,11 @@ const writtenLimit: SizeLimit = {
     ),
 }
 
-/** Like {@link encodeValueAt}, for a value that an application writes. Throws STORE_FULL if no store could hold it. */
+/** Like {@link encodeValue}, for a value of any type. Paths in error messages start with `path`. */
 export const encodeWritten = (value: unknown, path = '$'): Uint8Array =>
   encodeData(value, path, invalidValue, writtenLimit)
 
-/** Like {@link encodeValue}, but the result may be a view of a shared buffer, which saves an allocation. */
+/** Like {@link encodeStored}, but the result may be a view of a shared buffer, which saves an allocation. */
 export const encodePooled = (value: PlainValue): Uint8Array => encodePooledData(value, '$', invalidValue)
 
 /**
@@ -64,12 +63,12 @@ export function decodeValue(bytes: Uint8Array): PlainValue {
 }
 
 /**
- * Like {@link encodeValueAt}, for a value parsed from JSON. Rejects infinite numbers, which result from overflow while
+ * Like {@link encodeWritten}, for a value parsed from JSON. Rejects infinite numbers, which result from overflow while
  * parsing.
  */
 export function encodeJsonAt(value: unknown, path: string): Uint8Array {
   // Encode first, because that also limits the nesting depth for the recursive check below.
-  const bytes = encodeValueAt(value as PlainValue, path)
+  const bytes = encodeWritten(value, path)
   assertFinite(value, path)
   return bytes
 }

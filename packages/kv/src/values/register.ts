@@ -9,7 +9,7 @@ import { callable, type WriteOptions } from './common.ts'
 import { editable, editResult } from './drafts.ts'
 import { entryEdit, readEntry } from './entry-edits.ts'
 import { isInvisibleOver, Written, type WrittenJson } from './lww-value.ts'
-import { encodePooled, encodeValue, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
+import { encodePooled, encodeStored, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { printAs } from './printing.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
@@ -123,7 +123,7 @@ function decode(bytes: Uint8Array): Any {
 const type: RegisterType<PlainValue> = {
   codecId: 'hearsay.register',
   empty: () => empty,
-  encode: ({ written }) => encodeValue(written?.encode() ?? []),
+  encode: ({ written }) => encodeStored(written?.encode() ?? []),
   encodePooled: ({ written }) => encodePooled(written?.encode() ?? []),
   decode,
   merge,

@@ -24,12 +24,18 @@ interface TagOptions {
   readonly zoneAwareRouting?: { readonly zone: string } | undefined
 }
 
+const tagsLimit = {
+  maxBytes: MAX_META_BYTES,
+  tooLarge: () =>
+    new Error(`are too large: the limit is ${MAX_META_BYTES} bytes (MAX_META_BYTES). Use publish() for larger data`),
+}
+
 /** Whether the options have tags. An empty object counts as none. */
 export const hasTags = ({ tags }: TagOptions): boolean => tags !== undefined && Object.keys(tags).length > 0
 
 /** The metadata of a member, not counting its zone. The options must have passed {@link checkTags}. */
 export const ownMeta = (options: TagOptions): Uint8Array | undefined =>
-  hasTags(options) ? encodeMemberTags(options.tags!, (message) => new Error(message)) : options.meta
+  hasTags(options) ? encodeMemberTags(options.tags!, (message) => new Error(message), tagsLimit) : options.meta
 
 /** Validates the `tags` option and records any problems. */
 export function checkTags(problems: OptionProblems, options: TagOptions): void {
