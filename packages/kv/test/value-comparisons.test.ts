@@ -1,8 +1,8 @@
 // Tests what a comparison of a large value sends when a member does not answer, or restarts in the middle.
 import { expect, it } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
-import { decodeStoreMessage, type ValueBucketsMessage } from '../src/direct/messages.ts'
-import { ValueComparisons } from '../src/direct/value-comparisons.ts'
+import { decodeStoreMessage, type ValueBucketsMessage, type ValueDifferencesMessage } from '../src/direct/messages.ts'
+import { MAX_WAITING_COMPARISONS, ValueComparisons } from '../src/direct/value-comparisons.ts'
 import { decodePair } from '../src/replica/codec.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { VirtualSystem } from './virtual-system.ts'
@@ -18,6 +18,7 @@ function setUp() {
   const member = {
     connection: 1,
     requests: [] as ValueBucketsMessage[],
+    answers: [] as ValueDifferencesMessage[],
     pairs: [] as { readonly size: number; accept(): void }[],
     outcomes: [] as (boolean | undefined)[],
   }
@@ -25,10 +26,14 @@ function setUp() {
     system,
     sliceMs: 4,
     firstId: 0,
-    confirmableValue: () => undefined,
+    confirmableValue: () => wanted,
     idle: async () => {},
     connectionId: () => member.connection,
-    post: (_, payload) => member.requests.push(decodeStoreMessage(payload) as ValueBucketsMessage),
+    post(_, payload) {
+      const message = decodeStoreMessage(payload)
+      if (message?.kind === 'value-buckets') member.requests.push(message)
+      if (message?.kind === 'value-differences') member.answers.push(message)
+    },
     confirm(name, _, payload, onSettled) {
       member.pairs.push({
         size: lastWriterMap.decode(decodePair(payload)!.value).size,
@@ -44,16 +49,37 @@ function setUp() {
   return { system, member, comparisons, request }
 }
 
-it('sends the whole value to a member that does not answer, and asks it again only on a new connection', async () => {
+it('sends the whole value if an answer is lost, and still compares the next one', async () => {
   const { system, member, request } = setUp()
   await request()
   expect(member.pairs).toEqual([])
   await system.advance(1000)
   await request()
-  expect([member.requests.length, member.pairs.map(({ size }) => size)]).toEqual([1, [SIZE, SIZE]])
-  member.connection++
+  expect([member.requests.length, member.pairs.map(({ size }) => size)]).toEqual([2, [SIZE]])
+})
+
+it('sends the whole value at once, and only once, to a member that states that it cannot compare', async () => {
+  const { system, member, comparisons, request } = setUp()
   await request()
-  expect([member.requests.length, member.pairs.length]).toEqual([2, 2])
+  comparisons.declined('another')
+  expect(member.pairs).toEqual([])
+  comparisons.declined('b')
+  expect(member.pairs.map(({ size }) => size)).toEqual([SIZE])
+  await system.advance(1000)
+  expect(member.pairs).toHaveLength(1)
+})
+
+it('answers every request of a burst, and reports all buckets for those beyond the limit', async () => {
+  const { system, member, comparisons, request } = setUp()
+  await request()
+  const asked = member.requests[0]!
+  for (let id = 0; id < MAX_WAITING_COMPARISONS + 3; id++) comparisons.asked('b', { ...asked, id })
+  await system.advance(10)
+  const all = asked.digests.filter((digest) => digest !== 0).length
+  expect(member.answers.toSorted((a, b) => a.id - b.id).map(({ positions }) => positions.size)).toEqual([
+    ...Array(MAX_WAITING_COMPARISONS).fill(0),
+    ...Array(3).fill(all),
+  ])
 })
 
 it.each([

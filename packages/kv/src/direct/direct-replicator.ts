@@ -20,6 +20,7 @@ import { Dissemination, type OnSettled } from './dissemination.ts'
 import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
 import {
   type BucketsMessage,
+  CANNOT_COMPARE,
   decodeStoreMessage,
   encodeStoreMessage,
   type LogBucketsMessage,
@@ -320,7 +321,9 @@ export class DirectReplicator {
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
     else if (message.kind === 'leaving') this.departures.noticeArrived(member)
+    else if (message.kind === 'probe') return
     else if ('receipt' in message) {
+      if (message.receipt === CANNOT_COMPARE) this.#values.declined(member)
       this.links.receiptArrived(member, message)
       this.#repairs.receiptArrived(member, message)
       this.#handover?.progressed()

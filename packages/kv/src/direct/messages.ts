@@ -139,6 +139,11 @@ export interface ValueDifferencesMessage {
   readonly positions: ReadonlySet<number>
 }
 
+/** See {@link COMPARISON_PROBE}. */
+export interface ProbeMessage {
+  readonly kind: 'probe'
+}
+
 /** Any message between two stores. */
 export type StoreMessage =
   | PairsMessage
@@ -152,6 +157,7 @@ export type StoreMessage =
   | LogRecordsMessage
   | ValueBucketsMessage
   | ValueDifferencesMessage
+  | ProbeMessage
 
 /** The flags of a {@link PairsMessage}. */
 const WHOLE = 1
@@ -161,6 +167,8 @@ const RANGE = 4
 /** The batch is empty, and stands for a {@link LeavingMessage}. */
 const LEAVING = 8
 const CATCH_UP = 16
+/** The batch is empty, and stands for a {@link ProbeMessage}. */
+const PROBE = 32
 
 /** Encodes a {@link PairsMessage}. `pairs` has the layout of a full state. */
 export function encodeBatch(
@@ -197,9 +205,19 @@ export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
   range: { from: '', to: '' },
 })
 
+/** The receipt id with which a member states that it cannot compare values. */
+export const CANNOT_COMPARE = 0xffff_fffe
+
+/**
+ * Accompanies `value-buckets`. A member that can compare values ignores it. Any other takes it for an empty batch, and
+ * replies with the receipt {@link CANNOT_COMPARE}.
+ */
+export const COMPARISON_PROBE: Uint8Array = writeBatch(PROBE, CANNOT_COMPARE, [], new Uint8Array(0))
+
 /** Encodes any message other than a {@link PairsMessage}. */
 export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>): Uint8Array {
   if (message.kind === 'leaving') return writeBatch(LEAVING, 0, [], new Uint8Array(0))
+  if (message.kind === 'probe') return COMPARISON_PROBE
   const out = new ByteWriter()
   out.u8(Kind[message.kind])
   switch (message.kind) {
@@ -308,13 +326,14 @@ function readValueBuckets(reader: ByteReader): ValueBucketsMessage {
   return { kind: 'value-buckets', id, digests, key: reader.text(reader.remaining) }
 }
 
-function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {
+function readPairs(reader: ByteReader): PairsMessage | LeavingMessage | ProbeMessage {
   const flags = reader.u8()
   const receipt = reader.u32()
   const count = reader.u16()
   const hasRange = (flags & RANGE) !== 0
   if (count !== (hasRange ? 2 : 0)) reader.fail('malformed', `a batch cannot have ${count} names`)
   if (flags === LEAVING) return { kind: 'leaving' }
+  if (flags === PROBE) return { kind: 'probe' }
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
   const isCatchUp = (flags & CATCH_UP) !== 0 || undefined

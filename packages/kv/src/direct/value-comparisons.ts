@@ -9,6 +9,7 @@ import type { KvSystem } from '../contract/system.ts'
 import { digestOf, placeOf } from '../replica/digests.ts'
 import type { OnSettled } from './dissemination.ts'
 import {
+  COMPARISON_PROBE,
   encodeStoreMessage,
   MAX_VALUE_BUCKETS,
   type ValueBucketsMessage,
@@ -16,9 +17,9 @@ import {
 } from './messages.ts'
 import { isComparable, payloadOf, type Wanted } from './wanted.ts'
 
-/** Time after which a member that has not answered is sent the whole value. Older versions never answer. */
+/** Time after which the answer to one comparison counts as lost, and the whole value is sent instead. */
 const ANSWER_TIMEOUT_MS = 1000
-/** Maximum number of comparisons of large values that other members may have waiting. Further ones get no answer. */
+/** Maximum number of comparisons of large values that other members may have waiting. In further ones, all buckets differ. */
 export const MAX_WAITING_COMPARISONS = 256
 /** Number of names that are hashed per step, which takes about 1 ms. */
 const NAMES_PER_STEP = 4096
@@ -62,8 +63,6 @@ export class ValueComparisons {
   readonly #buckets = new WeakMap<object, Buckets>()
   #jobs = new Fifo<Iterator<void>>()
   readonly #requests = new Map<number, Request>()
-  /** For each member that has left a request unanswered, the connection on which it did. */
-  readonly #silent = new Map<string, number | undefined>()
   #nextId: number
   #waitingCount = 0
   #isClosed = false
@@ -80,18 +79,22 @@ export class ValueComparisons {
 
   /** Handles a member's request. It waits for earlier changes, which would otherwise be sent twice. */
   asked(member: string, message: ValueBucketsMessage): void {
-    if (this.#waitingCount >= MAX_WAITING_COMPARISONS) return
+    if (this.#waitingCount >= MAX_WAITING_COMPARISONS) return this.#reply(member, message, undefined)
     this.#waitingCount++
     void this.#options.idle().then(() => this.#run(this.#answer(member, message)))
   }
 
   answered(member: string, { id, positions }: ValueDifferencesMessage): void {
-    this.#silent.delete(member)
     const request = this.#requests.get(id)
     if (request?.member !== member) return
     this.#end(id)
     if (positions.size === 0) request.onSettled(member, true)
     else this.#send(request, positions)
+  }
+
+  /** Handles a member's statement that it cannot compare values. */
+  declined(member: string): void {
+    for (const [id, request] of this.#requests) if (request.member === member) this.#giveUp(id)
   }
 
   close(): void {
@@ -101,37 +104,43 @@ export class ValueComparisons {
   }
 
   *#ask(members: readonly string[], wanted: Wanted, onSettled: OnSettled): Generator<void, void> {
-    const { system, post, connectionId } = this.#options
+    const { system, post } = this.#options
     const buckets = yield* this.#bucketsOf(wanted)
-    for (const [member, connection] of this.#silent)
-      if (connection === undefined || connection !== connectionId(member)) this.#silent.delete(member)
     for (const member of members) {
       const request: Request = { member, wanted, buckets, onSettled }
-      if (buckets === undefined || this.#silent.has(member)) {
+      if (buckets === undefined) {
         this.#send(request)
         yield
         continue
       }
       const id = this.#nextId++ >>> 0
-      const giveUp = (): void => {
-        if (!this.#end(id)) return
-        this.#silent.set(member, connectionId(member))
-        this.#send(request)
-      }
-      request.disarm = system.arm(ANSWER_TIMEOUT_MS, giveUp)
+      request.disarm = system.arm(ANSWER_TIMEOUT_MS, () => this.#giveUp(id))
       this.#requests.set(id, request)
       const payload = encodeStoreMessage({ kind: 'value-buckets', id, key: wanted.key, digests: buckets.digests })
-      post(member, payload, (isAcknowledged) => isAcknowledged || giveUp())
+      post(member, payload, (isAcknowledged) => isAcknowledged || this.#giveUp(id))
+      post(member, COMPARISON_PROBE)
     }
   }
 
-  *#answer(member: string, { id, key, digests }: ValueBucketsMessage): Generator<void, void> {
-    const value = this.#options.confirmableValue(key)
-    const own = value && isComparable(value) ? yield* this.#bucketsOf(value, digests.length) : undefined
+  *#answer(member: string, message: ValueBucketsMessage): Generator<void, void> {
+    const value = this.#options.confirmableValue(message.key)
+    const own = value && isComparable(value) ? yield* this.#bucketsOf(value, message.digests.length) : undefined
+    this.#reply(member, message, own)
+    this.#waitingCount--
+  }
+
+  /** Reports the buckets that differ from `own`. Without it, all do. */
+  #reply(member: string, { id, digests }: ValueBucketsMessage, own: Buckets | undefined): void {
     // Entries that only this store has need no answer.
     const differing = digests.flatMap((digest, at) => (digest === 0 || digest === own?.digests[at] ? [] : [at]))
     this.#options.post(member, encodeStoreMessage({ kind: 'value-differences', id, positions: new Set(differing) }))
-    this.#waitingCount--
+  }
+
+  /** Sends the whole value, if the request is still pending. */
+  #giveUp(id: number): void {
+    const request = this.#requests.get(id)
+    this.#end(id)
+    if (request) this.#send(request)
   }
 
   /** Sends the entries in some buckets, or else the whole value. */
@@ -152,10 +161,9 @@ export class ValueComparisons {
     onSettled(member, false)
   }
 
-  /** Returns whether the request was still pending. */
-  #end(id: number): boolean {
+  #end(id: number): void {
     this.#requests.get(id)?.disarm?.()
-    return this.#requests.delete(id)
+    this.#requests.delete(id)
   }
 
   /** Returns `undefined` if the type throws. By default, there is about one bucket for each entry, up to the limit. */

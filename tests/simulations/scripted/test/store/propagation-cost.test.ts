@@ -137,3 +137,15 @@ it.each([
     expect(receivedBytes(b) - before).toBeLessThan(kv.entry('r')!.sizeBytes / 10)
   }
 })
+
+it('still compares values after a burst of more comparisons than a member lets wait', async () => {
+  const { cluster, a, b, sizeBytes } = await withLargeMap()
+  const { kv } = a.node
+  const keys = upTo(300).map((at) => `burst ${at}`)
+  for (const key of keys) await kv.update(key, lastWriterMap, (map) => map.set('entry', 'x'.repeat(17_000)))
+  await cluster.wait(2000)
+  await cluster.finish(Promise.all(keys.map((key) => kv.whenPropagated(key))))
+  const before = receivedBytes(b)
+  expect((await cluster.finish(kv.whenPropagated('k'))).proven).toHaveLength(2)
+  expect(receivedBytes(b) - before).toBeLessThan(sizeBytes / 10)
+})

@@ -1,0 +1,19 @@
+// Goal: a released member, which cannot compare values, confirms a large one without waiting for a timeout. Method: its
+// real code, on virtual time.
+import { expect, it } from 'vitest'
+import { lastWriterMap } from '../../../apps/node/src/index.ts'
+import { RELEASE } from '../../kit/releases.ts'
+import { MixedCluster } from '../mixed-cluster.ts'
+
+it('a released member confirms a large map within a few round trips', async () => {
+  const cluster = new MixedCluster()
+  await cluster.start('old', RELEASE)
+  const { kv } = await cluster.start('new', 'today')
+  const names = Array.from({ length: 600 }, (_, at) => `entry ${at}`)
+  await cluster.finish(kv.update('key', lastWriterMap, (map) => names.reduce((all, name) => all.set(name, 1), map)))
+  await cluster.wait(2000)
+  let proven: readonly string[] = []
+  void kv.whenPropagated('key').then((result) => (proven = result.proven))
+  await cluster.wait(500)
+  expect(proven).toEqual(['old'])
+})
