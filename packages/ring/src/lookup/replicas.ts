@@ -108,6 +108,8 @@ const OWN_TOKENS_PART = 1 / 16
  * change. Further subrings search the whole ring's tokens.
  */
 const MAX_SUBRING_TOKENS = 2 * 1024 * 1024
+/** Minimum share of a subring with its own index, which takes 16 KiB however few tokens it has. */
+const MIN_RESERVED_TOKENS = 1024
 
 const isSmall = ({ whole, places, holdingCount }: Topology): boolean =>
   holdingCount <= MAX_OWN_TOKENS && places.length < whole!.names.length * OWN_TOKENS_PART
@@ -116,8 +118,8 @@ const subringBudget = () => ({ tokensLeft: MAX_SUBRING_TOKENS })
 
 /** Takes a subring's share of {@link MAX_SUBRING_TOKENS}. Returns whether enough was left. */
 function reserveTokens(part: Topology): boolean {
-  const budget = part.whole!.cached(subringBudget)
-  budget.tokensLeft -= isSmall(part) ? part.holdingCount : MAX_CACHED_TOKENS
+  const budget = part.root.cached(subringBudget)
+  budget.tokensLeft -= isSmall(part) ? Math.max(part.holdingCount, MIN_RESERVED_TOKENS) : MAX_CACHED_TOKENS
   return budget.tokensLeft >= 0
 }
 
@@ -144,15 +146,15 @@ export class ReplicaLookup {
 
   constructor(roster: Roster, rules: ViewRules) {
     const { topology } = roster
-    const { whole, places, holdingCount } = topology
+    const { whole, holdingCount } = topology
     this.#mayCache = whole === undefined || topology.cached(reserveTokens)
     const isApart = whole === undefined || (this.#mayCache && isSmall(topology))
     this.#rules = rules
     this.#part = roster
     this.#isEmpty = holdingCount === 0
-    this.#topology = isApart ? topology : whole
-    this.#roster = isApart ? roster : (roster.whole ?? roster)
-    this.#places = isApart ? undefined : places
+    this.#topology = isApart ? topology : topology.root
+    this.#roster = isApart ? roster : roster.root
+    this.#places = isApart ? undefined : topology.rootPlaces
   }
 
   /** See `RingView.get`. */

@@ -103,7 +103,8 @@ export class RingView {
 
   /** Number of distinct tokens. */
   get tokenCount(): number {
-    return this.#topology.tokens.length
+    const { whole, holdingCount } = this.#topology
+    return whole ? holdingCount : this.#topology.tokens.length
   }
 
   /** Counts the instances in one zone or in the whole ring. */
@@ -116,10 +117,9 @@ export class RingView {
    * are no tokens.
    */
   owner(key: RingKey): { readonly token: number; readonly instance: InstanceView } | undefined {
-    const { tokens, owners, index } = this.#topology
-    if (tokens.length === 0) return undefined
-    const at = index.after(tokenOf(key))
-    return { token: tokens[at]!, instance: this.#roster.at(owners[at]!) }
+    if (this.tokenCount === 0) return undefined
+    const { token, position } = this.#topology.tokenAfter(tokenOf(key))
+    return { token, instance: this.#roster.at(position) }
   }
 
   /**

@@ -79,6 +79,11 @@ export class Roster {
     return new Roster(this.#moment, topology, this)
   }
 
+  /** The instance list that is not a subring, from which this one derives. */
+  get root(): Roster {
+    return this.whole?.root ?? this
+  }
+
   /** The time until which no heartbeat times out, or `Infinity` if none ever will. */
   get validUntil(): number {
     return this.#moment.expiry.at

@@ -126,13 +126,16 @@ class ShardDraw {
 
 /** Maximum estimated memory for a ring's cached shards. It keeps 20,000 shards of 9 among 1,000 instances. */
 export const MAX_SHARD_CACHE_BYTES = 256 * 1024 * 1024
-/** Estimated memory for a shard's view, topology and lookup plan, and what each of its instances adds. */
+/** Estimated memory for a shard's view, topology, lookup plan and ownership, and what each instance adds. */
 const SHARD_BYTES = 4000
-const BYTES_PER_INSTANCE = 64
+const BYTES_PER_INSTANCE = 176
 
 /** Estimates the memory for a cached shard. A lookup plan has one byte for each instance of the whole ring. */
 export const shardBytes = (shard: Topology | undefined): number =>
-  SHARD_BYTES + (shard?.whole ? BYTES_PER_INSTANCE * shard.names.length + shard.whole.names.length : 0)
+  SHARD_BYTES + (shard?.whole ? BYTES_PER_INSTANCE * shard.names.length + shard.root.names.length : 0)
+
+/** Estimates the memory for sorted tokens, their owners and their index, which has at least 16 KiB. */
+export const tokenTableBytes = (tokenCount: number): number => 8 * tokenCount + Math.max(4 * tokenCount, 16 * 1024)
 
 /** Maximum number of shards cached per tenant, for different sizes and lookback periods. */
 const MAX_SHARDS_EACH = 8

@@ -16,12 +16,28 @@ import {
   tokenCount,
 } from '../instances/token-index.ts'
 import { edited, type InstanceEdit } from './instance-edits.ts'
+import { RecentMap, shardBytes, tokenTableBytes } from './shuffle-shards.ts'
 
 /** An instance with its entry's name, which serves as its id because older writers leave the `id` field empty. */
 export type NamedInstance = readonly [name: string, entry: InstanceDesc]
 
 /** Cost of sorting a token, relative to scanning one. */
 const SORTING_COST = 16
+
+/** Maximum estimated memory for the sorted tokens of a ring's subrings. The least recently used are built again. */
+export const MAX_SUBRING_TABLE_BYTES = 32 * 1024 * 1024
+
+/** Sorted tokens, and their index once it is needed. */
+interface TokenTable {
+  readonly owned: OwnedTokens
+  index?: TokenIndex
+}
+
+const subringTables = () =>
+  new RecentMap<Topology, TokenTable>(
+    MAX_SUBRING_TABLE_BYTES,
+    (_, part) => shardBytes(part) + tokenTableBytes(part.holdingCount),
+  )
 
 /** The fields of an entry, other than its tokens, that affect placement. The entry itself would retain its bytes. */
 type Traits = Pick<InstanceDesc, 'zone' | 'registeredTimestamp' | 'readOnly' | 'readOnlyUpdatedTimestamp'>
@@ -72,8 +88,8 @@ export class Topology implements OwnedTokens {
   readonly whole: Topology | undefined
   readonly places: readonly number[]
   readonly #own: () => OwnedTokens
-  #owned: OwnedTokens | undefined
-  #index: TokenIndex | undefined
+  /** Only a whole ring has its own table. A subring's would outweigh the rest of a cached shard many times over. */
+  #ownTable: TokenTable | undefined
   #knownColumns: Columns | undefined
   readonly #counts = new Map<string | undefined, InstanceCounts>()
   #holdingCount: number | undefined
@@ -88,6 +104,18 @@ export class Topology implements OwnedTokens {
     this.#own = own
     this.whole = whole
     this.places = places
+  }
+
+  /** The topology that is not a subring, from which this one derives. */
+  get root(): Topology {
+    return this.whole?.root ?? this
+  }
+
+  /** For a subring, each instance's position in {@link root}. */
+  get rootPlaces(): readonly number[] {
+    if (this.whole?.whole === undefined) return this.places
+    const { rootPlaces } = this.whole
+    return this.places.map((place) => rootPlaces[place]!)
   }
 
   /** The zones of all instances in byte order, including the unnamed zone. */
@@ -117,12 +145,12 @@ export class Topology implements OwnedTokens {
 
   /** All tokens, sorted and unique. */
   get tokens(): Uint32Array {
-    return this.#tokens.tokens
+    return this.#table.owned.tokens
   }
 
   /** The position of each token's owner. */
   get owners(): Uint32Array {
-    return this.#tokens.owners
+    return this.#table.owned.owners
   }
 
   /** The number of tokens, computed without sorting them. */
@@ -132,13 +160,29 @@ export class Topology implements OwnedTokens {
   }
 
   get index(): TokenIndex {
-    this.#index ??= indexTokens(this.tokens)
-    return this.#index
+    const table = this.#table
+    table.index ??= indexTokens(table.owned.tokens)
+    return table.index
+  }
+
+  /**
+   * Returns the first token after a key, with its owner's position. There must be one. A subring searches the whole
+   * ring's tokens.
+   */
+  tokenAfter(key: number): { readonly token: number; readonly position: number } {
+    const { whole, places } = this
+    const { tokens, owners, index } = whole ?? this
+    for (let at = index.after(key); ; at = (at + 1) % tokens.length) {
+      const owner = owners[at]!
+      const position = whole ? firstWhere(places.length, (place) => places[place]! >= owner) : owner
+      if (!whole || places[position] === owner) return { token: tokens[at]!, position }
+    }
   }
 
   /** @internal Derives the token index from that of an earlier version, if it had built one. */
   protected succeed(former: Topology, change: TokenChange): void {
-    if (former.#index !== undefined) this.#index = reindexTokens(this.tokens, former.#index, change)
+    const index = former.#ownTable?.index
+    if (index !== undefined) this.#table.index = reindexTokens(this.tokens, index, change)
   }
 
   /** Returns `derive(this)`, computed once. The function is the key of the cache, so it must be a constant. */
@@ -199,7 +243,7 @@ export class Topology implements OwnedTokens {
     if (count * SORTING_COST < this.tokens.length) return ownedTokens(held)
     const places = new Int32Array(this.names.length).fill(-1)
     for (let place = 0; place < positions.length; place++) places[positions[place]!] = place
-    return chosenTokens(this.#tokens, places, count)
+    return chosenTokens(this.#table.owned, places, count)
   }
 
   get #columns(): Columns {
@@ -207,9 +251,10 @@ export class Topology implements OwnedTokens {
     return this.#knownColumns
   }
 
-  get #tokens(): OwnedTokens {
-    this.#owned ??= this.#own()
-    return this.#owned
+  get #table(): TokenTable {
+    if (this.whole) return this.root.cached(subringTables).get(this, () => ({ owned: this.#own() }))
+    this.#ownTable ??= { owned: this.#own() }
+    return this.#ownTable
   }
 }
 

@@ -10,7 +10,7 @@ import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation } from '../lookup/operations.ts'
 import type { ReplicationSet } from '../lookup/replicas.ts'
 import { assertShardArguments, type RingKey, type RingView, tokenOf } from '../lookup/ring-view.ts'
-import { GoRandom, RecentMap, shardSeed } from '../lookup/shuffle-shards.ts'
+import { GoRandom, MAX_SHARD_CACHE_BYTES, RecentMap, shardSeed, tokenTableBytes } from '../lookup/shuffle-shards.ts'
 import { serializeAs } from '../printing.ts'
 import type { BatchRing } from '../requests/batch.ts'
 import type { Replicas } from '../requests/quorum.ts'
@@ -25,8 +25,10 @@ import {
 } from './partition-ring-desc.ts'
 import { tokensOfPartition, whyTokensUnknown } from './token-schemes.ts'
 
-/** Maximum number of shards cached by one view of a partition ring. */
-export const MAX_PARTITION_SHARDS = 16_384
+/** Estimates the memory for a cached shard. One with Inactive partitions has a second table for the Active ones. */
+const partitionShardBytes = ({ partitions, activeCount }: PartitionRingView): number =>
+  tokenTableBytes(partitions.reduce((count, { tokens }) => count + tokens.length, 0)) *
+  (activeCount === partitions.length ? 1 : 2)
 
 /** The keys of a batch that belong to one partition. */
 export interface PartitionKeys {
@@ -140,7 +142,7 @@ export class PartitionRingView {
     // The cache key uses the number of partitions changed since then, because the shard does not depend on the exact
     // time.
     const changed = since === undefined ? 0 : this.#changedSince(changedSinceMs)
-    this.#shards ??= new RecentMap(MAX_PARTITION_SHARDS)
+    this.#shards ??= new RecentMap(MAX_SHARD_CACHE_BYTES, partitionShardBytes)
     return this.#shards.get(`${wanted} ${changed} ${identifier}`, () => {
       assertShardArguments(identifier, size, since)
       const taken = drawShard(this.partitions, this.#allTokens, { identifier, size: wanted, changedSinceMs })
