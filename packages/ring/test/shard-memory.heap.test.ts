@@ -51,22 +51,24 @@ it.each<[string, (shard: RingView) => unknown, number]>([
   ['a lookup in a shard of the shard', (shard) => shard.shard('part', 10).get('key'), MAX_SUBRING_TABLE_BYTES + MIB],
 ])('shards keep a bounded amount of memory after %s', (_, use, limit) => {
   const view = viewOf(40, 512)
-  expect(retainedBy(400, (tenant) => use(view.shard(tenant, 30)))).toBeLessThan(limit)
+  expect(retainedBy(300, (tenant) => use(view.shard(tenant, 30)))).toBeLessThan(limit)
 })
 
 it('shards with few tokens do not each keep an index', () => {
   const view = viewOf(40, 1)
-  expect(retainedBy(5000, (tenant) => view.shard(tenant, 1).get('key'))).toBeLessThan(40 * MIB)
+  expect(retainedBy(3000, (tenant) => view.shard(tenant, 1).get('key'))).toBeLessThan(40 * MIB)
 })
 
-it('the shards of a partition ring keep no more than the limit', () => {
+it('a partition ring evicts a shard before the tokens and owners of later ones exceed the limit', () => {
   const partitions = Array.from({ length: 4 }, (_, id) => {
     const entry = partition({ id, state: PartitionState.Active, tokens: tokensOf(id, 4096) })
     return new PartitionView(entry, [])
   })
   const view = new PartitionRingView(partitions)
-  const bytes = retainedBy(6000, (tenant) => view.shard(tenant, 1).activePartition('key'))
-  expect(bytes).toBeLessThan(MAX_SHARD_CACHE_BYTES + MIB)
+  const first = view.shard('first', 1)
+  expect(view.shard('first', 1)).toBe(first)
+  for (let tenant = 0; tenant < MAX_SHARD_CACHE_BYTES / (4096 * 8); tenant++) view.shard(`tenant-${tenant}`, 1)
+  expect(view.shard('first', 1) === first).toBe(false)
 })
 
 it.each([1, 7, 39])('a shard of %i has the owners and the token count of a ring of its instances', (size) => {

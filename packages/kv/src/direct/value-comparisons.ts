@@ -19,7 +19,7 @@ import { isComparable, payloadOf, type Wanted } from './wanted.ts'
 
 /** Time after which the answer to one comparison counts as lost, and the whole value is sent instead. */
 const ANSWER_TIMEOUT_MS = 1000
-/** Maximum number of comparisons of large values that other members may have waiting. In further ones, all buckets differ. */
+/** Maximum number of waiting comparisons of large values. Further ones are told that all buckets differ. */
 export const MAX_WAITING_COMPARISONS = 256
 /** Number of names that are hashed per step, which takes about 1 ms. */
 const NAMES_PER_STEP = 4096
