@@ -37,7 +37,10 @@ export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: Li
       return void response.writeHead(308, { location: `./${place}/${path.replace(/^[^?]*/, '')}` }).end()
     // Load balancers send HTTP/1.0 health checks without a Host header, so there is no host name to validate.
     if (request.httpVersion === '1.0') request.headers.host ??= 'localhost'
-    response.setTimeout(IDLE_MS, () => response.destroy())
+    response.setTimeout(IDLE_MS, () => {
+      // A client that waits for the result of a long request, such as a restore, is not idle.
+      if (!request.complete || response.headersSent) response.destroy()
+    })
     request.url = path
     await listener(request, response)
   }
