@@ -13,7 +13,7 @@ interface Level {
 const MAX_SHOWN_DIGITS = 40
 
 /** Number of tokens that are checked in one step. */
-const TOKENS_PER_STEP = 256
+export const TOKENS_PER_STEP = 256
 
 /** A place in a document that would not be stored as written. */
 export interface Inexact {

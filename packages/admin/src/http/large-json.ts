@@ -1,5 +1,5 @@
 /** Parses a JSON request body whose bulk is one object with many members, over many turns of the event loop. */
-import { inexactInSteps } from './inexact-json.ts'
+import { inexactInSteps, TOKENS_PER_STEP } from './inexact-json.ts'
 import { ProblemError, parseJson, refuseInexact } from './requests.ts'
 
 /** A parsed document. */
@@ -16,6 +16,7 @@ export interface LargeJson {
  */
 export function* parseInSteps(text: string, field: string): Generator<void, LargeJson> {
   const members: [string, unknown][] = []
+  let count = 0
   let depth = 0
   let previous = ''
   /** The positions of the large object's opening brace, and of the delimiter before its current member. */
@@ -23,6 +24,7 @@ export function* parseInSteps(text: string, field: string): Generator<void, Larg
   let rest = text
   // The closing quote is optional, so that an unterminated string is scanned only once.
   for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|[[\]{},]/g)) {
+    if (++count % TOKENS_PER_STEP === 0) yield
     if (token === '{' || token === '[') depth++
     else if (token === '}' || token === ']') depth--
     if (!inside && token === '{' && depth === 2 && previous === `"${field}"`) inside = { open: index, delimiter: index }
