@@ -89,11 +89,15 @@ export const checks: Readonly<Record<string, Check>> = {
       sameSet(reserved[reserve], keys)
     }
     const [due, evictable] = [fields(table.due).byKey, fields(table.evictable).byKey]
-    for (const keys of [unencoded, table.tombstones, due, evictable, deletedKeys]) subset(keys.keys(), byKey)
+    for (const keys of [unencoded, table.tombstones, due, evictable, table.purgeableKeys]) subset(keys.keys(), byKey)
     disjoint(due.keys(), evictable)
     for (const key of evictable.keys()) ok(byKey.get(key).isExpired)
     for (const { key, expiresAt } of entries) ok(expiresAt === undefined || due.has(key) || evictable.has(key))
-    ok(deletedKeys.size === 0 || purgeAt !== undefined)
+    ok(table.purgeableKeys.size === 0 || purgeAt !== undefined)
+    sameSet(
+      deletedKeys,
+      entries.filter(({ deleted, deletedAt }) => deleted || deletedAt > 0).map(({ key }) => key),
+    )
     if (table.byPrefix) sameSet(table.byPrefix.find(''), byKey.keys())
 
     const { sums, pending } = fields(table.digests)
