@@ -2,7 +2,6 @@
 import { type AnyValueType, orSet } from '@hearsay/kv'
 import { partitionRingDesc, ringDesc } from '@hearsay/ring'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { ENTRIES_PER_PART } from '../src/api/backup.ts'
 import { MAX_REPEATED_VALUE_BYTES } from '../src/api/kv-watch.ts'
 import { MAX_STEPS_PER_TURN } from '../src/pace.ts'
 import { type FakeNode, lastWriterMap, nowSeconds, problemType, register, setUp } from './fake-node.ts'
@@ -117,38 +116,17 @@ describe.each(collections.slice(0, 2))('a body with many entries of a $type.code
   const many = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, at) => [keyOf(at), entry(at)]))
   const sizeIn = ({ kv }: FakeNode) => type.names(kv.get('large') ?? type.empty()).length
 
-  it('is parsed and checked in small steps by a PUT, and is written as one change', async () => {
+  it('is parsed and checked in small steps by a PUT and a restore, and is written as one change', async () => {
     const count = ENTRIES
     const { call, node } = setUp()
     const [parsed, converted] = [parses(node, type), conversions(node, type)]
     const created = await call(url, { method: 'PUT', body: { [field]: many(count) } })
     expect(await created.json()).toMatchObject({ version: 1 })
-    expect(sizeIn(node)).toBe(count)
+    const backup = await (await call('/api/v1/backup')).text()
+    const other = setUp()
+    expect((await other.call('/api/v1/restore', { method: 'POST', body: backup })).status).toBe(200)
+    expect([sizeIn(other.node), other.node.kv.entry('large')?.version]).toEqual([count, 1])
     expect(Math.max(parsed.mostAtOnce, converted.mostAtOnce)).toBeLessThanOrEqual(128)
-  })
-
-  it.each([
-    ['an empty store', 600, 'elsewhere'],
-    ['a deleted key', 600, 'deleted'],
-    ['a value with other entries and deadlines', 600, 'replaced'],
-    ['a much larger value', 1, 'replaced'],
-  ])('is restored in small writes over %s', async (_, count, since) => {
-    const source = setUp()
-    await source.call(url, { method: 'PUT', body: { [field]: many(count) } })
-    const saved = [...(source.node.kv.get('large') as Iterable<unknown>)]
-    const backup = await (await source.call('/api/v1/backup')).text()
-    const { call, node } = since === 'elsewhere' ? setUp() : source
-    const others = Array.from({ length: 900 }, (_, at) => [keyOf(300 + at), { ...entry(-1), ttlMs: 60_000 }])
-    if (since === 'deleted') await call(url, { method: 'DELETE' })
-    if (since === 'replaced')
-      await call(url, { method: 'PUT', headers: { 'if-match': '*' }, body: { [field]: Object.fromEntries(others) } })
-    const writes = [vi.spyOn(node.kv, 'mergeIn'), vi.spyOn(node.kv, 'update'), vi.spyOn(node.kv, 'cas')]
-    expect((await call('/api/v1/restore', { method: 'POST', body: backup })).status).toBe(200)
-    expect([...(node.kv.get('large') as Iterable<unknown>)]).toEqual(saved)
-    expect(type.nextExpiry!(node.kv.get('large'))).toBeUndefined()
-    const results = await Promise.all(writes.flatMap(({ mock }) => mock.results.map(({ value }) => value)))
-    const sizes = results.map(({ change }) => type.names(change ?? type.empty()).length)
-    expect(Math.max(...sizes)).toBe(ENTRIES_PER_PART)
   })
 
   it('gets an ETag if it is a copy of the whole value, and is refused if the copy lacks an entry', async () => {
@@ -181,16 +159,6 @@ describe.each(collections.slice(0, 2))('a body with many entries of a $type.code
     const response = await call(url, { method: 'PUT', headers: { 'if-match': etag }, body: { [field]: many(ENTRIES) } })
     expect([response.status, sizeIn(node)]).toEqual([status, size])
   })
-})
-
-it('removes elements of any kind when it restores a large set', async () => {
-  const { call, node } = setUp()
-  await node.kv.update('set', orSet, (set) => set.add({ b: 1, a: 2 }))
-  const backup = await (await call('/api/v1/backup')).text()
-  const added = [{ z: 1, y: new Date(5) }, Uint8Array.of(1), null, ...Array(ENTRIES_PER_PART).keys()]
-  await node.kv.update('set', orSet, (set) => added.reduce((more, each) => more.add(each), set))
-  await call('/api/v1/restore', { method: 'POST', body: backup })
-  expect([...node.kv.get('set', orSet)!]).toEqual([{ b: 1, a: 2 }])
 })
 
 it('keeps both additions of a set element whose two forms occur far apart in a large body', async () => {

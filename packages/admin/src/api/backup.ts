@@ -1,5 +1,5 @@
 /** `/api/v1/backup` and `/api/v1/restore`: the application's keys as one JSON document. */
-import type { AnyValueType, KvEntry, OrSet, UnixMs } from '@hearsay/kv'
+import type { AnyValueType, KvEntry, UnixMs } from '@hearsay/kv'
 import { codeOf } from '@hearsay/runtime/internal'
 import type { AdminNode } from '../admin-node.ts'
 import { EncodedJson, type JsonText, membersText, objectText } from '../http/json-text.ts'
@@ -7,9 +7,8 @@ import { type LargeJson, parseInSteps } from '../http/large-json.ts'
 import { noSuchName } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 import { inSteps, pace, sortInSteps } from '../pace.ts'
-import { entriesField } from './edited-copy.ts'
 import { translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
-import { prepare, slicesOf } from './prepare-write.ts'
+import { prepare } from './prepare-write.ts'
 import { valueText } from './value-text.ts'
 
 /** Maximum size of a backup of the store. */
@@ -78,8 +77,6 @@ interface Saved {
   readonly key: string
   readonly type: AnyValueType
   readonly json: unknown
-  /** The checked state of a map or set, which tells the entries to keep. */
-  readonly entries: unknown
 }
 
 /** Replaces the value of each key in a backup. Every key is checked before the first is written. */
@@ -141,7 +138,7 @@ function* check(node: AdminNode, key: string, saved: unknown, nowMs: number): Ge
   if (state === undefined) return undefined
   const [future] = type.implausible?.(state, nowMs as UnixMs) ?? []
   if (future) throw new ProblemError('value-invalid', 'has a timestamp that is more than an hour ahead of the clock')
-  return { key, type, json: value, entries: type.disjointUnion && entriesField(type) ? state : undefined }
+  return { key, type, json: value }
 }
 
 const ofType = (entry: KvEntry | undefined, { codecId }: AnyValueType): KvEntry | undefined =>
@@ -155,45 +152,11 @@ async function write(node: AdminNode, saved: Saved, now: () => number, attempt =
   const { key, type } = saved
   try {
     if ((kv.entry(key)?.codecId ?? type.codecId) !== type.codecId) await kv.delete(key)
-    await (isLarge(node, saved) ? replaceInParts(node, saved, now) : inSteps(replace(node, saved, now())))
+    await inSteps(replace(node, saved, now()))
   } catch (error) {
     const code = codeOf(error)
     if (code === 'PRECONDITION_FAILED' && attempt < MAX_RESTORE_ATTEMPTS) return write(node, saved, now, attempt + 1)
     if (code !== 'CAS_NO_CHANGE') translate(node, key)(error)
-  }
-}
-
-/** Maximum number of entries of a map or set that a restore writes or removes in one change. */
-export const ENTRIES_PER_PART = 256
-
-const isLarge = ({ kv }: AdminNode, { key, entries }: Saved): boolean =>
-  entries !== undefined && [entries, kv.get(key)].some((value) => Object(value).size > ENTRIES_PER_PART)
-
-/**
- * Replaces a large map or set by many small writes, each prepared in the turn in which it is merged. The removals come
- * first, to make room.
- */
-async function replaceInParts(node: AdminNode, { key, type, json, entries }: Saved, now: () => number): Promise<void> {
-  const { kv } = node
-  const nextWrite = () => writeTo(node, ofType(kv.entry(key), type), type, true, now())
-  const stored = type.names(nextWrite().visible)
-  for (let first = 0; first < stored.length; first += ENTRIES_PER_PART) {
-    await pace()
-    const names = stored.slice(first, first + ENTRIES_PER_PART)
-    const kept = new Set(type.names(type.only!(entries, names)))
-    const surplus = names.filter((name) => !kept.has(name))
-    // A set's elements are removed by value, and a map's entries by name.
-    const items =
-      type.codecId === 'hearsay.orSet' ? [...(type.only!(nextWrite().visible, surplus) as OrSet<unknown>)] : surplus
-    if (items.length > 0)
-      await kv.update(key, type, (value) =>
-        items.reduce<OrSet<unknown>>((rest, item) => rest.delete(item), value as OrSet<unknown>),
-      )
-  }
-  for (const part of slicesOf(type, json, ENTRIES_PER_PART)) {
-    await pace()
-    const { value: state } = prepare(part, { ...nextWrite(), skipsExpired: true }, [part]).next()
-    if (state !== undefined) await kv.mergeIn(key, type, state)
   }
 }
 

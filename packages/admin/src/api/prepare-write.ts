@@ -9,13 +9,13 @@ import { assertKnownFields, sampleWrites } from './value-fields.ts'
 const ENTRIES_PER_SLICE = 32
 
 /** Splits the JSON form of a large map or set into forms with a few entries each. Any other body is one slice. */
-export function* slicesOf(type: AnyValueType, body: unknown, size = ENTRIES_PER_SLICE): Generator<unknown> {
+export function* slicesOf(type: AnyValueType, body: unknown): Generator<unknown> {
   const field = type.disjointUnion && entriesField(type)
   const entries = field && Object(body)[field]
   const names = typeof entries === 'object' && !Array.isArray(entries) ? Object.keys(entries ?? {}) : []
-  if (field === undefined || names.length <= size) return yield body
-  for (let first = 0; first < names.length; first += size) {
-    const slice = names.slice(first, first + size).map((name) => [name, entries[name]])
+  if (field === undefined || names.length <= ENTRIES_PER_SLICE) return yield body
+  for (let first = 0; first < names.length; first += ENTRIES_PER_SLICE) {
+    const slice = names.slice(first, first + ENTRIES_PER_SLICE).map((name) => [name, entries[name]])
     yield { ...(body as object), [field]: Object.fromEntries(slice) }
   }
 }
