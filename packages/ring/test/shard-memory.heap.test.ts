@@ -54,9 +54,9 @@ it.each<[string, (shard: RingView) => unknown, number]>([
   expect(retainedBy(300, (tenant) => use(view.shard(tenant, 30)))).toBeLessThan(limit)
 })
 
-it('shards with few tokens do not each keep an index', () => {
+it.each(['get', 'owner'] as const)('shards with few tokens do not each keep an index for %s', (lookup) => {
   const view = viewOf(40, 1)
-  expect(retainedBy(3000, (tenant) => view.shard(tenant, 1).get('key'))).toBeLessThan(40 * MIB)
+  expect(retainedBy(3000, (tenant) => view.shard(tenant, 1)[lookup]('key'))).toBeLessThan(40 * MIB)
 })
 
 it('a partition ring evicts a shard before the tokens and owners of later ones exceed the limit', () => {

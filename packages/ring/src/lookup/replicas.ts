@@ -123,6 +123,10 @@ function reserveTokens(part: Topology): boolean {
   return budget.tokensLeft >= 0
 }
 
+/** Whether a lookup searches a topology's own tokens, rather than those of the whole ring. */
+export const searchesOwnTokens = (topology: Topology): boolean =>
+  topology.whole === undefined || (isSmall(topology) && topology.cached(reserveTokens))
+
 /**
  * Finds the replicas of keys in a ring snapshot. A subring searches the whole ring's tokens and skips instances outside
  * it, so the shards of thousands of tenants need no memory for tokens. Only small subrings build their own token index.
@@ -148,7 +152,7 @@ export class ReplicaLookup {
     const { topology } = roster
     const { whole, holdingCount } = topology
     this.#mayCache = whole === undefined || topology.cached(reserveTokens)
-    const isApart = whole === undefined || (this.#mayCache && isSmall(topology))
+    const isApart = searchesOwnTokens(topology)
     this.#rules = rules
     this.#part = roster
     this.#isEmpty = holdingCount === 0

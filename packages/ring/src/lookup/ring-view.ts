@@ -10,7 +10,14 @@ import { printAs } from '../printing.ts'
 import type { InstanceView } from './instance-view.ts'
 import { type OwnershipShare, ownershipShares, replicaRanges, type TokenRanges } from './key-ranges.ts'
 import { type Operation, operations, servesIn } from './operations.ts'
-import { ReplicaLookup, type ReplicationSet, rolesFor, servingInstances, wholeRingSet } from './replicas.ts'
+import {
+  ReplicaLookup,
+  type ReplicationSet,
+  rolesFor,
+  searchesOwnTokens,
+  servingInstances,
+  wholeRingSet,
+} from './replicas.ts'
 import { Roster } from './roster.ts'
 import { drawShard, ShardCache, shardBytes } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
@@ -118,7 +125,7 @@ export class RingView {
    */
   owner(key: RingKey): { readonly token: number; readonly instance: InstanceView } | undefined {
     if (this.tokenCount === 0) return undefined
-    const { token, position } = this.#topology.tokenAfter(tokenOf(key))
+    const { token, position } = this.#topology.tokenAfter(tokenOf(key), searchesOwnTokens(this.#topology))
     return { token, instance: this.#roster.at(position) }
   }
 

@@ -166,11 +166,12 @@ export class Topology implements OwnedTokens {
   }
 
   /**
-   * Returns the first token after a key, with its owner's position. There must be one. A subring searches the whole
-   * ring's tokens.
+   * Returns the first token after a key, with its owner's position. There must be one. Unless `isApart`, a subring
+   * searches the whole ring's tokens, and so needs no table.
    */
-  tokenAfter(key: number): { readonly token: number; readonly position: number } {
-    const { whole, places } = this
+  tokenAfter(key: number, isApart: boolean): { readonly token: number; readonly position: number } {
+    const { places } = this
+    const whole = isApart ? undefined : this.whole
     const { tokens, owners, index } = whole ?? this
     for (let at = index.after(key); ; at = (at + 1) % tokens.length) {
       const owner = owners[at]!
