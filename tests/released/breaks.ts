@@ -33,6 +33,7 @@ export const BREAKS: readonly Break[] = [
   },
   { changeset: 'a-ca-verifies-clients' },
   { changeset: 'watches-omit-large-values' },
+  { changeset: 'large-yaml-files' },
   { changeset: 'deleted-keys-reject-writes' },
   { changeset: 'commands-refuse-surplus-arguments' },
   { changeset: 'data-dir-belongs-to-one-cluster' },
