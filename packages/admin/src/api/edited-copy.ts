@@ -114,9 +114,9 @@ export interface Write {
 }
 
 /** Returns the one field in which a type's JSON form has its entries, if the type can select some of them. */
-export function entriesField({ only, codecId }: AnyValueType): string | undefined {
-  const all = collections.get(codecId)
-  return only && all?.length === 1 ? all[0]!.field : undefined
+export function entriesField(type: AnyValueType): string | undefined {
+  const all = collections.get(type.codecId)
+  return type.only && all?.length === 1 ? all[0]!.field : undefined
 }
 
 /** Whether a valid JSON form has entries, and each is a new write. No stored entry can then take precedence. */
