@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { MAX_SHARD_CACHE_BYTES, ShardCache } from '../src/lookup/shuffle-shards.ts'
+import { MAX_SHARD_CACHE_BYTES, ShardCache } from '../src/lookup/shard-cache.ts'
 
 it('the shard cache keeps the last eight shards of a tenant', () => {
   const cache = new ShardCache<string>(() => 1)

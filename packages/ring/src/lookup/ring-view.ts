@@ -19,7 +19,8 @@ import {
   wholeRingSet,
 } from './replicas.ts'
 import { Roster } from './roster.ts'
-import { drawShard, ShardCache, shardBytes } from './shuffle-shards.ts'
+import { ShardCache, shardBytes } from './shard-cache.ts'
+import { drawShard } from './shuffle-shards.ts'
 import type { InstanceCounts, Topology } from './topology.ts'
 import { type ViewOptions, type ViewRules, viewRules, ZONE_AWARENESS_REQUIRED } from './view-options.ts'
 

@@ -16,7 +16,7 @@ import {
   tokenCount,
 } from '../instances/token-index.ts'
 import { edited, type InstanceEdit } from './instance-edits.ts'
-import { RecentMap, shardBytes, tokenTableBytes } from './shuffle-shards.ts'
+import { RecentMap, shardBytes, tokenTableBytes } from './shard-cache.ts'
 
 /** An instance with its entry's name, which serves as its id because older writers leave the `id` field empty. */
 export type NamedInstance = readonly [name: string, entry: InstanceDesc]
