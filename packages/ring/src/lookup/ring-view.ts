@@ -262,8 +262,8 @@ export class RingView {
 }
 
 // A topology has a shard cache for each kind of reader. A cached `undefined` means that the shard is the whole ring.
-const zoneAwareShards = () => new ShardCache(shardBytes)
-const zonelessShards = () => new ShardCache(shardBytes)
+const zoneAwareShards = () => new ShardCache<Topology | undefined>(shardBytes)
+const zonelessShards = () => new ShardCache<Topology | undefined>(shardBytes)
 
 /** Returns a key's position in the ring. Throws OPTION_INVALID for anything but a {@link RingKey}. */
 export function tokenOf(key: RingKey): number {
