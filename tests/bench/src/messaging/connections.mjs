@@ -5,8 +5,9 @@ import { compare, takeTurns } from './contest.mjs'
 
 const PROBED_MS = 2000
 const FLOOD = 20_000
-const CONNECTIONS = 1000
-const CROWD_PROCESSES = 2
+/** Each starting member contacts all others, so the work of a crowd's start grows with the square of its size. */
+const CONNECTIONS = 200
+const CROWD_PROCESSES = 4
 
 /**
  * How long a member takes to answer a ping while another one sends it messages as fast as it can, beside the same
@@ -45,14 +46,16 @@ export async function connections({ quick }) {
   try {
     const address = await hub.ask('start 0 1 none')
     const each = count / crowd.length
-    await Promise.all(crowd.map((child, index) => child.ask(`start ${1 + index * each} ${each} ${address}`)))
     const memory = async () => (await hub.ask('memory')).split(' ').map(Number)
+    // A member connects to the oldest ones when it starts.
     const before = await memory()
+    // In turn, so that the hub is not too busy to answer a join in time.
+    for (const [index, child] of crowd.entries()) await child.ask(`start ${1 + index * each} ${each} ${address}`)
     const open = Number(await hub.ask('open'))
     if (open !== count) throw new Error(`${open} connections instead of ${count}`)
     const [heap, whole] = (await memory()).map((bytes, at) => (bytes - before[at]) / count)
     const closed = Number(await hub.ask('close'))
-    const what = `each of ${count.toLocaleString('en')} open connections`
+    const what = `each of ${count.toLocaleString('en')} connected members`
     return [
       { what: `${what}, on the heap and outside`, unit: 'B', ours: heap },
       { what: `${what}, in the memory of the process`, unit: 'B', ours: whole },

@@ -18,14 +18,15 @@ import { answerLines } from '../../processes/lines.ts'
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
 
-// A thousand members that probe and gossip would need the whole machine.
+// Hundreds of members that probe and gossip would need the whole machine.
 const tuning = { probe: { intervalMs: 0 }, gossip: { intervalMs: 0 }, pushPull: { intervalMs: 0 } }
 const AT_ONCE = 20
 const nodes: HearsayNode[] = []
 
 async function start(first: number, count: number, address: string): Promise<string> {
   const join = address === 'none' ? [] : [address]
-  const options = { join, tuning, kvTraffic: false, bindAddress: '127.0.0.1', bindPort: 0 }
+  const requireJoin = join.length > 0
+  const options = { join, requireJoin, tuning, kvTraffic: false, bindAddress: '127.0.0.1', bindPort: 0 }
   for (let from = first; from < first + count; from += AT_ONCE) {
     const indexes = Array.from({ length: Math.min(AT_ONCE, first + count - from) }, (_, index) => from + index)
     nodes.push(...(await Promise.all(indexes.map((index) => createNode({ name: `member-${index}`, ...options })))))
