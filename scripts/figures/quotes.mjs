@@ -42,6 +42,7 @@ const besidePeers =
 const SIZES = [
   ['Cost per member', '30'],
   ['Cost per member', '100'],
+  ['Cost per member', '300'],
 ]
 
 /** @type {(column: string, phase: string) => string[]} */
