@@ -20,7 +20,7 @@ npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minute
 npm run scale -- doctor [--nodes 100]
   Times hearsay doctor among so many dskit processes. Status 0 if each run takes less than 5 s and finds nothing.
 
-npm run scale -- sizing [--nodes N] [--without-topic] [--write]
+npm run scale -- sizing [--nodes N] [--without-topic] [--phase NAME] [--write]
   The cost of 30, 100 and 300 default nodes on virtual time. Status 0 if they converge, spread a write, replace three members and lose ten,
   and then agree on the members and the ring, without a false death.
 
@@ -47,7 +47,11 @@ export async function main(argv: readonly string[]): Promise<number> {
   if (positionals[0] === 'visitors')
     return visitors(number('nodes', 20), processes, ms, number('viewers', 50), number('requests', 200))
   if (positionals[0] === 'sizing')
-    return sizing(values.nodes ? [Number(values.nodes)] : [30, 100, 300], !values['without-topic'], values.write)
+    return sizing(
+      values.nodes ? [Number(values.nodes)] : [30, 100, 300],
+      { hasTopic: !values['without-topic'], only: values.phase },
+      values.write,
+    )
   if (positionals[0] === 'cold-start') return coldStart(number('nodes', 100), values.write)
   if (positionals[0] === 'forming') return forming(number('nodes', 100), processes, values.write)
   if (positionals[0] === 'week') {
@@ -67,6 +71,7 @@ function parse(argv: readonly string[]) {
     minutes: text,
     viewers: text,
     requests: text,
+    phase: text,
     'without-topic': flag,
     write: flag,
   }

@@ -11,7 +11,8 @@ export interface SizingOrders {
   readonly count: number
   readonly seed: number
   readonly hasTopic: boolean
-  readonly isStartOnly?: boolean
+  /** The name of the only phase to measure. It begins as soon as the cluster has formed. */
+  readonly only?: string | undefined
 }
 
 /**
@@ -57,7 +58,7 @@ const SAMPLE_KEYS = Array.from({ length: 200 }, (_, index) => `key-${index}`)
 // Otherwise the packets' buffers start one full garbage collection after another, which doubles a large run's time.
 setFlagsFromString('--external-memory-accounted-in-global-limit')
 process.on('disconnect', () => process.exit())
-const { bundle, count, seed, hasTopic, isStartOnly } = JSON.parse(process.argv[2]!) as SizingOrders
+const { bundle, count, seed, hasTopic, only } = JSON.parse(process.argv[2]!) as SizingOrders
 const startReplica = await loadService(bundle, hasTopic)
 const simulation = new Simulation(seed)
 const { world, hosts } = simulation
@@ -97,7 +98,10 @@ const phases: Phase[] = [
     goal: { everyMs: 100, isMet: (node) => liveNames(node).length === replicas.length },
   },
 ]
-for (const phase of isStartOnly ? phases.slice(0, 1) : phases) {
+const chosen = phases.filter(({ name }) => only === undefined || name === only)
+if (chosen.length === 0) fail(`there is no phase "${only}"`)
+if (chosen[0] !== phases[0]) await measure({ ...phases[0]!, durationMs: 0 })
+for (const phase of chosen) {
   const cost = await measure(phase)
   await new Promise((resolve) => process.send!(cost, resolve))
 }

@@ -16,11 +16,15 @@ const COLUMNS = [
 ]
 
 /** Reports after each phase, because a large cluster takes minutes. The recorded rows of other sizes are kept. */
-export async function sizing(sizes: readonly number[], hasTopic: boolean, write = false): Promise<number> {
-  const section = hasTopic ? 'Cost per member' : 'Without a topic'
+export async function sizing(
+  sizes: readonly number[],
+  orders: Pick<SizingOrders, 'hasTopic' | 'only'>,
+  write = false,
+): Promise<number> {
+  const section = orders.hasTopic ? 'Cost per member' : 'Without a topic'
   const rows = new Map((write ? recordedRows(section) : []).map((row) => [row[0], row]))
   for (const count of sizes)
-    await simulate({ bundle: built('current'), count, seed: 1, hasTopic }, (cost) => {
+    await simulate({ bundle: built('current'), count, seed: 1, ...orders }, (cost) => {
       const title = `${grouped(count)} members, ${cost.phase}`
       const figures = [cost.sentBytes / 1000, cost.pushPulls, cost.dials, cost.connections, cost.memoryBytes / 1e6]
       const agreed = cost.agreedAfterMs === undefined ? '' : grouped(cost.agreedAfterMs)
@@ -33,7 +37,7 @@ export async function sizing(sizes: readonly number[], hasTopic: boolean, write 
 export async function coldStart(count: number, write = false): Promise<number> {
   const comparison = await compare(`${count} members`, async (bundle, seed) => {
     const costs: Cost[] = []
-    await simulate({ bundle, count, seed, hasTopic: true, isStartOnly: true }, (cost) => costs.push(cost))
+    await simulate({ bundle, count, seed, hasTopic: true, only: 'cold start' }, (cost) => costs.push(cost))
     const { sentBytes, cpuMs, pushPulls } = costs[0]!
     return {
       'sent per member, kB': sentBytes / 1000,
