@@ -108,18 +108,22 @@ describe('node.leave()', () => {
     expect(await outcomeOf(leaving)).toBe('left')
   })
 
-  it.each([
-    { what: 'a ring that cannot be left', options: {}, ringIsStuck: true },
-    { what: 'changes that nobody takes', options: { flushTimeoutMs: 0 }, ringIsStuck: false },
-  ])('takes no longer than timeoutMs with $what', async ({ options, ringIsStuck }) => {
+  it('takes no longer than timeoutMs with a ring that cannot be left', async () => {
     const network = memoryNetwork()
-    const a = await start({ name: 'a', transport: network, tuning: mute, ...options })
+    const a = await start({ name: 'a', transport: network, tuning: mute })
     const b = await start({ name: 'b', transport: network, tuning: mute, join: [a.address] })
+    a.ring('workers').leave = () => new Promise(() => {})
+    await expect(outcomeOf(a.leave({ timeoutMs: 50 }))).rejects.toMatchObject({ code: 'LEAVE_FAILED' })
+    await soon(() => expect(statuses(b).a).toBe('left'))
+  })
+
+  it('takes no longer than timeoutMs with changes that nobody takes', async () => {
+    const network = memoryNetwork()
+    const a = await start({ name: 'a', transport: network, tuning: mute, flushTimeoutMs: 0 })
+    const b = await start({ name: 'b', transport: network, tuning: mute, join: [a.address] })
+    network.cut(b.address, a.address, 'one')
     await a.kv.update('k', numbers, (state) => state.set('x', 1))
-    if (ringIsStuck) a.ring('workers').leave = () => new Promise(() => {})
-    const left = a.leave({ timeoutMs: 50 })
-    if (ringIsStuck) await expect(left).rejects.toMatchObject({ code: 'LEAVE_FAILED' })
-    else expect(await outcomeOf(left)).toBe('left')
+    await expect(outcomeOf(a.leave({ timeoutMs: 50 }))).rejects.toMatchObject({ code: 'WRITES_UNCONFIRMED' })
     await soon(() => expect(statuses(b).a).toBe('left'))
   })
 
