@@ -14,6 +14,15 @@ const TOKENS = 32
 const reading = { replicationFactor: 3, zoneAwareness: true } as const
 const operations = ['write', 'write-no-extend', 'read'] as const
 
+/** What dskit may log about a restart, depending on its timing. */
+const OF_ANY_RESTART = [
+  // In about 3% of restarts, memberlist's leave message misses a peer. hearsay's leave must not.
+  /Conflicting address for ingester-go-/,
+  // A member stops while it has a connection: before its first byte, or during a push/pull.
+  /failed to read message type" err=EOF/,
+  /Push\/Pull with ingester-\S+ failed: .*(EOF|connection refused|connection reset by peer|broken pipe)/,
+]
+
 /** An ingester of either side, which can be stopped and started. */
 interface Ingester {
   readonly name: string
@@ -129,8 +138,6 @@ it('twelve Go and hearsay ingesters keep their tokens through a rolling restart,
     const left = Object.keys((await watcher.ring(key)) ?? {})
     return left.length === 0 && ring.instances().length === 0
   })
-  // In about 3% of restarts, memberlist's leave message misses a peer, which then reports a conflict. hearsay's leave
-  // must not.
-  const isTheirs = (line: string): boolean => line.includes('Conflicting address for ingester-go-')
-  expect([...complaints, ...watcher.complaints()].filter((line) => !isTheirs(line))).toEqual([])
+  const isExpected = (line: string): boolean => OF_ANY_RESTART.some((pattern) => pattern.test(line))
+  expect([...complaints, ...watcher.complaints()].filter((line) => !isExpected(line))).toEqual([])
 })
