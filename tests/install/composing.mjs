@@ -48,13 +48,17 @@ setInterval(() => process.send({
 }), 200).unref()
 `
 
-const BURST_WRITES = 10_000
-/** On SIGUSR2, sends one message to `a`, writes a burst, and runs the program's own shutdown at once. */
+const BURST_WRITES = 1000
+/**
+ * On SIGUSR2, sends one message to `a`, writes a burst, and runs the program's own shutdown at once. The writes are
+ * concurrent, so that the leave finds all of them unsent.
+ */
 const lastWords = `
 process.once('SIGUSR2', async () => {
   const text = (await import('@hearsay/kv')).register()
   await memberlist.send('a', new TextEncoder().encode('hello'))
-  for (let key = 0; key < ${BURST_WRITES}; key++) await store.update('burst/' + key, text, (old) => old.set('x'.repeat(500)))
+  const write = (_, key) => store.update('burst/' + key, text, (old) => old.set('x'.repeat(5000)))
+  await Promise.all(Array.from({ length: ${BURST_WRITES} }, write))
   process.emit('SIGTERM')
 })
 `
