@@ -1,8 +1,9 @@
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { asUnixMs, KvStore, register } from '../src/index.ts'
 import { EntryTable } from '../src/replica/entries.ts'
 import { Entry } from '../src/replica/entry.ts'
+import { KeyIndex } from '../src/replica/key-index.ts'
 import { PrefixIndex } from '../src/replica/prefix-index.ts'
 import { StoreClock } from '../src/replica/store-clock.ts'
 
@@ -66,20 +67,52 @@ it('the prefix index returns the keys after a given one, up to a limit', () => {
   )
 })
 
-it('an index that is built in steps follows the keys that are created and removed meanwhile', () => {
-  const step = fc.tuple(fc.constantFrom('set', 'remove', 'index'), fc.constantFrom(...'abcdefgh'))
+it('an index that is built in steps follows the keys that are created, deleted and removed meanwhile', async () => {
+  const store = new KvStore()
+  await store.update('key', register, (state) => state.set(1))
+  const value = store.get('key')
+  store.close()
+  const step = fc.tuple(fc.constantFrom('set', 'delete', 'remove', 'index'), fc.constantFrom(...'abcdefgh'))
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
       const table = new EntryTable(0, () => 0, new StoreClock())
       const time = asUnixMs(0)
       for (const [action, key] of steps) {
-        const fields = { key, type: register, state: register.empty(), version: 1, deleted: false }
-        if (action === 'set')
+        const fields = { key, type: register, state: value, version: 1, deleted: action === 'delete' }
+        if (action === 'set' || action === 'delete')
           table.set(new Entry({ ...fields, deletedAt: time, updatedAt: time }), undefined, 0, 0, time)
-        else if (action === 'index') table.indexKeys(1)
+        else if (action === 'index') for (const index of [table.storedKeys, table.listedKeys]) index.build(1)
         else if (table.byKey.has(key)) table.remove(key)
       }
-      expect(table.keysWith('')).toEqual([...table.byKey.keys()].sort())
+      const stored = [...table.byKey.keys()].sort()
+      expect(table.storedKeys.find('')).toEqual(stored)
+      expect(table.listedKeys.find('')).toEqual(stored.filter((key) => !table.byKey.get(key)!.deleted))
     }),
   )
+})
+
+it('the first search with few matches indexes a part of a large store, and later ones complete the index', () => {
+  const keys = Array.from({ length: 20_000 }, (_, at) => `key-${at}`)
+  let visitedCount = 0
+  const index = new KeyIndex(new Map(keys.map((key) => [key, { key } as Entry])), ({ key }) => {
+    visitedCount++
+    return !key.endsWith('7')
+  })
+  const expected = (prefix: string) => keys.filter((key) => key.startsWith(prefix) && !key.endsWith('7')).sort()
+  expect(index.find('key-199')).toEqual(expected('key-199'))
+  expect(visitedCount).toBeLessThan(keys.length / 4)
+  for (let search = 0; search < 10; search++) expect(index.find('key-199')).toEqual(expected('key-199'))
+  expect(index.build(0)).toBe(true)
+  expect(index.find('')).toEqual(expected(''))
+})
+
+it('keys() does not visit deleted keys', async () => {
+  const store = new KvStore()
+  for (let at = 0; at < 100; at++) await store.update(`key-${at}`, register, (state) => state.set(1))
+  for (let at = 1; at < 100; at++) await store.delete(`key-${at}`)
+  const reads = vi.spyOn(Entry.prototype, 'at')
+  expect(store.keys()).toEqual(['key-0'])
+  expect(reads).toHaveBeenCalledTimes(1)
+  reads.mockRestore()
+  store.close()
 })

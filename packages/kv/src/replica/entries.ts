@@ -9,7 +9,7 @@ import { DecodedStates } from './decoded-states.ts'
 import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'
 import { afterExpiry, Entry } from './entry.ts'
-import { PrefixIndex } from './prefix-index.ts'
+import { KeyIndex } from './key-index.ts'
 import { PurgeSchedule } from './purge-schedule.ts'
 import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
 import type { StoreClock } from './store-clock.ts'
@@ -74,6 +74,8 @@ export class EntryTable {
   tombstonesRemoved = 0
   /** For each class of reserved capacity, the stored keys that belong to it. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
+  readonly storedKeys: KeyIndex = new KeyIndex(this.byKey, () => true)
+  readonly listedKeys: KeyIndex = new KeyIndex(this.byKey, ({ isListed }) => isListed)
   readonly decoded: DecodedStates = new DecodedStates(this.byKey)
   readonly digests: BucketDigests = new BucketDigests()
   /** The replicated keys that have not been encoded since their last change, with their size when they last were. */
@@ -97,9 +99,6 @@ export class EntryTable {
   readonly #evictable = new DueKeys()
   /** Monotonic time at which sweeping resumes after a sweep has reached its key limit. */
   #resumeAt = Number.NEGATIVE_INFINITY
-  #byPrefix: PrefixIndex | undefined
-  /** The keys that `#byPrefix` lacks while it is being built. The iterator also reaches keys that are created later. */
-  #unindexed: Iterator<string, undefined> | undefined
   readonly #purgeableKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
@@ -114,29 +113,6 @@ export class EntryTable {
     this.#clock = clock
     this.#purgeAfterMs = purgeAfterMs
     this.#retentionOf = retentionOf
-  }
-
-  /** Returns sorted keys; see {@link PrefixIndex.find}. It completes the index first. */
-  keysWith(prefix: string, after?: string, limit?: number): string[] {
-    this.indexKeys(Number.POSITIVE_INFINITY)
-    return this.#byPrefix!.find(prefix, after, limit)
-  }
-
-  /**
-   * Adds up to `limit` keys to the sorted index, and returns whether it is complete. The index is built on demand, so
-   * that other stores do not pay to maintain it.
-   */
-  indexKeys(limit: number): boolean {
-    if (this.#byPrefix === undefined) {
-      this.#byPrefix = new PrefixIndex()
-      this.#unindexed = this.byKey.keys()
-    }
-    for (let count = 0; this.#unindexed && count < limit; count++) {
-      const { done, value } = this.#unindexed.next()
-      if (done) this.#unindexed = undefined
-      else this.#byPrefix.add(value)
-    }
-    return this.#unindexed === undefined
   }
 
   /** Returns the `limit` most recently changed keys that are listed, oldest first. It does not sort the whole table. */
@@ -343,7 +319,8 @@ export class EntryTable {
     if (entry.deleted || entry.deletedAt > NEVER) this.deletedKeys.add(key)
     else this.deletedKeys.delete(key)
     if (before !== undefined) entry.succeed(before)
-    else if (this.#unindexed === undefined) this.#byPrefix?.add(key)
+    this.storedKeys.changed(before, entry)
+    this.listedKeys.changed(before, entry)
     entry.trackDecoding(this.decoded.onDecoded)
     for (const listener of this.keyListeners) listener(key)
     this.digests.changed(entry, before)
@@ -373,7 +350,8 @@ export class EntryTable {
     this.byKey.delete(key)
     this.listedCount -= Number(entry.isListed)
     this.deletedKeys.delete(key)
-    this.#byPrefix?.delete(key)
+    this.storedKeys.changed(entry, undefined)
+    this.listedKeys.changed(entry, undefined)
     for (const listener of this.keyListeners) listener(key)
     this.digests.removed(entry)
     this.totalBytes -= entry.sentBytes

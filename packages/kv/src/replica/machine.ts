@@ -15,6 +15,7 @@ import type { Entry } from './entry.ts'
 import type { ForeignEntries } from './foreign-entries.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, Result } from './inputs-effects.ts'
+import type { KeyIndex } from './key-index.ts'
 import { LocalWriter } from './local-writer.ts'
 import { LARGE_VALUE_BYTES, Reading } from './reading.ts'
 import { mergePairs } from './remote-pairs.ts'
@@ -184,10 +185,10 @@ export class KvMachine {
     return this.#replica.entries.byKey.values()
   }
 
-  /** The entries whose keys start with `prefix`, sorted by key. */
+  /** The listed entries whose keys start with `prefix`, sorted by key. */
   sortedEntries(prefix: string): Entry[] {
     const { entries } = this.#replica
-    return entries.keysWith(prefix).map((key) => entries.byKey.get(key)!)
+    return entries.listedKeys.find(prefix).map((key) => entries.byKey.get(key)!)
   }
 
   /** Returns the entries of {@link EntryTable.deletedKeys}, sorted by key. */
@@ -196,14 +197,8 @@ export class KvMachine {
     return [...deletedKeys].sort().map((key) => byKey.get(key)!)
   }
 
-  /** See {@link EntryTable.keysWith}. */
-  keysWith(prefix: string, after: string, limit: number): string[] {
-    return this.#replica.entries.keysWith(prefix, after, limit)
-  }
-
-  /** See {@link EntryTable.indexKeys}. */
-  indexKeys(limit: number): boolean {
-    return this.#replica.entries.indexKeys(limit)
+  get storedKeys(): KeyIndex {
+    return this.#replica.entries.storedKeys
   }
 
   /** See {@link EntryTable.latestKeys}. */

@@ -8,12 +8,14 @@ export class PrefixIndex {
   /** The sorted keys, in non-empty chunks. */
   readonly #chunks: string[][] = []
 
-  /** Adds a key that is not in the index. */
+  /** Adds a key, unless it is in the index. */
   add(key: string): void {
     const index = this.#chunkIndexOf(key)
     this.#chunks[index] ??= []
     const keys = this.#chunks[index]
-    keys.splice(countBefore(keys, key), 0, key)
+    const at = countBefore(keys, key)
+    if (keys[at] === key) return
+    keys.splice(at, 0, key)
     if (keys.length >= CHUNK_KEYS) this.#chunks.splice(index + 1, 0, keys.splice(CHUNK_KEYS / 2))
   }
 
