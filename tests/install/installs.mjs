@@ -73,6 +73,9 @@ try {
   const repository = join(work, 'hearsay.git')
   await check('npm run pack works in a new checkout', () => {
     run('git', ['clone', '--quiet', '--bare', '--depth=1', pathToFileURL(root).href, repository], work)
+    // Yarn 1 needs a default branch, which the clone of a detached HEAD lacks.
+    run('git', ['update-ref', 'refs/heads/main', 'HEAD'], repository)
+    run('git', ['symbolic-ref', 'HEAD', 'refs/heads/main'], repository)
     run('git', ['clone', '--quiet', pathToFileURL(repository).href, checkout], work)
     run(process.execPath, ['scripts/run.mjs', 'install'], checkout)
     const seconds = runInstall('npm run pack', process.env, checkout)
