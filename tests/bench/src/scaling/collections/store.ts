@@ -50,11 +50,12 @@ export const store: Collections = {
       const node = await replicatedKeys(size)
       const peer = node.members().find(({ name }) => name !== node.name)!
       return {
-        ...whole({ '`KvStore.sendTo`': () => node.kv.sendTo([peer.name], AbortSignal.timeout(HOUR_MS)) }),
         '`KvStore.update`': (turn) => write(node, `key-${editedIndex(turn, size)}`, turn),
         '`KvStore.whenPropagated`': (turn) => write(node, 'key-0', turn).then(() => node.kv.whenPropagated('key-0')),
         '`KvStore.flushed`, `KvStore.idle`': (turn) =>
           write(node, 'key-0', turn).then(() => Promise.all([node.kv.flushed(), node.kv.idle()])),
+        // Last, because the peer is still merging when the call resolves.
+        ...whole({ '`KvStore.sendTo`': () => node.kv.sendTo([peer.name], AbortSignal.timeout(HOUR_MS)) }),
       }
     },
   },
