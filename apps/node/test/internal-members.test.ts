@@ -39,20 +39,3 @@ it('a store calls a filtered listener only for the changes that its filter accep
   for (const key of ['other', 'wanted']) await store.update(key, register, (state) => state.set(1))
   await expect.poll(() => keys).toEqual(['wanted'])
 })
-
-it.each([false, true])('a push/pull is compressed unless a delegate objects (objects: %s)', async (objects) => {
-  const transport = memoryNetwork()
-  const state = new Uint8Array(100_000)
-  const a = new Memberlist({ name: 'a', transport, logger: false })
-  // This limit rejects the state only if it is compressed.
-  const b = new Memberlist({ name: 'b', transport, logger: false, maxDecompressedBytes: 1000 })
-  a.use({ localState: () => state, isIncompressible: () => objects })
-  const received: number[] = []
-  b.use({ mergeRemoteState: ({ length }) => received.push(length) })
-  for (const member of [a, b]) {
-    onTestFinished(() => member.close())
-    await member.start()
-  }
-  await Promise.allSettled([b.join([a.address])])
-  expect(received).toEqual(objects ? [state.length] : [])
-})

@@ -156,18 +156,16 @@ describe('a store with a deletion log', () => {
     expect(seen).toEqual([2])
   })
 
-  it('sends a large log uncompressed, and merges it in bounded steps before the values and before idle resolves', async () => {
+  it('merges a large log in bounded steps before the values and before idle resolves', async () => {
     const { system, make } = stores()
     const [a, away] = [make(), make()]
     await set(a, 'x')
     await away.update('deleted', register, (state) => state.set(1))
     const stale = away.delegate().localState(true)
-    expect(a.delegate().isIncompressible(a.delegate().localState(true))).toBe(false)
     const { log } = a.savedStore()
     for (let name = 0; name < 10 * RECORDS_PER_STEP; name++) log.add('old', { part: `${name}`, upTo: 1, atMs: 1 }, NOW)
     log.add('deleted', { part: '', upTo: NOW + 1, atMs: NOW + 1 }, NOW)
     const state = a.delegate().localState(true)
-    expect(a.delegate().isIncompressible(state)).toBe(true)
 
     const turns: (() => void)[] = []
     const clock = { now: () => 0, wallNow: () => system.wallNow(), arm: () => () => {} }

@@ -54,12 +54,10 @@ import { type BodyCodec, MapProgress } from './schema.ts'
 const SAMPLE_BYTES = 64 * 1024
 
 /**
- * Above this size, LZW blocks the event loop of both members for more than 100 ms. It is then used only if a sample
- * shrinks to {@link HUGE_MAX_RATIO}, because on a link of 100 Mbit/s a smaller saving takes longer to compute than to
- * send.
+ * Largest stream message for which LZW is tried. It blocks the event loop of both members for 10 to 20 ms per MiB, and
+ * a link of 1 Gbit/s sends that much in less.
  */
-const HUGE_BYTES = 4 * 1024 * 1024
-const HUGE_MAX_RATIO = 2 / 3
+const MAX_LZW_BYTES = 2 * 1024 * 1024
 
 /** Options for encoding a stream message. */
 export interface StreamOptions {
@@ -68,7 +66,7 @@ export interface StreamOptions {
   /**
    * When to compress. `always` compresses even if the message grows, like HashiCorp's memberlist. `if-smaller` (the
    * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that
-   * look random, and above 4 MiB uses it only if it saves about a third.
+   * look random, nor on more than 2 MiB.
    */
   readonly when?: 'always' | 'if-smaller' | undefined
   /** The cluster label, used as associated data for encryption. The label header is not written. Default none. */
@@ -95,12 +93,8 @@ function encodeCompact(
 ): Uint8Array {
   const plain = encodePlain(message)
   if (compression === 'none' || plain.length > MAX_COMPRESSIBLE_BYTES) return plain
-  // Skip LZW for incompressible data, such as a state whose values are already compressed.
-  if (when === 'if-smaller' && compression === 'lzw' && looksRandom(plain)) return plain
-  if (when === 'if-smaller' && compression === 'lzw' && plain.length > HUGE_BYTES) {
-    const sample = plain.subarray(plain.length >> 1).subarray(0, SAMPLE_BYTES)
-    if (compressMessage(sample, compression).length > HUGE_MAX_RATIO * SAMPLE_BYTES) return plain
-  }
+  if (when === 'if-smaller' && compression === 'lzw' && (plain.length > MAX_LZW_BYTES || looksRandom(plain)))
+    return plain
   if (when === 'if-smaller' && plain.length > SAMPLE_BYTES) {
     if (compression === 'lzw') return compressLargeMessage(plain, SAMPLE_BYTES) ?? plain
     if (compressMessage(plain.subarray(0, SAMPLE_BYTES), compression).length >= SAMPLE_BYTES) return plain

@@ -9,20 +9,12 @@ const plain = { compression: 'none' } as const
 const user = (payload: Uint8Array): StreamMessage => ({ type: 'user', payload })
 
 describe('a stream', () => {
-  it('above 4 MiB is compressed with LZW only if that saves about a third', () => {
-    let state = 1
-    // LZW shrinks random text with 32 symbols by less than a fifth, and with 4 symbols by more than half.
-    const ratioOf = (sizeBytes: number, symbols: number, when: 'always' | 'if-smaller'): number => {
-      const text = new Uint8Array(sizeBytes).map(() => {
-        state = (Math.imul(state, 1103515245) + 12345) >>> 0
-        return 64 + ((state >>> 24) % symbols)
-      })
-      return encodeStreamMessage(user(text), { compression: 'lzw', when }).length / sizeBytes
-    }
-    expect(ratioOf(200_000, 32, 'if-smaller')).toBeLessThan(1)
-    expect(ratioOf(4_200_000, 32, 'if-smaller')).toBeGreaterThan(1)
-    expect(ratioOf(4_200_000, 32, 'always')).toBeLessThan(1)
-    expect(ratioOf(4_200_000, 4, 'if-smaller')).toBeLessThan(0.5)
+  it('above 2 MiB is compressed with LZW only on demand', () => {
+    const ratioOf = (sizeBytes: number, when: 'always' | 'if-smaller'): number =>
+      encodeStreamMessage(user(new Uint8Array(sizeBytes)), { compression: 'lzw', when }).length / sizeBytes
+    expect(ratioOf(2_000_000, 'if-smaller')).toBeLessThan(0.1)
+    expect(ratioOf(2_100_000, 'if-smaller')).toBeGreaterThan(1)
+    expect(ratioOf(2_100_000, 'always')).toBeLessThan(0.1)
   })
 
   it('decodes a push/pull of 2,000 entries from small chunks', () => {

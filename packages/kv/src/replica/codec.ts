@@ -321,12 +321,6 @@ export function logHead(pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array
   return [length, fields.finish(), ...chunks]
 }
 
-/** Returns the size of the pair and log that {@link logHead} has put before a full state, or 0 if there are none. */
-export function prependedLogBytes(state: Uint8Array, pair: KvPair): number {
-  const hasLog = encodePair(pair).every((byte, at) => state[LENGTH_BYTES + at] === byte)
-  return hasLog ? new DataView(state.buffer, state.byteOffset).getUint32(0) : 0
-}
-
 /** Decodes a full state up to `maxPairs`. Never throws. */
 export function decodeFullState(state: Uint8Array, maxPairs?: number): DecodedFullState {
   const reader = new FullStateReader(state, maxPairs)

@@ -51,8 +51,6 @@ export class Network implements TransportHandler, StreamNetwork {
   links: LinkHints | undefined
   /** Called for each notice in a packet. The bytes are borrowed: valid only during the call. */
   onNotice: ((from: string, to: string, notice: Uint8Array) => void) | undefined
-  /** Returns whether a push/pull with this application state is better sent uncompressed. */
-  isIncompressible: ((state: Uint8Array) => boolean) | undefined
   /** Returns whether a live member has this address. */
   isMemberAt: ((address: Address) => boolean) | undefined
   /** Total bytes received since the start. Read-only outside this class. */
@@ -219,20 +217,13 @@ export class Network implements TransportHandler, StreamNetwork {
 
   /** Encodes a stream message. For a reply, pass the label of the request as `label`. */
   encodeStreamMessage(message: StreamMessage, peer: Address, label: string = this.settings.label): Uint8Array {
-    const { streamCompression, encryption, system } = this.settings
-    const isPlain = message.type === 'push-pull' && this.isIncompressible?.(message.userState)
-    const compression = isPlain && streamCompression !== 'always' ? 'none' : this.settings.compression
+    const { compression, streamCompression, encryption, system } = this.settings
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
     const stamped = message.type === 'push-pull' ? { ...message, clock, processId: this.#idFor(message) } : message
     let bytes = encodeStreamMessage(stamped, { compression, when: streamCompression, label, encryption })
-    // Compression may have been skipped on an estimate, which must not make the message unusable.
-    if (isFrameTooLarge(bytes) && streamCompression !== 'always' && this.settings.compression !== 'none') {
-      const forced = encodeStreamMessage(stamped, {
-        compression: this.settings.compression,
-        when: 'always',
-        label,
-        encryption,
-      })
+    // Compression may have been skipped to save time, which must not make the message unusable.
+    if (isFrameTooLarge(bytes) && streamCompression !== 'always' && compression !== 'none') {
+      const forced = encodeStreamMessage(stamped, { compression, when: 'always', label, encryption })
       if (forced.length < bytes.length) bytes = forced
     }
     if (isFrameTooLarge(bytes)) {

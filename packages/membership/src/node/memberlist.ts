@@ -168,7 +168,6 @@ export class Memberlist {
     })
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
     this.#network.isMemberAt = (address) => livePeerAt(this.#machine?.table, address) !== undefined
-    this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners.failed, policy)
     this.#connections.onData = (name) => {
       if (extendsHeardSuspicions(policy) && this.#machine?.hasSuspects) this.#input({ kind: 'heard', name })
