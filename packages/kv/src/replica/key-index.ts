@@ -2,7 +2,9 @@
 import type { Entry } from './entry.ts'
 import { PrefixIndex } from './prefix-index.ts'
 
-/** Number of keys that a search adds to an incomplete index, and that it sorts without one. Takes a few milliseconds. */
+/**
+ * Number of keys that a search adds to an incomplete index, and that it sorts without one. Takes a few milliseconds.
+ */
 const KEYS_PER_SEARCH = 2048
 
 export class KeyIndex {
