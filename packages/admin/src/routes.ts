@@ -10,7 +10,7 @@ import { DELETE_SCOPE, deleteValue, getValue, putValue } from './api/kv.ts'
 import { watchValue } from './api/kv-watch.ts'
 import { lookup } from './api/lookup.ts'
 import { membersJson, readiness } from './api/members.ts'
-import { type ForgetLog, forget, getRing, ringsJson } from './api/rings.ts'
+import { type ForgetLog, forget, getRing, listRings } from './api/rings.ts'
 import { memberlistAction, memberlistJson, memberlistPage, memberlistView } from './dskit/memberlist.ts'
 import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
@@ -177,7 +177,7 @@ export function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       },
     },
 
-    '/api/v1/rings': { GET: () => Response.json(ringsJson(started(), options.distributors)) },
+    '/api/v1/rings': { GET: () => listRings(started(), options.distributors) },
     '/api/v1/rings/:key': {
       GET: ({ req }) => getRing(started(), keyOf(req.url), options.distributors),
     },

@@ -3,7 +3,7 @@ import { InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { MAX_STEPS_PER_TURN } from '../src/pace.ts'
 import { setUp } from './fake-node.ts'
-import { Work } from './work.ts'
+import { keyOf, Work } from './work.ts'
 
 const INSTANCES = 4 * MAX_STEPS_PER_TURN
 const TOKENS = 4
@@ -43,4 +43,20 @@ it('the ring page copies no tokens', async () => {
   const { call, copiedTokens } = await withLargeRing()
   expect(await (await call('/rings/ring')).text()).toContain(`ingester-${INSTANCES - 1}`)
   expect(copiedTokens.total).toBeLessThan(INSTANCES)
+})
+
+it('many rings are listed over several turns', async () => {
+  const { call, node } = setUp()
+  const keys = Array.from({ length: 4 * MAX_STEPS_PER_TURN }, (_, index) => keyOf(index))
+  const entry = new InstanceDesc({ timestamp: Math.floor(Date.now() / 1000), tokens: Uint32Array.of(1) })
+  for (const key of keys) await node.kv.mergeIn(key, ringDesc, RingDesc.single('ingester', entry))
+  const reads = new Work()
+  const ring = node.ring.bind(node)
+  node.ring = (key) => {
+    reads.add()
+    return ring(key)
+  }
+  const response = await call('/api/v1/rings')
+  expect(await response.json()).toEqual({ rings: keys.map((key) => expect.objectContaining({ key, instances: 1 })) })
+  expect(reads.mostInOneTurn).toBeLessThan(3 * MAX_STEPS_PER_TURN)
 })

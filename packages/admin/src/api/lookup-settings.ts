@@ -2,7 +2,7 @@
 import type { Reading } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
 import type { ServerFacts } from '../checks/facts.ts'
-import { evaluateNodeRings } from '../checks/node-evidence.ts'
+import { ringEvaluator } from '../checks/node-evidence.ts'
 import { usesPartitions } from '../checks/partition-checks.ts'
 import { DEFAULT_TIMEOUT_MS } from '../checks/ring-health.ts'
 import { booleanOf, wholeNumber } from '../http/parameters.ts'
@@ -34,11 +34,11 @@ export function lookupSettings(
 ): LookupSettings {
   const hash = query.get('hash')
   const timeoutS = wholeNumber(query, 'heartbeat-timeout', 0, 99_999_999)
-  const ring = evaluateNodeRings(node, [key], distributors, {
+  const ring = ringEvaluator(node, distributors, {
     replicationFactor: wholeNumber(query, 'rf', 1, 99_999),
     zoneAwareness: booleanOf(query, 'zone-aware'),
     heartbeatTimeoutMs: timeoutS === undefined ? undefined : timeoutS * 1000 || Infinity,
-  })[0]!
+  })(key)
   const shardSize = wholeNumber(query, 'shard-size', 0, 99_999)
   if (shardSize !== undefined && hash !== 'mimir')
     throw new ProblemError('query-invalid', 'shard-size needs hash=mimir: only Mimir shards its ingesters by tenant')

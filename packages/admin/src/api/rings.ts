@@ -5,7 +5,7 @@ import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
 import type { RingFacts, ServerFacts } from '../checks/facts.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
 import { isListedAsRunning } from '../checks/member-checks.ts'
-import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
+import { rememberedIn, ringEvaluator } from '../checks/node-evidence.ts'
 import { assumedTimeoutJson } from '../checks/ring-health.ts'
 import { arrayText, jsonResponse, objectText } from '../http/json-text.ts'
 import { noSuchName } from '../http/parameters.ts'
@@ -54,13 +54,15 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
   readonly remembered?: readonly string[]
 }
 
-/** Summarizes every ring in the store, sorted by key. */
-export const ringsJson = (node: AdminNode, servers?: ServerFacts): { readonly rings: readonly RingSummaryJson[] } => ({
-  rings: evaluateNodeRings(node, [...node.rings()].sort(), servers).map((ring) => ({
-    ...summary(ring.key, ring.view),
-    ...assumedTimeoutJson(ring),
-  })),
-})
+/** Responds with a {@link RingSummaryJson} for every ring in the store, sorted by key. */
+export function listRings(node: AdminNode, servers?: ServerFacts): Promise<Response> {
+  const evaluate = ringEvaluator(node, servers)
+  const summaryOf = (key: string): RingSummaryJson => {
+    const ring = evaluate(key)
+    return { ...summary(key, ring.view), ...assumedTimeoutJson(ring) }
+  }
+  return jsonResponse(objectText({}, { rings: arrayText([...node.rings()].sort(), summaryOf) }))
+}
 
 /** Responds with a {@link RingJson}. Throws a {@link ProblemError} if the key does not hold a ring. */
 export function getRing(node: AdminNode, key: string, servers?: ServerFacts): Promise<Response> {
@@ -90,7 +92,7 @@ export function assertRingExists(node: AdminNode, key: string): void {
 /** Evaluates a ring. Throws a {@link ProblemError} if the key does not hold one. */
 export function ringOf(node: AdminNode, key: string, servers?: ServerFacts): RingFacts {
   assertRingExists(node, key)
-  return evaluateNodeRings(node, [key], servers)[0]!
+  return ringEvaluator(node, servers)(key)
 }
 
 function summary(key: string, view: AdminRingView): RingSummaryJson {

@@ -7,13 +7,12 @@ import type { RingFacts } from './facts.ts'
 import { partitionRingNames } from './partition-checks.ts'
 import { type ClusterFacts, evaluateRing } from './ring-health.ts'
 
-/** Evaluates the rings with these keys. `overrides` take precedence over the node's options. */
-export function evaluateNodeRings(
+/** Returns a function that evaluates the ring with a key. `overrides` take precedence over the node's options. */
+export function ringEvaluator(
   node: AdminNode,
-  keys: readonly string[],
   servers: ClusterFacts['servers'],
   overrides: RingFacts['configured'] = {},
-): readonly RingFacts[] {
+): (key: string) => RingFacts {
   const [ringKeys, members] = [node.rings(), node.members()]
   // As in `doctor`, a suspect member is no evidence that its instance merely has slow heartbeats.
   const liveMembers = members.filter(({ status }) => status === 'alive')
@@ -24,7 +23,7 @@ export function evaluateNodeRings(
     servers,
     partitionRings: partitionRingsOf(node, ringKeys),
   }
-  return keys.map((key) => {
+  return (key) => {
     const ring = node.ring(key)
     const entry = node.kv.entry(key)
     return evaluateRing(
@@ -36,7 +35,7 @@ export function evaluateNodeRings(
       },
       cluster,
     )
-  })
+  }
 }
 
 /**

@@ -3,7 +3,7 @@ import type { AdminNode } from '../admin-node.ts'
 import type { DistributorSettings } from '../api/lookup-settings.ts'
 import type { RingFacts } from '../checks/facts.ts'
 import { type Finding, isFault } from '../checks/findings.ts'
-import { evaluateNodeRings, rememberedIn } from '../checks/node-evidence.ts'
+import { rememberedIn, ringEvaluator } from '../checks/node-evidence.ts'
 import { checkRings } from '../checks/ring-checks.ts'
 import { names } from '../text.ts'
 
@@ -17,7 +17,7 @@ export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary'
 
 /** Evaluates the rings that the overview checks. */
 export const ringFacts = (node: AdminNode, distributors?: DistributorSettings): readonly RingFacts[] =>
-  evaluateNodeRings(node, [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS), distributors)
+  [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS).map(ringEvaluator(node, distributors))
 
 /** Reports rings that may be outdated. This precedes the other findings, because it puts them in doubt. */
 function checkRemembered(node: AdminNode, rings: readonly RingFacts[]): readonly Finding[] {
