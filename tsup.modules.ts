@@ -4,7 +4,8 @@
 // In a package with the entry point `internal`, `dist/internal.js` has the code and all exports, and `dist/index.js`
 // re-exports the public ones. The other packages import only the former.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 
@@ -13,6 +14,13 @@ export const INTERNAL_ENTRY = 'src/internal.ts'
 
 const manifestOf = (folder: string): { readonly dependencies?: object; readonly exports: object } =>
   JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8'))
+
+/** The folder of a dependency, which may be hoisted. The packages do not export their manifests. */
+const folderOf = (name: string): string =>
+  createRequire(resolve('package.json'))
+    .resolve.paths(name)!
+    .map((folder) => resolve(folder, name))
+    .find((folder) => existsSync(resolve(folder, 'package.json')))!
 
 /** Matches the main entry point of a hearsay package. */
 export const OWN_PACKAGE = /^@hearsay\/[^/]+$/
@@ -29,7 +37,7 @@ export const throughInternalEntries: Plugin = {
     bundler.onResolve({ filter: OWN_PACKAGE }, ({ path }) => {
       // Only a dependency is pinned to this version. A peer may have another layout.
       const isPinned = path in (manifestOf('.').dependencies ?? {})
-      const hasInternal = isPinned && './internal' in manifestOf(`node_modules/${path}`).exports
+      const hasInternal = isPinned && './internal' in manifestOf(folderOf(path)).exports
       return { path: hasInternal ? `${path}/internal` : path, external: true }
     })
   },
