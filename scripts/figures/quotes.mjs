@@ -43,6 +43,7 @@ const SIZES = [
   ['Cost per member', '30'],
   ['Cost per member', '100'],
   ['Cost per member', '300'],
+  ['Without a topic', '1,000'],
 ]
 
 /** @type {(column: string, phase: string) => string[]} */
