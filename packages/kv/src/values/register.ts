@@ -46,7 +46,7 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. This is a write even if the register has that value.
-   * Without `ttlMs`, the value does not expire, unless the update function has read {@link value}: it then keeps its
+   * Without `ttlMs`, the value does not expire, unless the update function has read `value`: it then keeps its
    * deadline. Throws VALUE_INVALID, also for a register that was read from the store.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {

@@ -73,7 +73,7 @@ function timeTable(swept: readonly Result[]): Table {
       '90 %',
       '99 %',
       '99.9 %',
-      'incomplete runs',
+      'runs timed out',
       'limit',
     ],
     rows: swept.map((each) => {
