@@ -58,7 +58,6 @@ const gate = [
     oracles,
     withOnlyNode({ name: 'types', run: 'npm run -s typecheck' }),
     withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),
-    { name: 'recorded vectors', run: 'node tests/programs/interop/src/record-vectors.mjs --check' },
     withOnlyNode({ name: 'generated files', run: 'npm run -s generate -- --check' }),
   ]),
   ...inLane('realtime', [
@@ -95,6 +94,7 @@ const nightly = [
     { name: "the README's quick start", run: 'node tests/install/readme.mjs' },
     bench('benchmarks', '--quick --only lzw,claims,memory'),
     { name: 'fuzzing', run: 'npm run -s fuzz' },
+    { name: 'recorded vectors', run: 'node tests/programs/interop/src/record-vectors.mjs --check' },
     { name: 'website and its layout', run: 'node scripts/site.mjs && node tests/programs/browser/manual.mjs' },
   ]),
   ...inLane('realtime', [
