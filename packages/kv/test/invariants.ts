@@ -98,7 +98,6 @@ export const checks: Readonly<Record<string, Check>> = {
       deletedKeys,
       entries.filter(({ deleted, deletedAt }) => deleted || deletedAt > 0).map(({ key }) => key),
     )
-    if (table.byPrefix) sameSet(table.byPrefix.find(''), byKey.keys())
 
     const { sums, pending } = fields(table.digests)
     const recounted = new Map(list(sums.keys()).map((codecId) => [codecId, new Float64Array(BUCKETS)]))
@@ -114,6 +113,11 @@ export const checks: Readonly<Record<string, Check>> = {
   },
   DueKeys({ heap, byKey }) {
     equal(heap.size, byKey.size)
+  },
+  KeyIndex({ byKey, includes, sorted, unvisited }) {
+    const included = new Set(list(byKey.keys()).filter((key) => includes(byKey.get(key))))
+    if (unvisited) subset(sorted.find(''), included)
+    else if (sorted) sameSet(sorted.find(''), included)
   },
   PrefixIndex({ chunks }) {
     ok(chunks.every(({ length }: string[]) => length > 0 && length < 256))

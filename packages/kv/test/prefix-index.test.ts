@@ -92,7 +92,7 @@ it('an index that is built in steps follows the keys that are created, deleted a
 })
 
 it('the first search with few matches indexes a part of a large store, and later ones complete the index', () => {
-  const keys = Array.from({ length: 20_000 }, (_, at) => `key-${at}`)
+  const keys = Array.from({ length: 50_000 }, (_, at) => `key-${at}`)
   let visitedCount = 0
   const index = new KeyIndex(new Map(keys.map((key) => [key, { key } as Entry])), ({ key }) => {
     visitedCount++
@@ -100,18 +100,20 @@ it('the first search with few matches indexes a part of a large store, and later
   })
   const expected = (prefix: string) => keys.filter((key) => key.startsWith(prefix) && !key.endsWith('7')).sort()
   expect(index.find('key-199')).toEqual(expected('key-199'))
-  expect(visitedCount).toBeLessThan(keys.length / 4)
-  for (let search = 0; search < 10; search++) expect(index.find('key-199')).toEqual(expected('key-199'))
+  expect(visitedCount).toBeLessThan(keys.length / 2)
+  for (let search = 0; search < 3; search++) expect(index.find('key-199')).toEqual(expected('key-199'))
   expect(index.build(0)).toBe(true)
   expect(index.find('')).toEqual(expected(''))
 })
 
-it('keys() does not visit deleted keys', async () => {
+it('keys() reads no entries, and entries() no deleted ones', async () => {
   const store = new KvStore()
   for (let at = 0; at < 100; at++) await store.update(`key-${at}`, register, (state) => state.set(1))
   for (let at = 1; at < 100; at++) await store.delete(`key-${at}`)
   const reads = vi.spyOn(Entry.prototype, 'at')
   expect(store.keys()).toEqual(['key-0'])
+  expect(reads).not.toHaveBeenCalled()
+  expect(store.entries()).toHaveLength(1)
   expect(reads).toHaveBeenCalledTimes(1)
   reads.mockRestore()
   store.close()

@@ -200,6 +200,11 @@ export class EntryTable {
     return waitMs <= 0 ? Math.max(now, this.#resumeAt) : now + Math.min(Math.max(waitMs, LEAST_WAIT_MS), CLOCK_CHECK_MS)
   }
 
+  /** Whether a part of a listed entry may have expired since the last sweep. */
+  mayHaveExpired(wallNow: UnixMs): boolean {
+    return this.#due.firstAt <= wallNow + LEAST_WAIT_MS
+  }
+
   /** Turns expired parts into tombstones, drops old tombstones, and removes the keys that are left empty. */
   sweep(now: number, wallNow: UnixMs): readonly Swept[] {
     const swept: Swept[] = []

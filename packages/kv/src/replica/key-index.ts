@@ -2,10 +2,10 @@
 import type { Entry } from './entry.ts'
 import { PrefixIndex } from './prefix-index.ts'
 
-/**
- * Number of keys that a search adds to an incomplete index, and that it sorts without one. Takes a few milliseconds.
- */
-const KEYS_PER_SEARCH = 2048
+/** Number of keys that a search adds to an incomplete index, which takes about 20 ms. */
+const KEYS_PER_SEARCH = 16_384
+/** Maximum number of matches that a search sorts without the index. */
+const MAX_SCANNED_MATCHES = 2048
 
 export class KeyIndex {
   // Invariant: `#sorted` has only included keys, and all of them unless `#unvisited` is set.
@@ -56,7 +56,7 @@ export class KeyIndex {
     let count = 0
     for (const entry of this.#byKey.values()) {
       if (!entry.key.startsWith(prefix) || !this.#includes(entry)) continue
-      if (++count > KEYS_PER_SEARCH) return undefined
+      if (++count > MAX_SCANNED_MATCHES) return undefined
       matches.add(entry.key)
     }
     return matches

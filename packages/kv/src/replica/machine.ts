@@ -185,10 +185,11 @@ export class KvMachine {
     return this.#replica.entries.byKey.values()
   }
 
-  /** The listed entries whose keys start with `prefix`, sorted by key. */
-  sortedEntries(prefix: string): Entry[] {
+  /** The sorted keys that start with `prefix`, and are listed at `wallNow`. */
+  listedKeys(prefix: string, wallNow: UnixMs): string[] {
     const { entries } = this.#replica
-    return entries.listedKeys.find(prefix).map((key) => entries.byKey.get(key)!)
+    const keys = entries.listedKeys.find(prefix)
+    return entries.mayHaveExpired(wallNow) ? keys.filter((key) => entries.byKey.get(key)!.at(wallNow).isListed) : keys
   }
 
   /** Returns the entries of {@link EntryTable.deletedKeys}, sorted by key. */
