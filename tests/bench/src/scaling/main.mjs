@@ -101,6 +101,7 @@ async function measureBatch(batch, times, profile) {
       children.push(...sides)
       const prepare = (size, at) => sides[at].ask(`prepare ${name} ${size} ${join(directory, `${name}-${at}`)}`)
       const operations = JSON.parse((await Promise.all(sizes.map(prepare)))[0])
+      if (times.settleS > 0) await askBoth(sides, 'settle')
       measurements.push(async () => {
         const rows = await (paced
           ? pacedRows(sides, operations[0], paced, times)

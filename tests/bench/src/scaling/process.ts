@@ -3,11 +3,13 @@
  *
  *   list                   all collections by name, as JSON
  *   prepare NAME SIZE DIR  builds a collection; its operations, as JSON
+ *   settle                 waits until the background work of the preparation has ended
  *   warm INDEX MS          calls an operation once in each turn of the event loop; the figures, as JSON
  *   repeat INDEX MS        repeats an operation for MS of CPU time; nanoseconds of CPU time for one
  *   pace SECONDS           runs the operation once a second; the figures, as JSON
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { ENCODE_AFTER_MS } from '../../../../packages/kv/src/store/encode-ahead.ts'
 import { answerLines } from '../processes/lines.ts'
 import { longestTurnNs, threadNs } from '../processes/turns.ts'
 import type { Collection, Collections, Operation } from './collection.ts'
@@ -27,6 +29,9 @@ const collections: Collections = { ...keys, ...store, ...values, ...expiry, ...m
 const OPERATIONS_PER_TURN = 20
 /** An operation that mostly waits is repeated for this multiple of the CPU time, in elapsed time. */
 const ELAPSED_FACTOR = 3
+/** A process has settled once it uses less than this share of a core for this time. */
+const QUIET_SHARE = 0.5
+const QUIET_MS = 100
 
 let collection: Collection
 let operations: readonly Operation[]
@@ -36,9 +41,16 @@ async function prepare(name: string, size: number, directory: string): Promise<s
   collection = collections[name]!
   const byTitle = await collection.prepare(size, directory)
   operations = Object.values(byTitle)
-  // The garbage of the preparation must not be charged to the operations.
-  globalThis.gc!()
   return JSON.stringify(Object.entries(byTitle).map(([operation, { isWhole = false }]) => ({ operation, isWhole })))
+}
+
+/** The encoding and the garbage of the preparation must not be charged to the operations. */
+async function settle(): Promise<string> {
+  await sleep(ENCODE_AFTER_MS)
+  for (let beforeNs = 0; threadNs() - beforeNs > QUIET_MS * QUIET_SHARE * 1e6; await sleep(QUIET_MS))
+    beforeNs = threadNs()
+  globalThis.gc!()
+  return 'null'
 }
 
 async function repeat(operation: Operation, ms: number, mostPerTurn: number): Promise<number> {
@@ -88,6 +100,7 @@ async function pace(seconds: number): Promise<string> {
 answerLines({
   list: () => JSON.stringify(collections),
   prepare: ([name, size, ...path]) => prepare(name!, Number(size), path.join(' ')),
+  settle,
   warm: ([index, ms]) => warm(operations[Number(index)]!, Number(ms)),
   repeat: async ([index, ms]) => String(await repeat(operations[Number(index)]!, Number(ms), OPERATIONS_PER_TURN)),
   pace: ([seconds]) => pace(Number(seconds)),
