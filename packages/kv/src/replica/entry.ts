@@ -50,7 +50,9 @@ export class Entry implements EntryFields {
   readonly type: AnyValueType
   readonly version: number
   readonly deleted: boolean
-  readonly deletedAt: UnixMs
+  // Without the initializer, V8 types the field as a small integer. The first deletion then changes the layout of every
+  // entry, which makes the next pass over 100,000 keys take 150 ms longer.
+  readonly deletedAt: UnixMs = undefined as never
   readonly updatedAt: UnixMs
   /**
    * Whether the last part of the value has expired, or only tombstones were ever received. Never true for a dskit type.
