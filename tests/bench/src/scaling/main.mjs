@@ -18,7 +18,8 @@ const FACTOR = 10
 const SMALLEST = 3
 /** An operation may grow twice as much as its input and result do. */
 const MOST_EXCESS = 2
-const TURN_AIM = { most: 50e6, isAbsolute: true }
+/** Page faults and garbage collection can triple a turn. The guard is half of a probe's timeout. */
+const TURN_AIM = { most: 50e6, guard: 250e6, isAbsolute: true }
 /** CPU time for all rounds of a slow operation. If one call takes longer, the first call is the figure. */
 const ROUNDS_NS = 500e6
 const pacedFigures = { cpu: { title: 'CPU', unit: 'ns/s' }, disk: { title: 'written', unit: 'B/s' } }
@@ -156,7 +157,8 @@ async function pacedRows(sides, { operation }, figures, { settleS, windowS }) {
 /** Adds the growth and its aim. Aims apply only to the full sizes. */
 function withGrowth(row, quick) {
   const expected = row.isWhole ? FACTOR : 1
-  const aim = quick ? undefined : { most: MOST_EXCESS * expected }
+  // Cache misses alone can exceed the aim several times. The guard catches a further factor of the size.
+  const aim = quick ? undefined : { most: MOST_EXCESS * expected, guard: FACTOR * expected }
   return { ...row, ours: row.large, ratio: row.large / row.small, expected, aim }
 }
 
