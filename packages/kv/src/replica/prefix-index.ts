@@ -36,9 +36,12 @@ export class PrefixIndex {
     const first = after === undefined || after < prefix ? prefix : `${after}\0`
     for (let index = this.#chunkIndexOf(first); index < this.#chunks.length; index++) {
       const keys = this.#chunks[index]!
-      let at = countBefore(keys, first)
-      for (; found.length < limit && keys[at]?.startsWith(prefix); at++) found.push(keys[at]!)
-      if (at < keys.length) break
+      const start = countBefore(keys, first)
+      // A search reads few of the strings, each of which is a cache miss in a large store.
+      const matchCount = countLeading(keys.length - start, (at) => keys[start + at]!.startsWith(prefix))
+      const end = start + Math.min(matchCount, limit - found.length)
+      found.push(...keys.slice(start, end))
+      if (end < keys.length) break
     }
     return found
   }
