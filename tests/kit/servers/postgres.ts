@@ -88,6 +88,8 @@ export async function startPgBouncer(serverPort: number): Promise<ServerProcess>
     'auth_type = any',
     'pool_mode = transaction',
     'default_pool_size = 5',
+    // The pools of earlier tests keep idle connections for 10 s, so a fast run exceeds the default of 100.
+    'max_client_conn = 500',
   ]
   writeFileSync(file, `${lines.join('\n')}\n`)
   const [server, args] = command(pgbouncer, [file])
