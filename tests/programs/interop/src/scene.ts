@@ -28,6 +28,7 @@ const allBytes = Uint8Array.from({ length: 256 }, (_, index) => index)
 /** A cluster of four that has formed. Dispose of it with `await using`. */
 export class Scene {
   readonly #heard = new Map<HearsayNode, Heard>()
+  #emptyBeforeDepartures: ReadonlyMap<HearsayNode, number | undefined> | undefined
   readonly go: readonly [MemberlistPeer, MemberlistPeer]
   readonly ours: readonly [HearsayNode, HearsayNode]
 
@@ -125,6 +126,7 @@ export class Scene {
   async departures(): Promise<void> {
     const [go, leavingGo] = this.go
     const [node, leavingNode] = this.ours
+    this.#emptyBeforeDepartures = new Map(this.ours.map((each) => [each, each.metrics().membership.drops.empty]))
     await Promise.all([leavingNode.leave(), leavingGo.leave()])
     await waitFor('we record both as left', () => ['ts-2', 'go-2'].every((name) => statusOf(node, name) === 'left'), {
       view: () => node.members(),
@@ -161,7 +163,10 @@ export class Scene {
     })
     for (const node of this.ours) {
       found[node.name] = this.heardBy(node).events.filter(({ type }) => /suspect|fail|conflict/.test(type))
-      found[`${node.name} dropped`] = node.metrics().membership.drops
+      const { drops } = node.metrics().membership
+      // A member that stops between a dial and its first byte leaves an empty stream.
+      const empty = this.#emptyBeforeDepartures ? this.#emptyBeforeDepartures.get(node) : drops.empty
+      found[`${node.name} dropped`] = { ...drops, empty }
     }
     return found
   }
