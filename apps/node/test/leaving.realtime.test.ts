@@ -61,14 +61,18 @@ describe('node.leave()', () => {
     for (const node of [b, c]) await soon(() => expect(node.kv.entries()).toHaveLength(3000))
   })
 
-  it('sends a value that is too large for gossip', async () => {
+  it('sends a value that is too large for gossip and for connections', async () => {
     const network = memoryNetwork()
     const gossipOnly = { ...mute, gossip: { intervalMs: 10 } }
     const a = await start({ name: 'a', transport: network, tuning: gossipOnly })
     const b = await start({ name: 'b', transport: network, tuning: gossipOnly, join: [a.address] })
-    await a.kv.update('large', register, (state) => state.set(new Uint8Array(21 * 1024 * 1024)))
+    const write = (key: string) => a.kv.update(key, register, (state) => state.set(new Uint8Array(21 * 1024 * 1024)))
+    // The full state that carries the first value is followed by a long pause, so only the leave can send the second.
+    await write('first')
+    await soon(() => expect(b.kv.keys()).toEqual(['first']))
+    await write('second')
     await a.leave()
-    await soon(() => expect(b.kv.entries()).toHaveLength(1))
+    expect(b.kv.keys()).toEqual(['first', 'second'])
   })
 
   it('removes the instance from its ring on all members', async () => {

@@ -17,7 +17,7 @@ export interface HandoverPeers {
   readonly system: { now(): number }
   readonly links: Pick<PeerLinks, 'overlay' | 'hasGossipOnlyMember' | 'find'>
   readonly departures: { isLeaving(member: string): boolean }
-  readonly dissemination: { readonly editCount: number }
+  readonly dissemination: { readonly editCount: number; readonly hasOversizedValue: boolean }
   memberNames(): readonly string[]
   holders(): Iterable<string>
   hadStore(member: string): boolean
@@ -145,7 +145,9 @@ export class Confirmations implements HandoverObserver {
     // Types beyond the limit of one comparison have not been checked.
     const isInSync = !record.hasMissedValue && this.probedCodecs.length < MAX_COMPARED_TYPES
     record.confirmedEdits = isInSync ? Math.max(editCount, record.confirmedEdits ?? -1) : undefined
-    record.incompleteRepairs = isInSync ? 0 : record.incompleteRepairs + 1
+    // No repair can carry an oversized value, so a member that lacks one has not rejected it.
+    record.incompleteRepairs =
+      isInSync || this.#replicator.dissemination.hasOversizedValue ? 0 : record.incompleteRepairs + 1
     record.hasMissedValue = false
     return isInSync
   }

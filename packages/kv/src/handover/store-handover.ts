@@ -223,7 +223,9 @@ export class StoreHandover {
       mayBeJoined: this.#members.mayBeJoined,
     }
     if (judgePushPull(poll, now - wait.sinceMs) === 'start') {
-      this.#exchange(copies.gossipOnly, now)
+      // Only a full state can carry an oversized value, also to a connected member.
+      const connected = this.#replicator.dissemination.hasOversizedValue ? copies.awaited : []
+      this.#exchange([...copies.gossipOnly, ...connected], now)
       poll.pushPullAgeMs = this.#pushPullAgeMs(now)
     }
     if (judgeConfirmation(poll).endsWith('due')) this.#awaitedSinceMs ??= now
