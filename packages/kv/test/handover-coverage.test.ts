@@ -7,7 +7,12 @@ import { Confirmations, type HandoverPeers } from '../src/handover/confirmations
 import { register } from '../src/index.ts'
 import { BUCKETS, digestOf } from '../src/replica/digests.ts'
 
-const peers = { holders: () => [], beginHandover: () => {}, hadStore: () => true } as unknown as HandoverPeers
+const peers = {
+  holders: () => [],
+  beginHandover: () => {},
+  hadStore: () => true,
+  dissemination: { hasOversizedValue: false },
+} as unknown as HandoverPeers
 
 const sums = (sum: number) => new Float64Array(BUCKETS).fill(sum)
 const types = new Map([[digestOf(register.codecId), sums(2)]])
