@@ -172,7 +172,8 @@ describe('atomic file replacement', () => {
       await writeFile(path, 'old')
       // Every write to /dev/full fails as on a full disk.
       await symlink('/dev/full', `${path}.new`)
-      await expect(replaceFile(host.disk, path, 'new')).rejects.toThrow(/^ENOSPC/)
+      // As root, `chmod` would follow the link, and change the mode of the device.
+      await expect(replaceFile({ ...host.disk, chmod: undefined }, path, 'new')).rejects.toThrow(/^ENOSPC/)
       expect(await readFile(path, 'utf8')).toBe('old')
       expect(await readdir(join(path, '..'))).toEqual(['file'])
     },
