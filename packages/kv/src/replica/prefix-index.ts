@@ -31,7 +31,8 @@ export class PrefixIndex {
 
   /** Returns the first `limit` keys that start with `prefix` and sort after `after`, sorted. */
   find(prefix: string, after?: string, limit: number = Number.POSITIVE_INFINITY): string[] {
-    const found: string[] = []
+    const parts: string[][] = []
+    let leftCount = limit
     // No string lies between `after` and this one.
     const first = after === undefined || after < prefix ? prefix : `${after}\0`
     for (let index = this.#chunkIndexOf(first); index < this.#chunks.length; index++) {
@@ -39,11 +40,13 @@ export class PrefixIndex {
       const start = countBefore(keys, first)
       // A search reads few of the strings, each of which is a cache miss in a large store.
       const matchCount = countLeading(keys.length - start, (at) => keys[start + at]!.startsWith(prefix))
-      const end = start + Math.min(matchCount, limit - found.length)
-      found.push(...keys.slice(start, end))
+      const end = start + Math.min(matchCount, leftCount)
+      parts.push(keys.slice(start, end))
+      leftCount -= end - start
       if (end < keys.length) break
     }
-    return found
+    // Unlike `flat` and `push`, this allocates the result once.
+    return ([] as string[]).concat(...parts)
   }
 
   /** Returns the index of the last chunk that starts at or before `key`, or 0 if there is none. */
