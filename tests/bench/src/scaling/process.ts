@@ -29,6 +29,8 @@ const collections: Collections = { ...keys, ...store, ...values, ...expiry, ...m
 const OPERATIONS_PER_TURN = 20
 /** An operation that mostly waits is repeated for this multiple of the CPU time, in elapsed time. */
 const ELAPSED_FACTOR = 3
+/** Calls that a warm-up includes unless one call exceeds its time, because an index may be built over several calls. */
+const MIN_WARM_CALLS = 10
 /** A process has settled once it uses less than this share of a core for this time. */
 const QUIET_SHARE = 0.5
 const QUIET_MS = 100
@@ -76,7 +78,9 @@ async function warm(operation: Operation, ms: number): Promise<string> {
     return result
   }
   const turnNs = await longestTurnNs(async () => {
+    const warmTurn = turn + MIN_WARM_CALLS
     ns = await repeat(observed, ms, 1)
+    while (turn < warmTurn && ns < ms * 1e6) await repeat(observed, 0, 1)
     // The timer that measures turns must fire once more.
     await sleep(2)
   })
