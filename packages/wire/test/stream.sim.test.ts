@@ -17,6 +17,16 @@ describe('a stream', () => {
     expect(ratioOf(2_100_000, 'always')).toBeLessThan(0.1)
   })
 
+  it('below 2 MiB is compressed with LZW even if that saves little', () => {
+    let state = 1
+    // LZW shrinks random text with 32 symbols by less than a fifth.
+    const text = new Uint8Array(200_000).map(() => {
+      state = (Math.imul(state, 1103515245) + 12345) >>> 0
+      return 64 + ((state >>> 24) % 32)
+    })
+    expect(encodeStreamMessage(user(text), { compression: 'lzw' }).length).toBeLessThan(text.length)
+  })
+
   it('decodes a push/pull of 2,000 entries from small chunks', () => {
     const [node] = pushPullMessage.type === 'push-pull' ? pushPullMessage.nodes : []
     const message: StreamMessage = {
