@@ -11,7 +11,6 @@ const peers = {
   holders: () => [],
   beginHandover: () => {},
   hadStore: () => true,
-  dissemination: { hasOversizedValue: false },
 } as unknown as HandoverPeers
 
 const sums = (sum: number) => new Float64Array(BUCKETS).fill(sum)
@@ -88,6 +87,27 @@ it('a missed value keeps only the current pass from confirming the store', () =>
   const confirmations = new Confirmations(peers, [])
   confirmations.observe('peer', 'value-missed')
   expect([confirmations.passEnded('peer', 0), confirmations.passEnded('peer', 0)]).toEqual([false, true])
+})
+
+it.each([
+  [['value-oversized'], []],
+  [['value-oversized', 'value-missed'], ['peer']],
+] as const)('after two passes with %j, the rejecting members are %j', (events, rejecting) => {
+  const overlay = { has: () => true, peerNames: () => ['peer'] }
+  const cluster = {
+    ...peers,
+    system: { now: () => 0 },
+    links: { overlay, find: () => undefined },
+    departures: { isLeaving: () => false },
+    dissemination: { editCount: 0, hasOversizedValue: true },
+    memberNames: () => ['peer'],
+  }
+  const confirmations = new Confirmations(cluster as unknown as HandoverPeers, [])
+  for (let pass = 0; pass < 2; pass++) {
+    for (const event of events) confirmations.observe('peer', event)
+    expect(confirmations.passEnded('peer', 0)).toBe(false)
+  }
+  expect(confirmations.copies().rejecting).toEqual(rejecting)
 })
 
 it('a pass does not confirm a store whose types do not fit into one comparison', () => {

@@ -76,5 +76,5 @@ it('a repair fails with its current message, but not with one that has already b
 
 it('a repair skips and reports a value that is too large for a connection', () => {
   const { sent, events } = start([MAX_PAIR_BYTES + 1, 1], false)
-  expect([sent.length, events]).toEqual([1, ['oversized', 'missed']])
+  expect([sent.length, events]).toEqual([1, ['oversized']])
 })

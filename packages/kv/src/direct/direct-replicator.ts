@@ -79,6 +79,7 @@ export interface DirectReplicatorOptions {
  * - `acknowledged`, `refused`: a message to the member has arrived, or could not be sent.
  * - `replied`: it has answered a comparison.
  * - `value-missed`, `repair-failed`: a repair has left out a value, or was abandoned.
+ * - `value-oversized`: the member lacks a value that only a full state can carry.
  * - `log-started`, `log-ended`: a transfer of the deletion log to it.
  * - `deletion-rejected`: it has rejected the deletion of data that it still has.
  */
@@ -87,6 +88,7 @@ export type HandoverEvent =
   | 'refused'
   | 'replied'
   | 'value-missed'
+  | 'value-oversized'
   | 'repair-failed'
   | 'log-started'
   | 'log-ended'
@@ -158,7 +160,10 @@ export class DirectReplicator {
         this.#comparisonDriver.input({ kind: 'repair-failed', member })
       },
       onLateFailure: (member) => this.#comparisonDriver.input({ kind: 'send-failed', member }),
-      onOversized: () => (this.dissemination.hasOversizedValue = true),
+      onOversized: (member) => {
+        this.dissemination.hasOversizedValue = true
+        this.#handover?.observe(member, 'value-oversized')
+      },
     })
     this.#values = new ValueComparisons({
       ...options,

@@ -23,7 +23,7 @@ interface Options {
   readonly onFailed: (member: string) => void
   /** Called when a message was lost that no repair waits for any more. */
   readonly onLateFailure: (member: string) => void
-  readonly onOversized: () => void
+  readonly onOversized: (member: string) => void
 }
 
 interface Repair {
@@ -125,15 +125,15 @@ export class Repairs {
       count++
       try {
         const { pair } = entry
-        if (pair.length > MAX_PAIR_BYTES) this.#options.onOversized()
+        if (pair.length > MAX_PAIR_BYTES) this.#options.onOversized(member)
         else pairs.push(pair)
         bytes += pair.length
       } catch {
         // Skip a value that cannot be encoded.
+        this.#options.onMissed(member)
       }
     }
     entries.splice(0, count)
-    if (pairs.length < count) this.#options.onMissed(member)
     return pairs
   }
 }

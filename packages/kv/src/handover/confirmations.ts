@@ -17,7 +17,7 @@ export interface HandoverPeers {
   readonly system: { now(): number }
   readonly links: Pick<PeerLinks, 'overlay' | 'hasGossipOnlyMember' | 'find'>
   readonly departures: { isLeaving(member: string): boolean }
-  readonly dissemination: { readonly editCount: number; readonly hasOversizedValue: boolean }
+  readonly dissemination: { readonly editCount: number }
   memberNames(): readonly string[]
   holders(): Iterable<string>
   hadStore(member: string): boolean
@@ -45,6 +45,8 @@ class MemberRecord {
   readonly coveredBuckets = new Set<string>()
   /** Whether it lacks a value despite the repairs of the current pass. */
   hasMissedValue = false
+  /** Whether the current pass has found that it lacks a value which no repair can carry. That is no rejection. */
+  lacksOversizedValue = false
 }
 
 /** The members that stay. A peer is one that the store has selected, can compare with, and that is not rejecting. */
@@ -116,6 +118,7 @@ export class Confirmations implements HandoverObserver {
     if (event === 'acknowledged' || event === 'refused') record.isRefusing = event === 'refused'
     else if (event === 'replied') record.replies++
     else if (event === 'value-missed') record.hasMissedValue = true
+    else if (event === 'value-oversized') record.lacksOversizedValue = true
     else if (event === 'repair-failed') record.coveredBuckets.clear()
     else if (event === 'log-started') record.logTransfers++
     else if (event === 'log-ended') record.logTransfers--
@@ -126,7 +129,7 @@ export class Confirmations implements HandoverObserver {
     for (const [member, record] of this.#records) {
       if (members.includes(member)) continue
       record.coveredBuckets.clear()
-      record.hasMissedValue = false
+      record.hasMissedValue = record.lacksOversizedValue = false
     }
   }
 
@@ -143,12 +146,11 @@ export class Confirmations implements HandoverObserver {
   passEnded(member: string, editCount: number): boolean {
     const record = this.#renewedRecordOf(member)
     // Types beyond the limit of one comparison have not been checked.
-    const isInSync = !record.hasMissedValue && this.probedCodecs.length < MAX_COMPARED_TYPES
+    const isRepaired = !record.hasMissedValue && this.probedCodecs.length < MAX_COMPARED_TYPES
+    const isInSync = isRepaired && !record.lacksOversizedValue
     record.confirmedEdits = isInSync ? Math.max(editCount, record.confirmedEdits ?? -1) : undefined
-    // No repair can carry an oversized value, so a member that lacks one has not rejected it.
-    record.incompleteRepairs =
-      isInSync || this.#replicator.dissemination.hasOversizedValue ? 0 : record.incompleteRepairs + 1
-    record.hasMissedValue = false
+    record.incompleteRepairs = isRepaired ? 0 : record.incompleteRepairs + 1
+    record.hasMissedValue = record.lacksOversizedValue = false
     return isInSync
   }
 
