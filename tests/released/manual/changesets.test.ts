@@ -1,7 +1,7 @@
 // Goal: the intended breaks and the changesets that begin with an upgrade step are the same. Method: the changesets
 // that are pending, and those that were added since the release and are in a changelog by now.
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { expect, it } from 'vitest'
 import { COMMITS, checkoutRoot, git, RELEASE } from '../../kit/releases.ts'
 import { BREAKS } from '../breaks.ts'
@@ -13,9 +13,9 @@ function changesets(): Map<string, string> {
   // The commit that writes the changelogs deletes the changesets.
   const versioning = String(git('log', '--format=%H', range, '--', 'apps/node/CHANGELOG.md')).match(/\w+/g) ?? []
   const applied = versioning.flatMap((commit) =>
-    (String(git('ls-tree', '--name-only', `${commit}~:.changeset`)).match(/.+/g) ?? []).map(
-      (file) => [file, String(git('show', `${commit}~:.changeset/${file}`))] as const,
-    ),
+    (
+      String(git('diff', '--name-only', '--diff-filter=D', `${commit}~`, commit, '--', '.changeset')).match(/.+/g) ?? []
+    ).map((path) => [basename(path), String(git('show', `${commit}~:${path}`))] as const),
   )
   const pending = readdirSync(folder).map((file) => [file, readFileSync(join(folder, file), 'utf8')] as const)
   return new Map([...applied, ...pending])
