@@ -32,7 +32,7 @@ export class StartError extends Error {
   }
 }
 
-/** Whether a leave has failed because no other member has confirmed this member's writes. */
+/** Whether a leave has failed because this member's writes are neither saved nor confirmed. */
 export const isLoss = (error: unknown): error is Error => Object(error).code === 'WRITES_UNCONFIRMED'
 
 /** The `StartError` code and message for each system error code of `listen`. */

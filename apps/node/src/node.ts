@@ -136,7 +136,8 @@ export interface HearsayNode extends MessagingMethods, Publishing {
   seeds(): readonly SeedStatus[]
   /**
    * Returns the known problems that prevent other members from reaching this node, or this node from accepting their
-   * messages, clocks that disagree, and the problems of its sharded states. Empty if there are none.
+   * messages, clocks that disagree, a `dataDir` that cannot be written, and the problems of its sharded states. Empty
+   * if there are none.
    */
   problems(): readonly MemberProblem[]
   /**
@@ -155,8 +156,8 @@ export interface HearsayNode extends MessagingMethods, Publishing {
    * by default. If leaving a ring fails, the other steps still run and the call then rejects with the `RingError`.
    * Invalid options reject with `CONFIG_INVALID` and have no effect.
    *
-   * A node without a `dataDir` closes, and then rejects with `WRITES_UNCONFIRMED`, if other members were meant to have
-   * its writes to `kv` and none has confirmed them.
+   * The node closes, and then rejects with `WRITES_UNCONFIRMED`, if other members or a `dataDir` were meant to have its
+   * writes to `kv`, and they are neither confirmed nor saved.
    */
   leave(options?: LeaveOptions): Promise<void>
   /**

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import type { KvStore } from '@hearsay/kv'
-import type { IncarnationStore } from '@hearsay/membership'
+import type { IncarnationStore, MemberProblem } from '@hearsay/membership'
 import type { TokenStore } from '@hearsay/ring'
 import type { Logger, ProblemLogger } from '@hearsay/runtime'
 import {
@@ -102,7 +102,8 @@ export class DataDir {
   readonly #isLabelChanging: boolean
   readonly #incarnation: IncarnationFile
   readonly #tokens = new Map<string, TokensFile>()
-  #isAbandoned = false
+  /** Why the directory is no longer this member's. */
+  #takeover: Error | undefined
   #isOpen = false
   #opening: Promise<void> | undefined
   #closing: Promise<void> | undefined
@@ -130,7 +131,8 @@ export class DataDir {
       this.#abandon('another node has taken over the dataDir lock', file),
     )
     store.openFiles = () => (this.#opening = this.#openAtStart())
-    store.closeFiles = () => this.close()
+    store.closeFiles = () => this.close().then(() => this.#whyUnsaved())
+    store.fileProblems = () => this.problems()
   }
 
   /**
@@ -164,8 +166,15 @@ export class DataDir {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
     const file = this.#tokens.get(path) ?? new TokensFile(path, instanceId, this.#logger, this.#disk, true)
     this.#tokens.set(path, file)
-    if (this.#isAbandoned) file.kept.abandon()
+    if (this.#takeover) file.kept.abandon()
     return file
+  }
+
+  /** Returns what keeps the store from being saved. A failing save is listed until a save succeeds. */
+  problems(): readonly MemberProblem[] {
+    if (!this.#takeover) return this.#storeFile.problems()
+    const message = `the store is not saved: ${this.#takeover.message}; restart this member with a directory of its own`
+    return [{ code: 'HEARSAY_DATA_DIR_TAKEN', message }]
   }
 
   /**
@@ -184,6 +193,12 @@ export class DataDir {
     await this.#lock.release()
   }
 
+  /** Returns the cause if a write or a deletion of this member is in no save. */
+  #whyUnsaved(): Error | undefined {
+    if (!this.#storeFile.hasUnsavedWrites) return undefined
+    return this.#takeover ?? this.#storeFile.failure ?? new Error(`dataDir ${this.#path} was not open`)
+  }
+
   /** Writes again what another program has removed or changed, unless the directory is no longer this member's. */
   async #check(): Promise<void> {
     if (!(await this.#lock.verify())) return
@@ -198,7 +213,7 @@ export class DataDir {
       file,
       code: 'HEARSAY_DATA_DIR_TAKEN',
     })
-    this.#isAbandoned = true
+    this.#takeover = new Error(reason)
     this.#storeFile.abandon()
     for (const file of this.#keptFiles()) file.abandon()
   }

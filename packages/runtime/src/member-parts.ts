@@ -53,7 +53,10 @@ export interface MemberPart {
   readonly closeStore?: CloseStep
   /** The memberlist itself closes after this stage. */
   readonly closeMessaging?: CloseStep
-  /** Saves and unlocks the files, to which the store and the memberlist no longer write. */
+  /**
+   * Saves and unlocks the files, to which the store and the memberlist no longer write. Throws WRITES_UNCONFIRMED if
+   * the writes depended on that save. Only `leave()` reports that error.
+   */
   readonly closeFiles?: CloseStep
   /** Runs when everything is closed. */
   readonly closed?: CloseStep

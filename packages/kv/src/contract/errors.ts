@@ -56,9 +56,9 @@ export type KvErrorCode =
    */
   | 'NOT_PROPAGATED'
   /**
-   * The member has left, but no other member has confirmed its writes, so they may be lost. The message says why. Fix:
-   * repeat the writes on a member that has joined; check the seeds, the label and the keys; allow `leave()` more time;
-   * or use a `dataDir`.
+   * The member has left, but its writes are neither saved nor confirmed by another member, so they may be lost. The
+   * message says why. Fix: repeat the writes on a member that has joined; check the seeds, the label and the keys;
+   * allow `leave()` more time; or use a `dataDir` that is writable and has free space.
    */
   | 'WRITES_UNCONFIRMED'
   /**

@@ -135,6 +135,11 @@ export class StoreHandover {
     this.#isWriteRejected = lacksKey()
   }
 
+  /** Whether a member that stays has confirmed the values that it is sent. */
+  get isHeld(): boolean {
+    return this.#isHeld(this.#confirmations.copies())
+  }
+
   /** Returns `undefined` if a remaining member has the store, or none is meant to have it. */
   unconfirmed(isReplaced: (member: string) => boolean): Unconfirmed | undefined {
     const { link } = this.#store

@@ -50,8 +50,8 @@ export interface Replication extends Publishing {
   ready(): Promise<void>
   /**
    * Does the same as `memberlist.leave()`, which hands the store to a member that stays, and stops all parts. Rejects
-   * like {@link ready}, and with WRITES_UNCONFIRMED if other members were meant to have this member's writes, and none
-   * has confirmed them.
+   * like {@link ready}, and with WRITES_UNCONFIRMED if other members or a `DataDir` were meant to have this member's
+   * writes, and they are neither confirmed nor saved.
    */
   leave(options?: LeaveOptions): Promise<void>
 }
@@ -137,6 +137,7 @@ export class StoreReplication implements Replication {
       sends: (codecId: string) => store.link.maySend(codecId),
       isGossipOnly,
     })
+    memberlist.asNode.addProblemSource(() => store.fileProblems?.() ?? [])
     memberlist.asNode.addMetrics(() => ({ kv: store.metrics() }))
   }
 
@@ -173,6 +174,7 @@ export class StoreReplication implements Replication {
 
   #steps(): MemberPart {
     const store = this.#store
+    let needsSave = false
     return {
       prepare: (leave) => {
         if (!store.isAttached || store.codecIdsOfData().next().done) return
@@ -184,12 +186,27 @@ export class StoreReplication implements Replication {
       finishHandover: async ({ isNameInUse }) => {
         await this.#handover?.finish()
         const unconfirmed = this.#handover?.unconfirmed((member) => this.#isReplaced(member))
+        needsSave = store.isSaved && !this.#hasPeerWrites(unconfirmed)
         const loss = this.#report(unconfirmed, isNameInUse)
         if (loss) throw loss
       },
       closeStore: () => store.close(),
-      closeFiles: () => store.closeFiles?.(),
+      closeFiles: async () => {
+        const cause = await store.closeFiles?.()
+        if (!cause || !needsSave) return
+        const message = `this member has left, and its latest writes are lost, because no peer has confirmed them and they could not be saved: ${cause.message}. Give the member a dataDir that it can write to and that has free space, and repeat the writes.`
+        throw new KvError('WRITES_UNCONFIRMED', message, { cause })
+      },
     }
+  }
+
+  /** Whether another member has confirmed every write of this one. */
+  #hasPeerWrites(unconfirmed: Unconfirmed | undefined): boolean {
+    const { link, writeCount } = this.#store
+    if (writeCount > link.ownWrites.count) return false
+    if (link.ownWrites.areConfirmed) return true
+    if (!this.#expectsOthers([...link.ownWrites.codecIds].some((id) => link.isOnlyForHearsay(id)))) return false
+    return unconfirmed ? !unconfirmed.hasOwnWrites : this.#handover?.isHeld === true
   }
 
   #startHandover(leave: Leave): void {

@@ -6,7 +6,7 @@ import { reserveOf } from '../replica/reserves.ts'
 export const MAX_TRACKED_KEYS = 1024
 
 /** Whether a key is the application's. Ring entries, published state and delay beacons describe a running member. */
-const isApplicationData = (key: string, codecId: string): boolean =>
+export const isApplicationData = (key: string, codecId: string): boolean =>
   reserveOf(key, codecId) === undefined && codecId !== 'propagationDelayTracker'
 
 export class OwnWrites {

@@ -130,9 +130,10 @@ export class Shutdown implements MemberShutdown {
     }
     await this.#run(leave, 'finishHandover', 'finishCalls')
     // A `close()` interrupts the leave on purpose, so the steps that it has failed are no error.
-    const failures = this.#closing ? this.#failures.filter(isLoss) : this.#failures
-    await this.close()
-    if (failures.length > 0) throw failures.find(isLoss) ?? failures[0]
+    const failures = this.#closing ? [] : [...this.#failures]
+    await this.close().catch((error: unknown) => failures.unshift(error))
+    const loss = this.#failures.find(isLoss)
+    if (loss || failures.length > 0) throw loss ?? failures[0]
   }
 
   async #findPeers(leave: Leave): Promise<void> {
@@ -185,7 +186,8 @@ export class Shutdown implements MemberShutdown {
         const closing = step()
         if (closing instanceof Promise) await closing
       } catch (error) {
-        errors.push(error)
+        if (isLoss(error)) this.#failures.push(error)
+        else errors.push(error)
       }
     if (errors.length > 0) throw errors[0]
   }
