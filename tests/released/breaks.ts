@@ -19,4 +19,7 @@ export interface Break {
   readonly edits?: readonly Edit[]
 }
 
-export const BREAKS: readonly Break[] = [{ changeset: 'unsaved-writes-fail-the-leave' }]
+export const BREAKS: readonly Break[] = [
+  { changeset: 'unsaved-writes-fail-the-leave' },
+  { changeset: 'update-gets-its-own-copy' },
+]

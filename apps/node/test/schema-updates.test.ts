@@ -46,6 +46,22 @@ it('an update may return a transformed field as the input of its schema', async 
   expect(key.get()).toEqual({ n: 2, cents: 100 })
 })
 
+it.each<[string, StandardSchema]>([
+  ['shares its default', z.object({ inner: z.object({ list: z.array(z.number()) }).default({ list: [] }) })],
+  [
+    'freezes its output',
+    z.object({ inner: z.object({ list: z.array(z.number()).readonly() }).prefault({ list: [] }) }),
+  ],
+])('a change in place is stored if the schema %s', async (_, schema) => {
+  const { raw, key } = await keyWith(schema, {})
+  await key.update((value) => {
+    value.inner.list.push(1)
+    return value
+  })
+  expect(raw.get()).toEqual({ inner: { list: [1] } })
+  expect((await keyWith(schema, {})).key.get()).toEqual({ inner: { list: [] } })
+})
+
 it('renewing the TTL does not apply a transform again', async () => {
   const { raw, key } = await keyWith(cents, 1)
   await key.update((value) => value, { ttlMs: 60_000 })

@@ -456,11 +456,11 @@ export const checks: Readonly<Record<string, Check>> = {
     sameSet(slots, keys.keys())
     ascending(list(slots).map((slot) => keys[slot]))
   },
-  PartMap({ parts, size, tombstoneCount, itemCount, earliestWriteMs, latestWriteMs, ...times }) {
+  PartMap({ parts, visibleCount, tombstoneCount, itemCount, earliestWriteMs, latestWriteMs, ...times }) {
     const all = list(parts.entries()).map(([, part]) => part)
     const least = (name: string): number => Math.min(...all.map((part) => part[name]))
     equal(
-      [parts.size, size, tombstoneCount, itemCount],
+      [parts.size, visibleCount, tombstoneCount, itemCount],
       [
         all.length,
         all.filter(({ isVisible }) => isVisible).length,

@@ -93,14 +93,22 @@ describe('key.update', () => {
 
   it.each<(value: { a?: number; b?: number }) => unknown>([
     (value) => value.a!++,
-    (value) => Object.assign(value, { b: 1 }),
     (value) => delete value.a,
     async (value) => value.a!++,
-  ])('says to return a copy if %s changes its frozen argument', async (fn) => {
+  ])('says to return the changed value instead of the result of %s', async (fn) => {
     const { store } = await setUp('permanent')
-    const updating = plain(store).update(fn as never)
-    await expect(updating).rejects.toThrow(TypeError)
-    await expect(updating).rejects.toThrow('Use a changed copy')
+    for (const options of [{}, { ttlMs: TTL_MS }])
+      await expect(plain(store).update(fn as never, options)).rejects.toThrow('Return the changed value')
+    expect(plain(store).get()).toEqual({ a: 1 })
+  })
+
+  it('rejects the result of push and pop, and stores another kind of value if the argument is unchanged', async () => {
+    const key = (await setUp('absent')).store.key(defineKey('list'))
+    await key.set([{ id: 1 }])
+    await expect(key.update((list) => (list as unknown[]).push(2))).rejects.toThrow('returned a primitive')
+    await expect(key.update((list) => (list as unknown[]).pop())).rejects.toThrow('returned an object')
+    await key.update((list) => ({ list }))
+    expect(key.get()).toEqual({ list: [{ id: 1 }] })
   })
 
   it.each([new TypeError('the account is read only'), new (class extends TypeError {})('not extensible')])(
@@ -111,11 +119,14 @@ describe('key.update', () => {
     },
   )
 
-  it('passes the object that get() returns, so that its parts can be compared by identity', async () => {
+  it('passes a copy that shares no part with what get() returns', async () => {
     const key = (await setUp('absent')).store.key(defineKey<{ id: number }[]>('list'))
     await key.set([{ id: 1 }, { id: 2 }])
     const [first] = key.get()!
-    await key.update((list = []) => list.filter((item) => item !== first))
+    await key.update((list = []) => {
+      expect(list).not.toContain(first)
+      return list.filter((item) => item.id !== first!.id)
+    })
     expect(key.get()).toEqual([{ id: 2 }])
   })
 

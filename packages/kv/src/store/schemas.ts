@@ -23,6 +23,22 @@ export function parse(schema: StandardSchema, value: unknown, subject: string): 
   return result.value
 }
 
+/**
+ * Copies the plain data in a schema's output, which may be frozen or contain the schema's own default objects.
+ * Instances of other classes are kept.
+ */
+export function mutableCopyOf(output: unknown): unknown {
+  if (typeof output !== 'object' || output === null) return output
+  const prototype: unknown = Object.getPrototypeOf(output)
+  if (prototype === Array.prototype) return (output as unknown[]).map(mutableCopyOf)
+  if (prototype === Date.prototype) return new Date(output as Date)
+  if (prototype === Uint8Array.prototype) return (output as Uint8Array).slice()
+  if (prototype !== Object.prototype) return output
+  const copy: Record<string, unknown> = { ...output }
+  for (const name of Object.keys(copy)) copy[name] = mutableCopyOf(copy[name])
+  return copy
+}
+
 /** Yields the path of each primitive, date and byte array in a value, and its contents with its field's name. */
 function* leavesOf(value: unknown, path = '', field = ''): Generator<[path: string, leaf: string]> {
   if (typeof value !== 'object' || value === null || value instanceof Date || value instanceof Uint8Array)

@@ -8,16 +8,17 @@ import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { WriteOptions } from '../values/common.ts'
 import type { Counter } from '../values/counter.ts'
-import { callOf, checkWriteBack, stateOf, WRITE_A_COPY } from '../values/drafts.ts'
+import { assertNotStoredObject, use } from '../values/drafts.ts'
 import { noteLookup } from '../values/entry-edits.ts'
 import type { LastWriterMap } from '../values/last-writer-map.ts'
 import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 import type { OrSet } from '../values/or-set.ts'
+import { encodesSameValue, hasChanged } from '../values/own-copies.ts'
 import { NAME, type Register, register } from '../values/register.ts'
 import { surplusOfDelete } from './arguments.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
-import { assertNotTransformedAgain, parse } from './schemas.ts'
+import { assertNotTransformedAgain, mutableCopyOf, parse } from './schemas.ts'
 import type { WatchOptions } from './subscribers.ts'
 import type { WarnOfKey } from './warnings.ts'
 
@@ -40,12 +41,12 @@ export interface TypedKey<Value, Input = Value, Absent extends undefined = undef
    */
   set(value: Input, options?: WriteOptions): Promise<UpdatedValue<Value>>
   /**
-   * Replaces the value with what `fn` returns, and keeps its deadline unless `ttlMs` is given. If `fn` returns its
-   * argument or an equal value, nothing is written, except that `ttlMs` applies to an existing value. This is atomic on
-   * this member only: among members, the last write wins.
+   * Replaces the value with what `fn` returns, and keeps its deadline unless `ttlMs` is given. If `fn` returns a
+   * value equal to the current one, nothing is written, except that `ttlMs` applies to an existing value. This is
+   * atomic on this member only: among members, the last write wins.
    *
-   * Without a schema, the argument is frozen, so return a changed copy: `{ ...current, count }`. To return an argument
-   * that may be `undefined` in TypeScript, write `current!`.
+   * The argument is the function's own copy, which it may change and return. The function runs once, unless the key is
+   * written while it awaits. To return an argument that may be `undefined` in TypeScript, write `current!`.
    */
   update(
     fn: (current: Value | Absent) => Input | Promise<Input>,
@@ -151,8 +152,7 @@ function valueKey(
     const written = writtenIn(state)
     // The schema gets a copy, because `value` is frozen and some libraries fill in defaults in place.
     if (schema && written) return parse(schema, decodeValue(written.bytes!), `${shown(name)}: ${subject}`)
-    const call = state && callOf(state)
-    return call && written ? call.read(written) : written?.value
+    return written?.value
   }
   const read = (state: Register<unknown> | undefined): unknown => parsed(state, 'the stored value')
   const write = (
@@ -162,7 +162,7 @@ function valueKey(
     let value: unknown
     // Validates the encoded value, which is what readers get.
     const validated = (state: Register<unknown>): Register<unknown> => {
-      if (schema) value = parsed(stateOf(state), 'the new value')
+      if (schema) value = parsed(state, 'the new value')
       return state
     }
     const edit = (state: Register<unknown>): Register<unknown> | Promise<Register<unknown>> => {
@@ -175,27 +175,12 @@ function valueKey(
   }
   // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted
-  const get = (): unknown => (schema ? read(store.get(name, type)) : writtenIn(store.get(name, type))?.value)
-  /** Whether writing what an update function has returned would change nothing. */
-  const isUnchanged = (state: Register<unknown>, current: unknown, value: unknown): boolean => {
-    const written = writtenIn(state)
-    if (written === undefined) return value === undefined
-    if (schema) return isDeepStrictEqual(value, decodeValue(written.bytes!))
-    if (typeof value !== 'object' || value === null) return Object.is(value, current)
-    // Even the argument may differ, because its dates and bytes can be changed in place.
-    const bytes = encodeWritten(value)
-    if (compareBytes(bytes, written.bytes!) === 0) {
-      checkWriteBack(callOf(state), value, written)
-      return true
-    }
-    // Conversions, such as that of a bigint, make a value differ from what was written.
-    return value === current && compareBytes(bytes, encodeWritten(read(stateOf(state)))) === 0
-  }
+  const get = (): unknown => read(store.get(name, type))
   /** Returns what to store for the result of an update function, which has received the schema's output. */
   const toStore = (state: Register<unknown>, result: unknown): unknown => {
     const written = writtenIn(state)
     if (!schema || !written || result === undefined) return result
-    const [stored, output] = [decodeValue(written.bytes!), read(stateOf(state))]
+    const [stored, output] = [decodeValue(written.bytes!), read(state)]
     if (isDeepStrictEqual(output, result)) return stored
     if (!isDeepStrictEqual(stored, output)) assertNotTransformedAgain(schema, output, result, name)
     return result
@@ -203,7 +188,26 @@ function valueKey(
   /** Throws for the frozen default itself, as `Register.set` does for the stored object. */
   const assertNotDefault = (state: Register<unknown>, value: unknown): void => {
     if (!fallback || writtenIn(state) !== fallback || typeof value !== 'object' || !Object.isFrozen(value)) return
-    if (compareBytes(encodeWritten(value), fallback.bytes!) === 0) checkWriteBack(callOf(state), value, fallback)
+    if (compareBytes(encodeWritten(value), fallback.bytes!) === 0) assertNotStoredObject(value, fallback)
+  }
+  /** Returns the edit for what an update function has returned for `current`, or `state` to write nothing. */
+  const editFor = (state: Register<unknown>, current: unknown, result: unknown, ttlMs?: number): Register<unknown> => {
+    const stored = writtenIn(state)?.bytes
+    const value = toStore(state, result)
+    if (value === undefined) {
+      if (stored === undefined) return state
+      const remedy = 'Return the new value, or its argument to write nothing. To remove the value, call delete().'
+      throw new KvError('VALUE_INVALID', `${shown(name)}: the update function returned undefined. ${remedy}`)
+    }
+    if (stored && !schema) assertChangeReturned(name, stored, current, value)
+    if (stored === undefined || (ttlMs !== undefined && state.written)) return state.set(value, { ttlMs })
+    if (schema) return isDeepStrictEqual(value, decodeValue(stored)) ? state : state.set(value, { ttlMs })
+    assertNotDefault(state, value)
+    const edit = state.set(value, { ttlMs })
+    use(edit)
+    const bytes = edit.written!.bytes!
+    const isSame = Object.is(value, current) ? encodesSameValue(bytes, stored) : compareBytes(bytes, stored) === 0
+    return isSame ? state : edit
   }
   const key: TypedKey<unknown> = {
     name,
@@ -232,26 +236,13 @@ function valueKey(
           assertFunction(name, fn)
           const { ttlMs, ...rest } = options
           return write((state) => {
-            noteLookup(state, NAME, state.written, true)
-            const current = read(state)
-            let next: unknown
-            try {
-              next = fn(current)
-            } catch (error) {
-              rethrow(error, name, current)
-            }
-            const set = (result: unknown): Register<unknown> => {
-              const value = toStore(state, result)
-              const renewsTtl = ttlMs !== undefined && state.written !== undefined
-              if (!renewsTtl && isUnchanged(state, current, value)) return state
-              if (value !== undefined) return state.set(value, { ttlMs })
-              const remedy =
-                'Return the new value, or its argument to write nothing. To remove the value, call delete().'
-              throw new KvError('VALUE_INVALID', `${shown(name)}: the update function returned undefined. ${remedy}`)
-            }
+            noteLookup(use(state), NAME, state.written, true)
+            const bytes = writtenIn(state)?.bytes
+            const current = schema ? mutableCopyOf(read(state)) : bytes && decodeValue(bytes)
+            const next = fn(current)
             // A synchronous function stays synchronous, so that concurrent updates need no retries.
-            if (!isThenable(next)) return set(next)
-            return Promise.resolve(next).then(set, (error: unknown) => rethrow(error, name, current))
+            if (!isThenable(next)) return editFor(state, current, next, ttlMs)
+            return Promise.resolve(next).then((result) => editFor(state, current, result, ttlMs))
           }, rest)
         },
       ),
@@ -261,20 +252,17 @@ function valueKey(
   return key
 }
 
-/** How V8 and JavaScriptCore report a change to a frozen object. */
-const FROZEN_MESSAGE = /read ?only property|not extensible|delete property/
+const kindOf = (value: unknown): string =>
+  Array.isArray(value) ? 'an array' : Object(value) === value ? 'an object' : 'a primitive'
 
-/**
- * Throws the error of an update function, with a remedy if it comes from changing a frozen object. The function does
- * not get a mutable copy, because programs compare its argument, and the parts of it, with those from `get()`.
- */
-function rethrow(error: unknown, name: string, argument: unknown): never {
-  const isFrozen = Object(argument) === argument && Object.isFrozen(argument)
-  if (
-    !(isFrozen && error instanceof TypeError && error.constructor === TypeError && FROZEN_MESSAGE.test(error.message))
+/** Throws VALUE_INVALID for a function such as `(list) => list.push(item)`, which would store the length. */
+function assertChangeReturned(name: string, stored: Uint8Array, argument: unknown, result: unknown): void {
+  if (Object(argument) !== argument || kindOf(argument) === kindOf(result) || !hasChanged(argument as object, stored))
+    return
+  throw new KvError(
+    'VALUE_INVALID',
+    `${shown(name)}: nothing was written, because the update function changed ${kindOf(argument)} but returned ${kindOf(result)}. Return the changed value: (list) => { list.push(item); return list }.`,
   )
-    throw error
-  throw new TypeError(`${error.message}. The value of ${shown(name)} is frozen. ${WRITE_A_COPY}`, { cause: error })
 }
 
 /**

@@ -2,7 +2,7 @@
 import { isThenable, shown } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import type { TypeRules } from '../rules/type-rules.ts'
-import { Draft, draftOf, EDIT_THE_ARGUMENT, UpdateCall, WRITE_A_COPY, within } from '../values/drafts.ts'
+import { createDraft, draftOf, EDIT_THE_ARGUMENT, stateOf, type UpdateCall, use, within } from '../values/drafts.ts'
 
 type UpdateFunction = (argument: never) => unknown
 
@@ -17,8 +17,7 @@ export interface Attempt {
 
 /** Returns `fn(argument)`, as a native promise if it is asynchronous. Without `call`, its edits are not tracked. */
 export function invoke(fn: UpdateFunction, argument: unknown, call?: UpdateCall): unknown {
-  const given = call && argument ? new Proxy(argument, new Draft(call, argument, true, false)) : argument
-  const output = within(call, fn, given as never)
+  const output = within(call, fn, argument as never)
   // Promises from other realms and libraries are not instances of `Promise`.
   return isThenable(output) ? Promise.resolve(output) : output
 }
@@ -26,27 +25,34 @@ export function invoke(fn: UpdateFunction, argument: unknown, call?: UpdateCall)
 /** Returns the state that `fn` wants to store, or a promise of it. Throws or rejects with VALUE_INVALID. */
 export function runUpdateFunction(fn: UpdateFunction, attempt: Attempt): unknown {
   const { call } = attempt
+  const argument = call.argument && createDraft(call, call.argument, true, false)
   let output: unknown
   try {
-    output = invoke(fn, call.argument, call)
+    output = invoke(fn, argument, call)
   } finally {
     call.isFinished = !(output instanceof Promise)
   }
-  if (!(output instanceof Promise)) return checked(fn, attempt, output)
+  if (!(output instanceof Promise)) return checked(attempt, argument, output)
   return output
     .finally(() => {
       call.isFinished = true
     })
-    .then((result) => checked(fn, attempt, result))
+    .then((result) => checked(attempt, argument, result))
 }
 
 const rejection = (key: string, problem: string): KvError =>
   new KvError('VALUE_INVALID', `${shown(key)}: nothing was written, because the update function ${problem}`)
 
-function checked(fn: UpdateFunction, attempt: Attempt, output: unknown): unknown {
-  const { key, call } = attempt
+/** Whether a property was assigned to a draft, as in `map[name] = value`. */
+const hasAddedProperty = (value: unknown): boolean =>
+  draftOf(value) !== undefined && Object.keys(value as object).length > Object.keys(stateOf(value as object)).length
+
+function checked(attempt: Attempt, argument: unknown, output: unknown): unknown {
+  const { key, rules, call } = attempt
   const draft = draftOf(output)
-  draft?.use()
+  use(output)
+  if (hasAddedProperty(argument) || hasAddedProperty(output))
+    throw rejection(key, `assigned a property to a map, set, counter or register. ${EDIT_THE_ARGUMENT}`)
   if (call.unusedCount > 0)
     throw rejection(
       key,
@@ -60,8 +66,15 @@ function checked(fn: UpdateFunction, attempt: Attempt, output: unknown): unknown
       key,
       `returned a copy that lacks some of the stored data. ${EDIT_THE_ARGUMENT} To restore a saved value, call kv.mergeIn(name, type, saved).`,
     )
-  const writesNothing = state === call.argument || state === undefined || state === null
-  return call.objects && (writesNothing || call.hasWrittenBack) ? afterTrial(fn, attempt, state) : state
+  const { stateClass, traits } = rules
+  const result = state ?? call.argument
+  // A value of another type is rejected when it is written.
+  if (call.copies.hasLostChange((name) => (result instanceof stateClass! ? traits.bytesOf?.(result, name) : undefined)))
+    throw rejection(
+      key,
+      'changed its copy of a value, and did not set it afterwards. Return map.set(name, value) or register.set(value) after the change. In a set, delete the element, change it, and add it again.',
+    )
+  return state
 }
 
 /** Whether `state` is a copy of a stored value, and storing it would remove data that the key has now. */
@@ -70,25 +83,4 @@ function removesLaterWrites({ rules: { stateClass, traits }, call, mayReplace }:
   if (mayReplace || call.argument === undefined || state === call.argument || !(state instanceof stateClass!))
     return false
   return (Object.isFrozen(state) || !!traits.wasStored?.(state)) && !!traits.removesAny?.(call.argument, state)
-}
-
-/**
- * Returns `state`, unless the function assigns to the frozen objects that it reads. Outside strict mode, JavaScript
- * ignores that, so only a trial run on mutable copies reveals it. The first run does not get copies, because programs
- * compare these objects with those from `get()`.
- */
-function afterTrial(fn: UpdateFunction, { key, call }: Attempt, state: unknown): unknown {
-  const trial = new UpdateCall(call.argument, undefined, true)
-  const verdict = (): unknown => {
-    trial.isFinished = true
-    if (trial.hasAssigned) throw rejection(key, `changed or returned a stored object, which is frozen. ${WRITE_A_COPY}`)
-    return state
-  }
-  let output: unknown
-  try {
-    output = invoke(fn, call.argument, trial)
-  } catch {
-    // The first run has succeeded, and a trial decides only whether the function assigns.
-  }
-  return output instanceof Promise ? output.then(verdict, verdict) : verdict()
 }

@@ -1,26 +1,36 @@
 /** How an update function reads and sets a last-writer-wins entry: the value of a register, or one entry of a map. */
 import { compareBytes } from '@hearsay/encoding/internal'
 import { lifetimeOf, type WriteOptions } from './common.ts'
-import { callOf, checkWriteBack } from './drafts.ts'
+import { assertNotStoredObject, type UpdateCall, use } from './drafts.ts'
 import { Written } from './lww-value.ts'
 import { encodeWritten } from './msgpack.ts'
 
-/** Records that the update function that holds `state`, if any, has looked up an entry by its name. */
-export function noteLookup(state: object, name: string, found: Written<unknown> | undefined, isRead: boolean): void {
-  const call = callOf(state)
+type Found = Written<unknown> | undefined
+
+/** Records that an update function has looked up an entry, and whether it has received the value. */
+export function noteLookup(call: UpdateCall | undefined, name: string, found: Found, isRead: boolean): void {
   if (call === undefined) return
   if (isRead && found?.expiresAtMs !== undefined) call.expiringReads = (call.expiringReads ?? new Set()).add(name)
   // A value from before the start is provisional, or may come from an outdated snapshot.
-  if (call.newcomer && (!found?.isVisible || found.timestampMs < call.newcomer.startedAtMs))
-    call.doubts = (call.doubts ?? new Set()).add(name)
+  if (call.newcomer && (!found?.isVisible || (found.isStamped && found.timestampMs < call.newcomer.startedAtMs)))
+    call.doubts = (call.doubts ?? new Map()).set(name, found)
 }
 
-/** Returns the value of an entry of `state`. */
+/** Returns the value of an entry of `state`: a mutable copy for an update function, and otherwise frozen. */
 export function readEntry<T>(state: object, name: string, found: Written<T> | undefined): T | undefined {
-  const call = callOf(state)
+  const call = use(state)
   if (call === undefined) return found?.value
-  noteLookup(state, name, found, true)
-  return found && (call.read(found) as T | undefined)
+  noteLookup(call, name, found, true)
+  return found?.bytes && (call.copies.read(name, found.bytes) as T)
+}
+
+/** Whether setting an entry to `bytes` rests on a lookup that may have missed the cluster's value. */
+function isProvisional({ newcomer, doubts, hasFoundEmpty }: UpdateCall, name: string, bytes: Uint8Array): boolean {
+  if (newcomer === undefined || !(hasFoundEmpty || doubts?.has(name))) return false
+  const found = doubts?.get(name)
+  if (found?.bytes === undefined || compareBytes(found.bytes, bytes) === 0) return true
+  // Once a member has peers, a change to a provisional value is ordered among theirs by its time.
+  return found.isProvisional && !newcomer.hasHadPeer
 }
 
 /** Returns the edit that sets an entry of `state`. Throws VALUE_INVALID. */
@@ -33,18 +43,13 @@ export function entryEdit<T>(
 ): Written<T> {
   const bytes = encodeWritten(value)
   const ttlMs = lifetimeOf(options)
-  const call = callOf(state)
-  const isSame = before?.bytes !== undefined && compareBytes(before.bytes, bytes) === 0
-  checkWriteBack(call, value, isSame && ttlMs === undefined ? before : undefined)
-  const isRewrite =
-    isSame && ttlMs === undefined && before.expiresAtMs === undefined && (before.isStamped || before.isRewrite)
+  const call = use(state)
+  const isSame = ttlMs === undefined && before?.bytes !== undefined && compareBytes(before.bytes, bytes) === 0
+  if (call && isSame) assertNotStoredObject(value, before)
+  call?.copies.noteSet(name, value, bytes)
+  const isRewrite = isSame && before.expiresAtMs === undefined && (before.isStamped || before.isRewrite)
   if (call && isRewrite) call.hasRewrite = true
-  // Once a member has peers, a change to a provisional value is ordered among theirs by its time.
-  const isProvisional =
-    call !== undefined &&
-    (call.hasFoundEmpty || call.doubts?.has(name) === true) &&
-    (!before?.isVisible || !before.isStamped || isSame || (before.isProvisional && !call.newcomer!.hasHadPeer))
-  const keepsDeadline = ttlMs === undefined && before?.isVisible && call?.expiringReads?.has(name)
-  const terms = { ttlMs, deadlineOf: keepsDeadline ? before : undefined, isRewrite, isProvisional }
+  const deadlineOf = ttlMs === undefined && before?.isVisible && call?.expiringReads?.has(name) ? before : undefined
+  const terms = { ttlMs, deadlineOf, isRewrite, isProvisional: call !== undefined && isProvisional(call, name, bytes) }
   return Written.edit(bytes, terms) // mutant: apply-rewrites
 }

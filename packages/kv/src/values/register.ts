@@ -6,7 +6,7 @@ import { assertOptionsObject, invalidCall } from '../contract/options.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import { callable, type WriteOptions } from './common.ts'
-import { editable, editResult } from './drafts.ts'
+import { editable, editResult, rejectAssignment } from './drafts.ts'
 import { entryEdit, readEntry } from './entry-edits.ts'
 import { isInvisibleOver, Written, type WrittenJson } from './lww-value.ts'
 import { encodePooled, encodeStored, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
@@ -39,9 +39,21 @@ export class Register<T> {
     this.written = written
   }
 
-  /** The frozen value, or `undefined` if there is none. */
+  /**
+   * The value, or `undefined` if there is none. It is frozen, except in an update function, which gets its own copy.
+   */
   get value(): T | undefined {
     return readEntry(this, NAME, this.written)
+  }
+
+  /** @internal */
+  set value(_: never) {
+    rejectAssignment()
+  }
+
+  /** @internal */
+  shallowCopy(): this {
+    return new Register(this.written) as this
   }
 
   /**
@@ -167,6 +179,7 @@ export const registerTraits: BuiltIn<Any> = {
   stateClass: Register,
   absent: Object.freeze(new Register<PlainValue>()),
   removesAny: (current, next) => current.written !== undefined && next.written === undefined,
+  bytesOf: ({ written }) => written?.bytes,
   withoutRewrites: (change, before) => (isInvisibleOver(change.written, before.written) ? undefined : change),
   // A value from another copy of this package may lack the method.
   anchor: (state) => state.written?.keepAlive?.(state),

@@ -15,6 +15,8 @@ export interface MergeTraits<State> {
   withoutRewrites?(change: State, before: State): State | undefined
   /** Whether replacing `current` with `next` removes any visible data. */
   removesAny?(current: State, next: State): boolean
+  /** Returns the array from which the value of an entry is decoded, if the state has that entry. */
+  bytesOf?(state: State, name: string): Uint8Array | undefined
   /** Whether a state has or had parts that a store has stamped, as opposed to only edits of `empty()`. */
   wasStored?(state: State): boolean
   /** Keeps a state from being garbage collected while the application references only the value inside it. */

@@ -20,6 +20,14 @@ it.each<[string, (node: HearsayNode) => Promise<unknown>, expected: number[]]>([
     [500, 500],
   ],
   [
+    'a change to an initial entry in a loop loses',
+    async (node) => {
+      await limits(node).update((map) => (map.has('a') ? map : map.set('a', 10)))
+      await limits(node).update((map) => [...map].reduce((next, [name, value]) => next.set(name, value + 1), map))
+    },
+    [500, 500],
+  ],
+  [
     'changes to an initial value lose',
     async (node) => {
       for (let count = 0; count < 20; count++) await limit(node).update((value = 0) => value + 1)

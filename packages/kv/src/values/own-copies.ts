@@ -1,0 +1,56 @@
+/** The mutable copies that one call of an update function gets of the entries that it reads. */
+import { compareBytes } from '@hearsay/encoding/internal'
+import { decodeValue, encodeStored, encodeWritten } from './msgpack.ts'
+
+/** Whether `encoded` is the encoding of what `stored` decodes to, which differs from `stored` for a small `bigint`. */
+export const encodesSameValue = (encoded: Uint8Array, stored: Uint8Array): boolean =>
+  compareBytes(encoded, stored) === 0 || compareBytes(encoded, encodeStored(decodeValue(stored))) === 0
+
+/** Whether a copy no longer has the value that `bytes` encode. */
+export function hasChanged(value: object, bytes: Uint8Array): boolean {
+  try {
+    return !encodesSameValue(encodeWritten(value), bytes)
+  } catch {
+    // Only a change can have made a decoded value impossible to encode.
+    return true
+  }
+}
+
+/** An object, and the entry that it was read from or set as. */
+interface Link {
+  readonly value: object
+  readonly name: string
+  readonly bytes: Uint8Array
+}
+
+export class OwnCopies {
+  /** The copies by the array that they were decoded from, which no two entries share. */
+  #reads: Map<Uint8Array, Link> | undefined
+  /** The latest `set` of each object since the first copy was made. */
+  #sets: Map<object, Link> | undefined
+
+  /** Returns the value of an entry, which is decoded on its first read. */
+  read(name: string, bytes: Uint8Array): unknown {
+    const value = this.#reads?.get(bytes)?.value ?? decodeValue(bytes)
+    if (typeof value === 'object' && value !== null)
+      this.#reads = (this.#reads ?? new Map()).set(bytes, { value, name, bytes })
+    return value
+  }
+
+  noteSet(name: string, value: unknown, bytes: Uint8Array): void {
+    if (this.#reads && typeof value === 'object')
+      this.#sets = (this.#sets ?? new Map()).set(value, { value, name, bytes })
+  }
+
+  /**
+   * Whether a copy differs from the entry that it was last set as, or else read from, and the result still has that
+   * entry. `bytesIn` returns the encoding of an entry of the result.
+   */
+  hasLostChange(bytesIn: (name: string) => Uint8Array | undefined): boolean {
+    for (const read of this.#reads?.values() ?? []) {
+      const { value, name, bytes } = this.#sets?.get(read.value) ?? read
+      if (bytesIn(name) === bytes && hasChanged(value, bytes)) return true
+    }
+    return false
+  }
+}

@@ -1,0 +1,108 @@
+// The function of an update runs once unless another write interferes, so its caller sees the run that was stored.
+import { describe, expect, it } from 'vitest'
+import { defineKey, type KvStore, lastWriterMap, MultiClient, orSet, prefixed, register } from '../src/index.ts'
+import { Stores } from './stores.ts'
+
+type Claim = { owner: string }
+type Choose = (current: Claim | undefined) => Claim
+
+const claims = lastWriterMap<Claim>()
+const anySchema = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const
+
+describe.each<[string, (store: KvStore, choose: Choose) => Promise<unknown>]>([
+  ['key.update', (store, choose) => store.key(defineKey<Claim>('k')).update(choose)],
+  ['an async key.update', (store, choose) => store.key(defineKey<Claim>('k')).update(async (claim) => choose(claim))],
+  ['a schema', (store, choose) => store.key(defineKey('k', { value: anySchema })).update((v) => choose(v as Claim))],
+  ['a register', (store, choose) => store.update('k', register<Claim>(), (state) => state.set(choose(state.value)))],
+  ['a map', (store, choose) => store.update('k', claims, (map) => map.set('a', choose(map.get('a'))))],
+  ['a set', (store, choose) => store.update('k', orSet<Claim>(), (set) => set.add(choose([...set][0])))],
+  ['cas', (store, choose) => store.cas('k', claims, (map = claims.empty()) => map.set('a', choose(map.get('a'))))],
+  ['a prefix', (store, choose) => prefixed(store, 'p/').update('k', claims, (m) => m.set('a', choose(m.get('a'))))],
+  [
+    'a mirror',
+    (a, choose) =>
+      new MultiClient({ stores: { a, b: new Stores().start('b') }, primary: 'a', mirror: true }).update(
+        'k',
+        claims,
+        (map) => map.set('a', choose(map.get('a'))),
+      ),
+  ],
+])('with %s', (_, update) => {
+  it('a function that keeps the stored object runs once', async () => {
+    const store = new Stores().start('a')
+    const seen: unknown[] = []
+    for (const owner of ['first', 'second'])
+      await update(store, (claim) => {
+        seen.push(claim?.owner)
+        return claim ?? { owner }
+      })
+    expect(seen).toEqual([undefined, 'first'])
+  })
+})
+
+it('the id that a function picks beside an unchanged entry is the one that is stored', async () => {
+  const key = new Stores().start('a').key(defineKey('k', { type: claims }))
+  await key.update((map) => map.set('kept', { owner: 'a' }))
+  let id = 0
+  await key.update((map) => map.set('kept', map.get('kept')!).set(`job ${++id}`, { owner: 'a' }))
+  expect([...key.get()].map(([name]) => name)).toEqual([`job ${id}`, 'kept'])
+})
+
+it('a retry gets a new copy, without the changes of the attempt that conflicted', async () => {
+  const store = new Stores().start('a')
+  const key = store.key(defineKey('k', { default: { list: [] as number[] } }))
+  const map = store.key(defineKey('m', { type: lastWriterMap<number[]>() }))
+  await map.update((lists) => lists.set('a', []))
+  let runs = 0
+  const results = await Promise.all(
+    [1, 2].flatMap((item) => [
+      key.update(async (value) => {
+        runs++
+        value.list.push(item)
+        return value
+      }),
+      map.update(async (lists) => {
+        runs++
+        lists.get('a')!.push(item)
+        return lists.set('a', lists.get('a')!)
+      }),
+    ]),
+  )
+  expect([key.get().list, map.get().get('a')]).toEqual([
+    [1, 2],
+    [1, 2],
+  ])
+  expect([results.map(({ attempts }) => attempts), runs]).toEqual([[1, 1, 2, 2], 6])
+})
+
+it('an unchanged copy writes nothing, even if its value was converted when it was stored', async () => {
+  const store = new Stores().start('a')
+  const [key, map] = [store.key(defineKey('k')), store.key(defineKey('m', { type: lastWriterMap<unknown>() }))]
+  await key.set({ n: 5n })
+  await map.update((entries) => entries.set('a', { n: 5n }))
+  const before = store.snapshot()
+  expect(await key.update((value) => value)).toMatchObject({ changed: false })
+  expect(await map.update((entries) => (entries.get('a') ? entries : entries.delete('a')))).toMatchObject({
+    changed: false,
+  })
+  expect(store.snapshot()).toEqual(before)
+})
+
+it('an update of one entry neither decodes nor replaces the others', async () => {
+  const key = new Stores().start('a').key(defineKey('k', { type: claims }))
+  await key.update((map) => map.set('a', { owner: 'a' }).set('other', { owner: 'a' }))
+  const other = key.get().written.get('other')!
+  let reads = 0
+  const { bytes } = other
+  Object.defineProperty(bytes, 'length', { get: () => ++reads && bytes!.byteLength })
+  await key.update((map) => {
+    const claim = map.get('a')!
+    claim.owner = 'b'
+    const next = map.set('a', claim)
+    expect(reads).toBe(0)
+    map.get('other')
+    expect(reads).toBeGreaterThan(0)
+    return next
+  })
+  expect(key.get().written.get('other')).toBe(other)
+})
