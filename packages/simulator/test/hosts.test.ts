@@ -192,6 +192,46 @@ describe('a process on a host', () => {
     await world.finish(run())
   })
 
+  it.each([
+    ['full', { overwrite: 'ok', append: 'ENOSPC', mkdir: 'ENOSPC', create: 'ok', rename: 'ok', rm: 'ok' }],
+    [
+      'read-only',
+      { overwrite: 'EROFS', append: 'EROFS', mkdir: 'EROFS', create: 'EROFS', rename: 'EROFS', rm: 'EROFS' },
+    ],
+  ] as const)('has a disk that is %s until it is repaired, and can still be read', async (fault, expected) => {
+    const { world, host, server } = await pair()
+    const { disk } = server.options.system
+    const file = await world.finish(disk.open('/file', 'wx'))
+    await world.finish(file.writeFile('hello'))
+    for (const path of ['/renamed', '/removed']) await world.finish(disk.open(path, 'wx'))
+    const outcome = (operation: Promise<unknown>) =>
+      world.finish(operation).then(
+        () => 'ok',
+        ({ code }) => code,
+      )
+    const text = async () => new TextDecoder().decode(await world.finish(disk.readFile('/file')))
+
+    host.failDisk(fault)
+    expect({
+      overwrite: await outcome(file.write('h', 0)),
+      append: await outcome(file.write('!', 5)),
+      mkdir: await outcome(disk.mkdir('/folder')),
+      create: await outcome(disk.open('/empty', 'wx')),
+      rename: await outcome(disk.rename('/renamed', '/other')),
+      rm: await outcome(disk.rm('/removed', { force: true })),
+    }).toEqual(expected)
+    expect([host.diskFault, await text()]).toEqual([fault, 'hello'])
+
+    host.repairDisk()
+    await world.finish(file.write('!', 5))
+    expect([host.diskFault, await text()]).toEqual([undefined, 'hello!'])
+  })
+
+  it('refuses an unknown disk fault', async () => {
+    const { host } = await pair()
+    expect(() => host.failDisk('slow' as never)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))
+  })
+
   it('needs an address with a port', () => {
     const world = new World()
     expect(() => new Host(world, world.network(), 'web')).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))

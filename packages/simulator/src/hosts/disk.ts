@@ -16,6 +16,9 @@ export interface SimDisk {
   open(path: string, flags: OpenFlags): Promise<SimFile>
 }
 
+/** A `full` disk lets no file grow, and fails with `ENOSPC`. A `read-only` one fails every change with `EROFS`. */
+export type DiskFault = 'full' | 'read-only'
+
 export type OpenFlags = 'r' | 'r+' | 'w' | 'wx'
 
 export interface SimStats {
@@ -61,6 +64,7 @@ function contentOf({ entries, bytes }: Inode, path: string): Uint8Array {
 
 /** The files of a host. They outlive its processes. Relative paths begin at the root. */
 export class FileSystem {
+  fault: DiskFault | undefined
   readonly #root: Inode = { entries: new Map(), bytes: new Uint8Array(), mtimeMs: 0, nlink: 1 }
   readonly #wallNow: () => number
 
@@ -92,11 +96,11 @@ export class FileSystem {
           }),
         writeFile: (content) =>
           use(flags !== 'r', () => {
-            offset += this.#write(inode, content, offset)
+            offset += this.#write(path, inode, content, offset)
           }),
-        write: (text, position) => use(flags !== 'r', () => void this.#write(inode, text, position)),
+        write: (text, position) => use(flags !== 'r', () => void this.#write(path, inode, text, position)),
         writev: (buffers, position) =>
-          use(flags !== 'r', () => ({ bytesWritten: this.#write(inode, Buffer.concat(buffers), position) })),
+          use(flags !== 'r', () => ({ bytesWritten: this.#write(path, inode, Buffer.concat(buffers), position) })),
         stat: () => use(true, () => statsOf(inode)),
         sync: () => use(true, () => {}),
         close: () => io(() => void openFiles.delete(file)),
@@ -114,6 +118,11 @@ export class FileSystem {
       readFile: (path) => io(() => contentOf(this.#open(path, 'r'), path).slice()),
       open: (path, flags) => io(() => open(path, flags)),
     }
+  }
+
+  #assertWritable(path: string, needsSpace = false): void {
+    if (this.fault === 'read-only') throw failure('EROFS', path)
+    if (this.fault === 'full' && needsSpace) throw failure('ENOSPC', path)
   }
 
   #find(names: readonly string[], path: string): Inode {
@@ -144,6 +153,7 @@ export class FileSystem {
   #create(path: string, kind: Pick<Inode, 'entries'>): Inode {
     const [parent, name] = this.#locate(path)
     if (parent.has(name)) throw failure('EEXIST', path)
+    this.#assertWritable(path, kind.entries !== undefined)
     const inode: Inode = { ...kind, bytes: new Uint8Array(), mtimeMs: this.#wallNow(), nlink: 1 }
     parent.set(name, inode)
     return inode
@@ -155,13 +165,15 @@ export class FileSystem {
     if (flags === 'wx' || (flags === 'w' && !parent.has(name))) return this.#create(path, {})
     const inode = this.#find(namesOf(path), path)
     if (inode.entries) throw failure('EISDIR', path)
+    this.#assertWritable(path)
     if (flags === 'w') Object.assign(inode, { bytes: new Uint8Array(), mtimeMs: this.#wallNow() })
     return inode
   }
 
   /** Writes at a position, and returns the number of bytes written. */
-  #write(inode: Inode, content: string | Uint8Array, position: number): number {
+  #write(path: string, inode: Inode, content: string | Uint8Array, position: number): number {
     const written = typeof content === 'string' ? new TextEncoder().encode(content) : content
+    this.#assertWritable(path, position + written.length > inode.bytes.length)
     const bytes = new Uint8Array(Math.max(inode.bytes.length, position + written.length))
     bytes.set(inode.bytes)
     bytes.set(written, position)
@@ -174,6 +186,7 @@ export class FileSystem {
     const inode = this.#find(namesOf(from), from)
     const [source, oldName] = this.#locate(from)
     const [target, newName] = this.#locate(to)
+    this.#assertWritable(to)
     const replaced = target.get(newName)
     // As in POSIX, both names remain if they refer to the same file.
     if (replaced === inode) return
@@ -188,6 +201,7 @@ export class FileSystem {
     const [parent, name] = this.#locate(to)
     if (parent.has(name)) throw failure('EEXIST', to)
     if (inode.entries) throw failure('EPERM', from)
+    this.#assertWritable(to)
     parent.set(name, inode)
     inode.nlink++
   }
@@ -200,6 +214,7 @@ export class FileSystem {
       throw error
     }
     const [parent, name] = this.#locate(path)
+    this.#assertWritable(path)
     parent.get(name)!.nlink--
     parent.delete(name)
   }

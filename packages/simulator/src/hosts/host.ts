@@ -4,7 +4,7 @@ import type { Address, MemoryNetwork, Transport } from '@hearsay/transport'
 import { parseAddress } from '@hearsay/transport/internal'
 import { SimulatorError } from '../errors.ts'
 import type { World } from '../world.ts'
-import { FileSystem, type SimDisk, type SimFile } from './disk.ts'
+import { type DiskFault, FileSystem, type SimDisk, type SimFile } from './disk.ts'
 import { EventLoop } from './event-loop.ts'
 import { ProcessTransport } from './sockets.ts'
 
@@ -97,6 +97,23 @@ export class Host {
   allow(to: Address): void {
     this.#rejected.delete(to)
     this.#network.heal(this.address, to)
+  }
+
+  /** The fault that the disk has, if any. */
+  get diskFault(): DiskFault | undefined {
+    return this.#files.fault
+  }
+
+  /** Fills the disk or makes it read-only, also for files that are open. Reads still work. Throws `BAD_OPTION`. */
+  failDisk(fault: DiskFault): void {
+    if (fault !== 'full' && fault !== 'read-only')
+      throw new SimulatorError('BAD_OPTION', `a disk fault must be 'full' or 'read-only', not ${fault}`)
+    this.#files.fault = fault
+  }
+
+  /** Reverts {@link failDisk}. */
+  repairDisk(): void {
+    this.#files.fault = undefined
   }
 
   /** Starts a process with its own random source. Only one process at a time can listen on the host's address. */
