@@ -1,0 +1,52 @@
+/** Runs a simulation of this checkout on the packages of a commit. The simulator stays that of the checkout. */
+import { randomUUID } from 'node:crypto'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build, type Plugin } from 'esbuild'
+import { checkoutRoot, git, packagesAt } from '../../../../kit/releases.ts'
+import { UsageError } from '../command-line/usage-error.ts'
+
+export const commitUsage = '  --commit C    runs the packages of this commit instead of those of the checkout'
+
+/** Imports a module, given by its path in `src`, with its `@hearsay` packages taken from a commit. */
+export async function importAt<Exports>(commit: string, source: string): Promise<Exports> {
+  const root = checkoutRoot()
+  const outfile = join(root, `tests/simulations/random/.build/at-commit-${randomUUID()}.mjs`)
+  await build({
+    entryPoints: [join(root, 'tests/simulations/random/src', source)],
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node20',
+    conditions: ['@hearsay/source'],
+    nodePaths: [join(root, 'packages/kv/node_modules')],
+    outfile,
+    logLevel: 'warning',
+    plugins: [packagesFrom(packagesAt(hashOf(commit)), join(root, 'tests'))],
+  })
+  try {
+    return await import(pathToFileURL(outfile).href)
+  } finally {
+    rmSync(outfile, { force: true })
+  }
+}
+
+function hashOf(commit: string): string {
+  try {
+    return git('rev-parse', '--verify', '--quiet', '--end-of-options', `${commit}^{commit}`).toString().trim()
+  } catch {
+    throw new UsageError(`${JSON.stringify(commit)} is not a commit of this repository`)
+  }
+}
+
+const packagesFrom = (folder: string, testsFolder: string): Plugin => ({
+  name: 'packages of a commit',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^@hearsay\// }, ({ path, kind, resolveDir }) => {
+      const isRedirected = resolveDir.startsWith(testsFolder) && !resolveDir.startsWith(folder)
+      if (!isRedirected || path.startsWith('@hearsay/simulator')) return undefined
+      return bundler.resolve(path, { kind, resolveDir: folder })
+    })
+  },
+})
