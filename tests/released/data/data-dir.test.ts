@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import * as today from '../../../apps/node/src/index.ts'
 import { KvStore, register } from '../../../packages/kv/src/index.ts'
 import { DataDir } from '../../../packages/persistence/src/index.ts'
-import { DATA_WRITERS, importReleased, RELEASE } from '../../kit/releases.ts'
+import { DATA_WRITERS, importReleased, RELEASE, writersSince } from '../../kit/releases.ts'
 
 type Version = Pick<typeof today, 'createNode' | 'register'>
 
@@ -131,3 +131,20 @@ it.each([
   await kv.idle()
   expect(kv.keys().filter((key) => kv.get(key) !== undefined)).toEqual(['kept'])
 })
+
+it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const), ['today', RELEASE] as const])(
+  'the cluster record of %s admits only members of its cluster in %s',
+  async (writer, reader) => {
+    const dataDir = await directory()
+    const [key, otherKey] = [new Uint8Array(16).fill(1), new Uint8Array(16).fill(2)]
+    const start = async (version: typeof writer, label: string, ...encryptionKeys: Uint8Array[]) => {
+      const { createNode } = version === 'today' ? today : await importReleased<Version>(version, 'node')
+      const node = await createNode({ name: 'a', transport: today.memoryNetwork(), dataDir, label, encryptionKeys })
+      await node.close()
+    }
+    await start(writer, 'blue', key)
+    await expect(start(reader, 'green', key)).rejects.toMatchObject({ code: 'DATA_DIR_FOREIGN' })
+    await expect(start(reader, 'blue', otherKey)).rejects.toMatchObject({ code: 'DATA_DIR_FOREIGN' })
+    await expect(start(reader, 'blue', otherKey, key)).resolves.toBeUndefined()
+  },
+)

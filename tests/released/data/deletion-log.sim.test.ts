@@ -119,7 +119,7 @@ it.each([
     const successor = new reading.KvStore({ ...options('successor'), logger })
     if (way === 'snapshot') successor.restore(deleter.snapshot())
     else await tell(deleter, successor)
-    expect(liveKeys(stale)).toEqual(['kept', 'deleted', 'cleared'])
+    expect(liveKeys(stale).sort()).toEqual(['cleared', 'deleted', 'kept'])
     await tell(stale, successor)
     expect([liveKeys(successor), warnings]).toEqual([['kept'], []])
   },

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../../apps/node/src/index.ts'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { DATA_WRITERS, importReleased, RELEASE } from '../../kit/releases.ts'
+import { DATA_WRITERS, importReleased, RELEASE, writersSince } from '../../kit/releases.ts'
 import { Simulation } from '../../kit/simulation/simulation.ts'
 import type { Version } from '../mixed-cluster.ts'
 
@@ -48,51 +48,62 @@ it.each(DATA_WRITERS)('a new host name gets the tokens from the files of %s', as
   expect(await run(today, 'new', { hasHostId: true })).toEqual(before)
 })
 
-// The first two commits cannot run on virtual time.
-describe.each([...nightlyOnly(...DATA_WRITERS.slice(2, -1)), DATA_WRITERS.at(-1)!])(
-  'after an upgrade from %s',
-  (release) => {
-    it.each([
-      ['leave', {}],
-      ['crash', {}],
-      ['leave', { tokensFile: '/tokens' }],
-      ['crash', { tokensFile: '/tokens' }],
-    ] as const)(
-      'a new host name gets the tokens after a %s, and keeps them in a rollback: %o',
-      async (end, options) => {
-        const hosts = new Hosts()
-        const seed = await hosts.start(release, 0, 'seed')
-        // Each container of a release left a file of its own in the dataDir.
-        if (!('tokensFile' in options)) for (const id of ['a', 'z']) await (await hosts.start(release, 1, id)).leave()
-        const old = await hosts.start(release, 1, 'old', options)
-        const before = tokensById(seed.ring)
-        await old[end]()
-        for (const version of ['today', RELEASE, 'today'] as const) {
-          const { leave } = await hosts.start(version, 1, 'new', options)
-          await hosts.wait(20_000)
-          expect(tokensById(seed.ring)).toEqual({ seed: before.seed, new: before.old })
-          await leave()
-        }
-      },
-    )
+// The first two commits cannot run on virtual time. 09d4d519 added the mark "kept".
+const WRITERS = writersSince('addca39').flatMap((writer) =>
+  writer === '09d4d519' || writer === RELEASE ? [writer] : nightlyOnly(writer),
+)
 
-    it('a host that keeps its name keeps its tokens, although a later file exists', async () => {
-      const hosts = new Hosts()
-      const first = await hosts.start(release, 0, 'host')
-      const before = tokensById(first.ring)
-      await first.leave()
-      await (await hosts.start(release, 0, 'other')).leave()
-      expect(tokensById((await hosts.start('today', 0, 'host')).ring)).toEqual(before)
-    })
+describe.each(WRITERS)('after an upgrade from %s', (release) => {
+  it.each([
+    ['leave', {}],
+    ['crash', {}],
+    ['leave', { tokensFile: '/tokens' }],
+    ['crash', { tokensFile: '/tokens' }],
+  ] as const)('a new host name gets the tokens after a %s, and keeps them in a rollback: %o', async (end, options) => {
+    const hosts = new Hosts()
+    const seed = await hosts.start(release, 0, 'seed')
+    // Each container of a release left a file of its own in the dataDir.
+    if (!('tokensFile' in options)) for (const id of ['a', 'z']) await (await hosts.start(release, 1, id)).leave()
+    const old = await hosts.start(release, 1, 'old', options)
+    const before = tokensById(seed.ring)
+    await old[end]()
+    for (const version of ['today', RELEASE, 'today'] as const) {
+      const { leave } = await hosts.start(version, 1, 'new', options)
+      await hosts.wait(20_000)
+      expect(tokensById(seed.ring)).toEqual({ seed: before.seed, new: before.old })
+      await leave()
+    }
+  })
 
-    it('its snapshot restores a kept entry, and not that of a member which left later', async () => {
-      const hosts = new Hosts()
-      const [first, later] = [await hosts.start(release, 0, 'first'), await hosts.start(release, 1, 'later')]
-      const kept = await hosts.start(release, 2, 'kept', {}, true)
-      const before = tokensById(first.ring)
-      for (const { leave } of [kept, first, later]) await leave().then(() => hosts.wait(1500))
-      const { ring } = await hosts.start('today', 0, 'first')
-      expect(tokensById(ring)).toEqual({ first: before.first, kept: before.kept })
-    })
+  it('a host that keeps its name keeps its tokens, although a later file exists', async () => {
+    const hosts = new Hosts()
+    const first = await hosts.start(release, 0, 'host')
+    const before = tokensById(first.ring)
+    await first.leave()
+    await (await hosts.start(release, 0, 'other')).leave()
+    expect(tokensById((await hosts.start('today', 0, 'host')).ring)).toEqual(before)
+  })
+
+  it('its snapshot restores a kept entry, and not that of a member which left later', async () => {
+    const hosts = new Hosts()
+    const [first, later] = [await hosts.start(release, 0, 'first'), await hosts.start(release, 1, 'later')]
+    const kept = await hosts.start(release, 2, 'kept', {}, true)
+    const before = tokensById(first.ring)
+    for (const { leave } of [kept, first, later]) await leave().then(() => hosts.wait(1500))
+    const { ring } = await hosts.start('today', 0, 'first')
+    expect(tokensById(ring)).toEqual({ first: before.first, kept: before.kept })
+  })
+})
+
+it.each([...writersSince('0606ba66').map((writer) => [writer, 'today'] as const), ['today', RELEASE] as const])(
+  'the ring settings that %s has saved are read by %s',
+  async (writer, reader) => {
+    const settings = { replicationFactor: 2, zoneAwareness: true, heartbeatTimeoutMs: 45_000 }
+    const hosts = new Hosts()
+    await (await hosts.start(writer, 0, 'kept', { ...settings, zone: 'a' }, true)).leave()
+    // With `hasHostId`, the new instance would replace the saved one.
+    const other = { ...settings, replicationFactor: 3, zone: 'b', hasHostId: false }
+    const { ring } = await hosts.start(reader, 0, 'next', other, true)
+    expect(ring.instances().find(({ id }) => id === 'kept')?.settings).toEqual(settings)
   },
 )
