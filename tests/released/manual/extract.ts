@@ -12,9 +12,9 @@ export const FOLDER = join(import.meta.dirname, '../.build')
 
 /**
  * No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts` and
- * `tests/packages`.
+ * `tests`.
  */
-const EXTRACTED = /^(docs|examples|scripts)\/|^tests\/packages\/getting-started\.mjs$|(^|\/)README\.md$/
+const EXTRACTED = /^(docs|examples|scripts)\/|^tests\/install\/getting-started\.mjs$|(^|\/)README\.md$/
 
 /** Third-party packages that old programs import, by the workspace folder that installs them. */
 const THIRD_PARTY = {

@@ -15,11 +15,13 @@ const root = checkoutRoot()
 const FRAGMENT_CONTEXT = `
 const node: import('@hearsay/node').HearsayNode
 const createNode: typeof import('@hearsay/node').createNode
+const Keyring: typeof import('@hearsay/node').Keyring
 const lastWriterMap: typeof import('@hearsay/node').lastWriterMap
 const admin: ReturnType<typeof import('@hearsay/admin').createAdmin>
 const requestListener: typeof import('@hearsay/admin/node').requestListener
 const leases: ReturnType<typeof import('@hearsay/lease').createLeases>
 const shardedState: typeof import('@hearsay/sharding').shardedState
+const methodContext: typeof import('@hearsay/sharding').methodContext
 const postgresStorage: typeof import('@hearsay/sharding').postgresStorage
 const nodeSystem: typeof import('@hearsay/membership').nodeSystem
 const tcpTransport: typeof import('@hearsay/transport').tcpTransport
@@ -40,37 +42,46 @@ const accountId: string, charge: any, limit: number, limiter: any, path: string,
 /** Errors that say only that JavaScript has no type annotations. */
 const IMPLICIT_ANY = /: error TS70(05|06|08|17|19|31|34|53):/
 
-/**
- * Lines of JavaScript that fail a strict check because of the types of Node.js or of a client library, with any version
- * of ours.
- */
+/** Lines of JavaScript that fail a strict check with the release's own packages too. */
 const UNRELATED_ERRORS: readonly string[] = [
-  // An empty array without a type annotation is `never[]`.
-  'docs-sharding.md-1.js(19,',
-  'docs-sharding.md-2.js(26,',
-  // A destructured parameter without a type annotation has exactly the properties that it names.
-  'docs-custom-storage.md-2.js(10,',
-  'docs-custom-storage.md-2.js(13,',
-  'docs-custom-storage.md-2.js(14,',
   // These import modules of the reader's own project.
   'docs-frameworks.md-1.js(3,',
   'docs-frameworks.md-4.js(3,',
+  'docs-replicated-writes.md-2.js(9,',
+  'docs-replicated-writes.md-3.js(2,',
+  'docs-replicated-writes.md-3.js(3,',
+  'docs-replicated-writes.md-3.js(4,',
+  'docs-replicated-writes.md-4.js(2,',
+  'docs-replicated-writes.md-4.js(3,',
+  'docs-replicated-writes.md-4.js(4,',
+  // Without an annotation, the inferred type is too narrow or too wide, such as `never[]` for an empty array.
+  'docs-custom-storage.md-2.js(11,',
+  'docs-custom-storage.md-2.js(14,',
+  'docs-custom-storage.md-2.js(15,',
   'docs-frameworks.md-5.js(16,',
-  'docs-reference-membership.md-1.js(21,',
-  'docs-sharding.md-2.js(25,',
-  'flag-service.js(39,',
-  'flag-service.js(58,',
-  'flag-service.js(60,',
-  'nightly-job.js(46,',
   'docs-getting-started.md-2.js(7,',
-  'socket.io-chat/src/server.js(17,',
-  'socket.io-chat/src/server.js(18,',
-  'README.md-1.js(24,',
+  'docs-reference-membership.md-1.js(22,',
+  'docs-sharding.md-1.js(18,',
+  'docs-sharding.md-2.js(25,',
+  'docs-sharding.md-5.js(27,',
+  'examples-failover-README.md-1.js(3,',
+  'failover/src/ticket-office.js(26,',
+  'job-runner/src/nightly-job.js(46,',
+  // Node.js declares that an environment variable, a request's URL or a server's address may be missing.
+  'samples/README.md-1.js(25,',
+  'docs-replicated-writes.md-2.js(18,',
+  'docs-sharding.md-2.js(24,',
+  'examples-failover-README.md-1.js(1,',
   'packages-lease-README.md-5.js(4,',
   'packages-lease-README.md-6.js(6,',
   'packages-lease-README.md-8.js(4,',
-  'packages-socket.io-adapter-README.md-1.js(8,',
-  'packages-socket.io-adapter-README.md-2.js(6,',
+  'feature-flags/src/flag-service.js(53,',
+  'feature-flags/src/flag-service.js(73,',
+  'feature-flags/src/flag-service.js(75,',
+  'ingesters/src/distributor.js(26,',
+  'ingesters/src/member.js(17,',
+  'socket.io-chat/src/server.js(23,',
+  'socket.io-chat/src/server.js(24,',
 ]
 
 /** One fragment uses a class of an example. The import comes last, so that the lines keep their numbers. */

@@ -1,4 +1,4 @@
-// Goal: a hand-written `load` and `save` lose and double no call in a fault, while a durable host of the release runs
+// Goal: a hand-written `load` and `save` lose and double no call in a fault, while a host of the release runs
 // beside current ones. Method: their real code on virtual time, and a ledger of the acknowledged calls.
 
 import { expect, it } from 'vitest'

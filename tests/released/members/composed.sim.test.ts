@@ -3,39 +3,30 @@
 import { expect, it } from 'vitest'
 import * as kv from '../../../packages/kv/src/index.ts'
 import type * as membership from '../../../packages/membership/src/index.ts'
-import type { MessagingCore } from '../../../packages/messaging/src/internal.ts'
-import type * as bodies from '../../../packages/messaging/src/wire/bodies.ts'
+import type * as messagingPackage from '../../../packages/messaging/src/index.ts'
 import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { startComposed } from '../../kit/simulation/composed.ts'
 import { codeLogger } from '../../kit/simulation/loggers.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
-/** The released `Messaging` takes encoded bodies. */
-type ReleasedMessaging = typeof bodies & { readonly Messaging: typeof MessagingCore }
-
 async function startReleased(cluster: MixedCluster, seed: string) {
   const { Memberlist } = await importReleased<typeof membership>(RELEASE, 'membership')
   const { KvStore, replicate, register } = await importReleased<typeof kv>(RELEASE, 'kv')
-  const { Messaging, encodeBody, decodeBody } = await importReleased<ReleasedMessaging>(RELEASE, 'messaging')
+  const { Messaging } = await importReleased<typeof messagingPackage>(RELEASE, 'messaging')
   const { options } = cluster.hosts.add().spawn()
   const warnings: string[] = []
   const memberlist = new Memberlist({ name: 'old', logger: codeLogger(warnings), ...options })
-  const messaging = new Messaging(memberlist, { system: options.system })
+  const messaging = new Messaging(memberlist)
   const store = new KvStore({ system: options.system })
-  const replication = replicate(store, { memberlist, messaging })
-  messaging.handle('echo', (body) => encodeBody(['old', decodeBody(body)]))
-  await cluster.finish(
-    memberlist
-      .start()
-      .then(() => memberlist.join([seed]))
-      .then(() => replication.ready()),
-  )
+  replicate(store, { memberlist, messaging })
+  messaging.handle('echo', (body) => ['old', body])
+  await cluster.finish(memberlist.start({ join: [seed] }))
   return {
     memberlist,
+    messaging,
     warnings,
     read: (key: string) => store.get(key, register)?.value,
-    echo: (to: string) => messaging.request(to, 'echo', encodeBody(1)).then(decodeBody),
-    leave: () => replication.leave(),
+    echo: (to: string) => messaging.request(to, 'echo', 1),
   }
 }
 
@@ -48,12 +39,12 @@ it.each(['composed', 'node'])(
     const heard: unknown[] = []
     node.handle('echo', (body) => ['node', body])
     node.on('message', ({ data }) => heard.push(data)).on('gap', () => heard.push('gap'))
-    old.memberlist.on('message', ({ data }) => heard.push(data))
+    old.messaging.on('message', ({ data }) => heard.push(data))
     await cluster.wait(3000)
 
     const startedAtMs = cluster.world.now
     const member = await startComposed(cluster, 'new', [seed === 'node' ? node.address : old.memberlist.address])
-    // The start must not wait out its limit for a member that has no announcements.
+    // The start must not wait out its limit for the announcements.
     expect(cluster.world.now - startedAtMs).toBeLessThan(2000)
     const { memberlist, messaging, store } = member
     messaging.on('gap', () => heard.push('gap'))
@@ -84,7 +75,7 @@ it('the leave of a released composed member raises no gap or warning', async () 
   messaging.on('gap', (gap) => gaps.push(gap)).handle('echo', (body) => body)
   const old = await startReleased(cluster, memberlist.address)
   expect(await cluster.finish(old.echo('new'))).toBe(1)
-  await cluster.finish(old.leave())
+  await cluster.finish(old.memberlist.leave())
   await cluster.wait(10_000)
   expect([gaps, warnings, old.warnings]).toEqual([[], [], []])
 })

@@ -1,4 +1,4 @@
-// Goal: replacing the hosts of a release one at a time loses no call, although they may save in the background.
+// Goal: replacing the hosts of a release one at a time loses no call.
 // Method: its real code on virtual time, under steady calls, and a ledger that is compared with the rows at the end.
 import { expect, it } from 'vitest'
 import * as today from '../../../packages/sharding/src/index.ts'
@@ -12,6 +12,7 @@ interface Room {
 }
 
 interface Storage {
+  version?: string
   load(key: string): Promise<Room>
   save?(key: string, room: Room): Promise<unknown>
 }
@@ -28,8 +29,8 @@ const CALL_INTERVAL_MS = 20
 const shardingOf = async (version: Version): Promise<typeof today> =>
   version === 'today' ? today : importReleased<typeof today>(version, 'sharding')
 
-const conditional = (database: Database, version: Version): Storage => ({
-  ...(version === 'today' && { version: 'version' }),
+const conditional = (database: Database): Storage => ({
+  version: 'version',
   load: (key) => database.read(key).then(({ ops, version }) => ({ ops, version })),
   save: async (key, room) => (await database.replace(key, room.ops, { version: room.version! })) && ++room.version! > 0,
 })
@@ -41,23 +42,11 @@ const STORAGES = {
     return async (version) =>
       (await shardingOf(version)).sqliteStorage(database, { table: 'rooms', initial: (): Room => ({ ops: [] }) })
   },
-  'a conditional save': (database) => async (version) => conditional(database, version),
-  'a save that gains its version in the upgrade': (database) => async (version) =>
-    version === 'today'
-      ? conditional(database, version)
-      : {
-          load: (key) => database.read(key).then(({ ops }) => ({ ops })),
-          save: (key, { ops }) => database.replace(key, ops),
-        },
+  'a conditional save': (database) => async () => conditional(database),
 } satisfies Record<string, (database: Database) => (version: Version) => Promise<Storage>>
 
 /** `memoryOnly` is the version of the first hosts if they have no `save`. */
-async function deploy(
-  kind: keyof typeof STORAGES,
-  durable: boolean,
-  versions: readonly Version[],
-  memoryOnly?: Version,
-) {
+async function deploy(kind: keyof typeof STORAGES, versions: readonly Version[], memoryOnly?: Version) {
   const cluster = new MixedCluster()
   const storageOf = STORAGES[kind](new Database(cluster.world))
   const problems: unknown[] = []
@@ -67,7 +56,6 @@ async function deploy(
     const node = await cluster.start(name, version, seed?.node)
     const starting = (await shardingOf(version)).shardedState(node, 'rooms', {
       ...(memoryOnly && hostCount <= HOST_COUNT ? { load: () => ({ ops: [] }) } : await storageOf(version)),
-      ...(durable && { durable }),
       system: cluster.processOf(name).options.system,
       logger: { warn: (message: string) => void problems.push(`${name}: ${message}`) },
       methods: { append: (room: Room, op: number) => room.ops.push(op) },
@@ -114,9 +102,8 @@ async function deploy(
     }
   isCalling = false
   await cluster.finish(Promise.all(hosts.flatMap(({ calls }) => calls)))
-  // Current hosts have nothing left to save, so they may as well crash.
-  if (versions.at(-1) === 'today') for (const { node } of hosts) cluster.crash(node.name)
-  else await cluster.finish(Promise.all(hosts.map(({ node }) => node.leave())))
+  // The hosts have nothing left to save, so they may as well crash.
+  for (const { node } of hosts) cluster.crash(node.name)
 
   const { load } = await storageOf('today')
   const rows = await cluster.finish(Promise.all(Array.from(ledger.keys(), async (key) => [key, (await load(key)).ops])))
@@ -127,16 +114,11 @@ async function deploy(
 
 const kinds = (Object.keys(STORAGES) as (keyof typeof STORAGES)[]).filter((kind) => sqlite || kind !== 'sqliteStorage')
 
-it.each(kinds.flatMap((kind) => [false, true].map((durable) => [kind, durable] as const)))(
-  'an upgrade under load loses no call with %s (durable: %s)',
-  (kind, durable) => deploy(kind, durable, ['today']),
-)
+it.each(kinds)('an upgrade under load loses no call with %s', (kind) => deploy(kind, ['today']))
 
-it.each([false, true])('an upgrade and its rollback lose no call (durable: %s)', (durable) =>
-  deploy(kinds[0]!, durable, ['today', RELEASE]),
-)
+it.each(kinds)('an upgrade and its rollback lose no call with %s', (kind) => deploy(kind, ['today', RELEASE]))
 
-it.each(kinds.slice(0, -1).flatMap((kind) => ([RELEASE, 'today'] as const).map((from) => [kind, from] as const)))(
+it.each(kinds.flatMap((kind) => ([RELEASE, 'today'] as const).map((from) => [kind, from] as const)))(
   'a deploy that adds %s to hosts of %s without save loses no call',
-  (kind, from) => deploy(kind, false, ['today'], from),
+  (kind, from) => deploy(kind, ['today'], from),
 )

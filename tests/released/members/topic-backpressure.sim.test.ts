@@ -19,7 +19,7 @@ async function loop(node: HearsayNode, count: number, body: Uint8Array): Promise
   for (let sent = 0; sent < count; sent++) await node.topic('x').publish(body)
 }
 
-it('a slow listener receives every large message of local loops and of loops on 09d4d519', async () => {
+it('a slow listener receives every large message of local loops and of loops on a released member', async () => {
   const { cluster, current, old, sleep } = await mixedCluster()
   let received = 0
   await cluster.finish(current.topic('x').subscribe(() => sleep(1000).then(() => received++)))
@@ -28,7 +28,7 @@ it('a slow listener receives every large message of local loops and of loops on 
   expect(received).toBe(40)
 })
 
-it('a listener that forwards to a slow listener on 09d4d519 keeps slowing its publishers there', async () => {
+it('a listener that forwards to a slow listener on a released member keeps slowing its publishers there', async () => {
   const { cluster, current, old, sleep } = await mixedCluster()
   let received = 0
   const forward = async (body: unknown) => {
@@ -42,15 +42,24 @@ it('a listener that forwards to a slow listener on 09d4d519 keeps slowing its pu
   expect([received, current.metrics().messaging.topicGaps]).toEqual([150, 0])
 })
 
-it('a full queue keeps its limit against a publisher on 09d4d519, which still reaches other listeners', async () => {
+it('a full queue rejects the calls of a released publisher, which still reaches other listeners', async () => {
   const { cluster, current, old, sleep } = await mixedCluster()
   const counts = { slow: 0, healthy: 0, gaps: 0 }
   const gate = sleep(60_000)
   const slow = () => gate.then(() => counts.slow++)
   await cluster.finish(current.topic('x').subscribe(slow, { onGap: () => counts.gaps++ }))
   await cluster.finish(current.topic('x').subscribe(() => counts.healthy++))
-  void loop(old, 100, new Uint8Array(1 << 20))
+  const codes: string[] = []
+  void (async () => {
+    for (let sent = 0; sent < 100; sent++)
+      await old
+        .topic('x')
+        .publish(new Uint8Array(1 << 20))
+        .catch(({ code }) => codes.push(code))
+  })()
   await cluster.wait(65_000)
   expect(counts).toMatchObject({ healthy: 100, gaps: 1 })
   expect(counts.slow).toBeLessThan(70)
+  expect(new Set(codes)).toEqual(new Set(['MEMBER_SLOW']))
+  expect(counts.slow + codes.length).toBeGreaterThanOrEqual(100)
 })

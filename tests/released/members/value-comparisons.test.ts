@@ -1,5 +1,4 @@
-// Goal: a released member, which cannot compare values, confirms a large one without waiting for a timeout. Method: its
-// real code, on virtual time.
+// Goal: a released member confirms a large value without waiting for a timeout. Method: its real code, on virtual time.
 import { expect, it } from 'vitest'
 import { lastWriterMap } from '../../../apps/node/src/index.ts'
 import { RELEASE } from '../../kit/releases.ts'

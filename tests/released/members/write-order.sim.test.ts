@@ -1,5 +1,5 @@
-// Goal: calls between today's members follow their senders' writes beside released members, which keep exchanging calls
-// and writes with them. Method: their real code, on virtual time.
+// Goal: calls between current and released members follow their senders' writes. Method: their real code, on virtual
+// time.
 import { expect, it } from 'vitest'
 import { register } from '../../../apps/node/src/index.ts'
 import { RELEASE } from '../../kit/releases.ts'
@@ -15,11 +15,16 @@ async function start() {
   return { cluster, a, old, c }
 }
 
-it('calls between current members follow writes beside a released member', async () => {
-  const { cluster, a, c } = await start()
+it.each([
+  ['a current member to a current one', 'a', 'c'],
+  ['a current member to a released one', 'a', 'old'],
+  ['a released member to a current one', 'old', 'a'],
+] as const)('calls from %s follow its writes', async (_, sender, receiver) => {
+  const { cluster, ...nodes } = await start()
+  const [from, to] = [nodes[sender], nodes[receiver]]
   const probes = new OrderProbes(cluster)
-  for (const node of [a, c]) await probes.serve(node)
-  for (const write of WRITES) for (const call of CALLS) await cluster.finish(probes.probe(a, c, write, call))
+  for (const node of [from, to]) await probes.serve(node)
+  for (const write of WRITES) for (const call of CALLS) await cluster.finish(probes.probe(from, to, write, call))
   await cluster.wait(100)
   // A topic message has two readers.
   expect([probes.stale, probes.readCount]).toEqual([[], WRITES.length * (CALLS.length + 1)])

@@ -83,11 +83,10 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     expect(await (await start()).for('a').deposit(1)).toBe(3)
   })
 
-  it('joins a host of the release on its table, and deletes only the keys that it holds', async () => {
+  it('joins a host of the release on its table, and deletes the keys of both hosts', async () => {
     const [options, first] = [newTable(), await startNodeOf(released)]
     const old = await released.shardedState(first, 'accounts', {
       ...connect().storage(options, released),
-      durable: true,
       methods,
     })
     const keys = keysOf(40)
@@ -96,15 +95,8 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
     const accounts = await host(await startNodeOf(current, [first.address]), storage)
     await expect.poll(() => accounts.metrics().shards).toBeGreaterThan(0)
     expect(await Promise.all(keys.map((key) => accounts.for(key).deposit(1)))).toEqual(Array(40).fill(2))
-    const left = await Promise.all(
-      keys.map((key) =>
-        accounts.delete(key).then(
-          () => 0,
-          ({ code }) => (code === 'UNKNOWN_METHOD' ? 2 : code),
-        ),
-      ),
-    )
-    expect(await balancesOf(storage, keys)).toEqual(left)
+    await Promise.all(keys.map((key) => accounts.delete(key)))
+    expect(await balancesOf(storage, keys)).toEqual(Array(40).fill(0))
   })
 
   it('deletes rows and copies, in the order of the calls', async () => {

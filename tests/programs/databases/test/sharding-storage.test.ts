@@ -130,12 +130,11 @@ describe.each(Object.entries(drivers))('storage on %s', (_name, connect) => {
   it.each([
     ['this version', current],
     ['the release', released],
-  ] as const)('stores exactly the acknowledged deposits beside a durable holder of %s', async (_version, other) => {
+  ] as const)('stores exactly the acknowledged deposits beside a holder of %s', async (_version, other) => {
     const options = newTable()
     const start = async (from: typeof current) =>
       from.shardedState(await startNodeOf(from), 'accounts', {
         ...connect().storage(options, from),
-        durable: true,
         methods,
       })
     const sides = [await start(current), await start(other)]

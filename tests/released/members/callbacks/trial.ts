@@ -31,7 +31,7 @@ export async function trial(program: ProgramName, fault: FaultName, occasion: Oc
     const { add, ...callbacks } = PROGRAMS[program](db)
     const options: object = {
       ...callbacks,
-      ...(version === 'today' ? { version: 'version' } : { durable: true, reads: [] }),
+      version: 'version',
       methods: { add },
       system: cluster.processOf(name).options.system,
       logger: false,
