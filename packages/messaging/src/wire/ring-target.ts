@@ -1,7 +1,4 @@
-/**
- * The ring instance that a request is meant for. It travels as a header, which a member that does not know it passes to
- * its handler like any other.
- */
+/** The ring instance that a request is meant for. It travels as a header. */
 import type { RingKey } from './frames.ts'
 import type { MessageHeaders } from './headers.ts'
 
