@@ -1,11 +1,8 @@
 /** Decodes and checks the pairs that peers send, and merges what is valid and not known to be deleted. */
 
 import { asUnixMs, isPlausible } from '../contract/system.ts'
-import { hasVisible } from '../rules/states.ts'
-import { outranks } from '../rules/type-precedence.ts'
 import { asIncoming, NEVER, type TypeRules } from '../rules/type-rules.ts'
 import { valueBytes } from './codec.ts'
-import { pairOf } from './entry.ts'
 import type { RemotePair, Result } from './inputs-effects.ts'
 import type { Replica } from './replica.ts'
 import type { Restorer } from './restorer.ts'
@@ -82,35 +79,7 @@ function mergePair(replica: Replica, rules: TypeRules, input: RemotePair): Resul
   const merge = (): Result => replica.merge(key, incoming, 'relayed', input, isWhole)
   const { outcome, cause } =
     type.without && replica.foreign.isEnabled ? replica.foreign.receive(input, incoming, merge) : merge()
-  if (outcome === 'type-mismatch' && rules.logs === 'parts') correctLoser(replica, key, rules, live)
   return { outcome, cause, state }
-}
-
-/**
- * Makes the sender of a value whose type has lost adopt the stored one. A member that does not rank types adopts it
- * only after tombstones have emptied its own, and reports the conflict only if the stored value also precedes them.
- *
- * This is limited to a recently written value. An older one may be a stale copy whose deletion has yet to arrive.
- */
-function correctLoser(replica: Replica, key: string, { type }: TypeRules, lost: unknown): void {
-  const winner = replica.entry(key)!
-  const { orderNow, plausibleNow } = replica.clock.times
-  if (!outranks(winner.type, type)) return
-  if (replica.isStopped || !replica.maySend(type.codecId) || !replica.maySend(winner.type.codecId)) return
-  try {
-    const recent = winner.type.writtenAfter?.(winner.state, asUnixMs(orderNow - replica.retentionMs / 2), plausibleNow)
-    const tombstones = hasVisible(winner.type, recent) ? type.replace(lost, type.empty(), orderNow).change : undefined
-    if (tombstones === undefined) return
-    const kept = pairOf(winner, winner.value)
-    for (const [step, pair] of [
-      kept,
-      correctionPair(key, { type, state: tombstones, deletedAt: NEVER }),
-      kept,
-    ].entries())
-      replica.effects.push({ kind: 'correction', codecId: pair.codecId, item: correctionItem(key, pair, `\0${step}`) })
-  } catch (cause) {
-    replica.effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause } })
-  }
 }
 
 /**

@@ -277,9 +277,9 @@ export const correctionPair = (key: string, { type, state, deletedAt }: Correcti
 /**
  * Wraps a pair that is not a change of an entry. No part has its name, so it supersedes no change in the gossip queue.
  */
-export const correctionItem = (key: string, pair: KvPair, name = '\0'): KvBroadcast => ({
+export const correctionItem = (key: string, pair: KvPair): KvBroadcast => ({
   key,
-  names: [name],
+  names: ['\0'],
   version: 0,
   class: 'relayed',
   payload: encodePair(pair),
