@@ -19,6 +19,8 @@ import { confinedTo, emptyProject, withRegistry } from './registry.mjs'
 import { createPublisher, withOneTimePasswords } from './release-publisher.mjs'
 
 const RELEASE_LIMIT_MS = 600_000
+/** The steps only read the remote's URL. */
+const ADD_REMOTE = 'git remote add origin git@github.com:example/hearsay.git'
 
 /**
  * Replicates a value between two members. Its type comes from @hearsay/kv, and has to work with the store
@@ -74,6 +76,23 @@ function addChangeset() {
 }
 
 /**
+ * Runs the README's commands against a registry that asks for a one-time password.
+ *
+ * @param {string} url
+ * @param {Shell} shell
+ */
+function followReadme(url, shell) {
+  const [, steps] = /^## Publishing$.*?^```sh\n(.*?)^```$/ms.exec(read('README.md'))
+  return withOneTimePasswords(url, async (registry) => {
+    const started = performance.now()
+    const output = await shell(steps.replace(/^npm (login|run release)$/gm, `$& --registry=${registry}`))
+    assert.match(output, /Enter OTP/)
+    const elapsed = performance.now() - started
+    assert.ok(elapsed < RELEASE_LIMIT_MS, `they took ${Math.round(elapsed / 1000)} s`)
+  })
+}
+
+/**
  * @param {string} url
  * @param {Shell} shell
  */
@@ -82,18 +101,10 @@ async function release(url, shell) {
   await refuses('a folder without a repository', 'npm run release', /not a git repository.*git init/)
   if (changesets().length === 0) addChangeset()
   await shell('git init --quiet && git add --all && git commit --quiet --message Import')
-  // The steps only read the remote's URL.
-  await shell('git remote add origin git@github.com:example/hearsay.git')
+  await shell(ADD_REMOTE)
 
-  const [, steps] = /^## Publishing$.*?^```sh\n(.*?)^```$/ms.exec(read('README.md'))
-  await check("the README's commands publish within ten minutes, with a one-time password", () =>
-    withOneTimePasswords(url, async (registry) => {
-      const started = performance.now()
-      const output = await shell(steps.replace(/^npm (login|run release)$/gm, `$& --registry=${registry}`))
-      assert.match(output, /Enter OTP/)
-      const elapsed = performance.now() - started
-      assert.ok(elapsed < RELEASE_LIMIT_MS, `they took ${Math.round(elapsed / 1000)} s`)
-    }),
+  await check("with pending changesets, the README's commands publish within ten minutes", () =>
+    followReadme(url, shell),
   )
   await check('the release leaves the checkout clean', async () =>
     assert.equal(await shell('git status --porcelain'), ''),
@@ -134,6 +145,12 @@ async function rehearseNextRelease(url, shell) {
       assert.ok(output.includes(`+ ${name}@${version}`), `${name} is not listed in:\n${output}`)
       assert.equal((await get(`${url}${name}/${version}`)).status, 404)
     }
+  })
+  await shell(ADD_REMOTE)
+  await check("without pending changesets, the README's commands publish the committed version", async () => {
+    assert.deepEqual(changesets(), [])
+    await followReadme(url, shell)
+    await assertVersions(url, shell)
   })
 }
 
