@@ -83,11 +83,8 @@ export interface HearsayNode extends MessagingMethods, Publishing {
   events(options?: Abortable): AsyncIterableIterator<TaggedMemberEvent>
   /** The replicated key-value store. Reads are local and eventually consistent. */
   readonly kv: KvStore
-  /**
-   * Returns whether values with this codec are replicated to other members. The `serf` and `alertmanager` profiles
-   * replicate none.
-   */
-  sends(codecId: string): boolean
+  /** Returns whether the store is replicated to other members, which `kvTraffic` and the profile decide. */
+  sends(): boolean
   /**
    * The encryption keys of this process. To rotate a key without losing messages, add the new key on every member, then
    * use it on every member, then remove the old key. The next start uses `encryptionKeys`, so change their source

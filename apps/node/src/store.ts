@@ -5,8 +5,7 @@ import { dskitCodecIds, propagationDelayTracker, replicaDesc } from '@hearsay/ri
 import { pick } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
 
-/** Creates the store. `maySend` decides whether a codec's values are replicated. */
-export function createStore(settings: Settings, bootId: string, maySend: (codecId: string) => boolean): KvStore {
+export function createStore(settings: Settings, bootId: string): KvStore {
   const { name, logger, system, values = [] } = settings
   return new KvStore({
     isPartOfNode: true,
@@ -17,7 +16,7 @@ export function createStore(settings: Settings, bootId: string, maySend: (codecI
     ],
     // Counters keep one count per writer, so a restarted node needs a new writer ID.
     writer: `${name}/${bootId}`,
-    maySend,
+    maySend: () => settings.kvTraffic,
     goCodecIds: settings.allowForeignCodecs ? undefined : dskitCodecIds,
     system,
     logger,
