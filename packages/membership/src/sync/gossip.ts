@@ -49,10 +49,10 @@ export class Gossip {
     const { tuning, policy, queue, table, out } = this.#context
     // With `guardedGossip` a dead member receives no payload, so it must not use up the transmissions for live ones.
     const hasLivePeer = table.liveCount > Number(isLive(table, table.selfIndex))
-    const keepsPayloads = policy.guardedGossip === true && hasLivePeer
+    const keepsPayloads = policy.guardedGossip && hasLivePeer
     for (const target of this.#targets(now, !keepsPayloads || queue.hasControl)) {
       const to = table.endpoint(target)
-      const isWithheld = policy.guardedGossip === true && !isLive(table, target)
+      const isWithheld = policy.guardedGossip && !isLive(table, target)
       // mutant: guard-gossip
       if (isWithheld) out.accuse(to, target, keepsPayloads)
       else out.gossip(to, target)
