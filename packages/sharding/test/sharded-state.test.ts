@@ -186,7 +186,7 @@ it.each([
   ['deliver', { id: 'x', keys: [['a', 'no bytes', [0, 0, 0]]] }],
   ['deliver', { id: 'x', keys: [['a', new Uint8Array(1), [0]]] }],
   ['status', null],
-  ['deliver', { id: 'x', keys: [['a', new Uint8Array(1), [0, 0, 0], { revision: 1, base: 'no bytes' }]] }],
+  ['deliver', { id: 'x', keys: [['a', new Uint8Array(1), [0, 0, 0], { revision: 1, unsavedMs: 'no number' }]] }],
   ['piece', ['x', 0, 'no bytes']],
   ['probe', [1, [2]]],
   ['keys', 1024],
