@@ -10,11 +10,15 @@ const patience = { timeout: 60_000 }
 it.each([RELEASE])(
   'a member of %s receives no frame that it cannot read, and is not reported for clock skew',
   async (release) => {
-    const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
+    const released = await importReleased<{ createNode: typeof createNode; register: typeof register }>(release, 'node')
     const transport = memoryNetwork()
     const noticed: unknown[] = []
     const warn = (_: string, fields?: object) => void noticed.push(fields)
-    const old = await createOld({ name: 'old', transport, logger: { debug() {}, info() {}, warn, error: warn } })
+    const old = await released.createNode({
+      name: 'old',
+      transport,
+      logger: { debug() {}, info() {}, warn, error: warn },
+    })
     onTestFinished(() => old.close())
     let aheadMs = 0
     const nodes: HearsayNode[] = []
@@ -29,7 +33,7 @@ it.each([RELEASE])(
     await expect.poll(named, patience).toEqual([['c'], ['c'], ['c']])
 
     await nodes[0]!.kv.update('flag', register, (flag) => flag.set(true))
-    await expect.poll(() => old.kv.get('flag', register)?.value, patience).toBe(true)
+    await expect.poll(() => old.kv.get('flag', released.register)?.value, patience).toBe(true)
     const expected = [{ code: 'HEARSAY_CLOCK_SKEW', member: 'c' }]
     await expect.poll(() => noticed, patience).toMatchObject(expected)
     expect([...old.metrics().messaging.drops]).toEqual([])

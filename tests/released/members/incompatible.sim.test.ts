@@ -17,6 +17,7 @@ it.each([
     const cluster = new MixedCluster()
     const old = await cluster.start(oldName, TOO_OLD)
     const node = await cluster.start(name, 'today')
+    const released = await importReleased<{ register: typeof register }>(TOO_OLD, 'node')
     for (const member of [old, node]) member.handle('ping', () => 'pong')
     for (let round = 0; round < 20; round++) {
       await expect(cluster.finish(node.request(oldName, 'ping'))).rejects.toMatchObject({ code: 'NOT_SUPPORTED' })
@@ -26,7 +27,7 @@ it.each([
       })
       await cluster.finish(node.kv.update('round', register, (state) => state.set(round)))
       await cluster.wait(30_000)
-      expect(old.kv.get('round', register)?.value).toBe(round)
+      expect(old.kv.get('round', released.register)?.value).toBe(round)
     }
     expect(node.members().map(({ status }) => status)).toEqual(['alive', 'alive'])
     expect(cluster.warningsOf(name)).toMatchObject([{ code: 'HEARSAY_MEMBER_INCOMPATIBLE', member: oldName }])

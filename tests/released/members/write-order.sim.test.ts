@@ -2,7 +2,7 @@
 // time.
 import { expect, it } from 'vitest'
 import { register } from '../../../apps/node/src/index.ts'
-import { RELEASE } from '../../kit/releases.ts'
+import { importReleased, RELEASE } from '../../kit/releases.ts'
 import { CALLS, OrderProbes, WRITES } from '../../kit/simulation/write-order.ts'
 import { MixedCluster } from '../mixed-cluster.ts'
 
@@ -32,14 +32,16 @@ it.each([
 
 it.each([1, 100_000])('a write of %i bytes blocks no call to or from a released member', async (size) => {
   const { cluster, a, old } = await start()
+  const released = await importReleased<{ register: typeof register }>(RELEASE, 'node')
+  const typeOf = (node: typeof a) => (node === old ? released.register : register)
   for (const [from, to] of [
     [a, old],
     [old, a],
   ] as const) {
     to.handle('name', () => to.name)
-    void from.kv.update(from.name, register, (held) => held.set('x'.repeat(size)))
+    void from.kv.update(from.name, typeOf(from), (held) => held.set('x'.repeat(size)))
     expect(await cluster.finish(from.request(to.name, 'name'), 100)).toBe(to.name)
-    await cluster.until(() => to.kv.get(from.name, register) !== undefined, 1000)
+    await cluster.until(() => to.kv.get(from.name, typeOf(to)) !== undefined, 1000)
   }
   expect([...cluster.warningsOf('a'), ...cluster.warningsOf('b')]).toEqual([])
 })
