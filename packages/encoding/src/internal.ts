@@ -1,6 +1,7 @@
 /** Internal API for the other hearsay packages. It may change in any version. */
 
 export { concatBytes, equalBytes, equalWindows, MAX_VARINT_BYTES } from './bytes.ts'
+export { compressLzwInSteps, uncompressLzwInSteps } from './lzw.ts'
 export {
   bytesSize,
   decodeName,
@@ -38,5 +39,5 @@ export {
   wellFormed,
 } from './plain-data/values.ts'
 export { delimitedSize, packedUint32Size, tagSize, WireType } from './protobuf.ts'
-export { SnappyPieces } from './snappy.ts'
+export { compressSnappyInSteps, SnappyPieces, uncompressSnappyInSteps } from './snappy.ts'
 export { asReceived, compareBytes, compareText, textSize } from './text.ts'

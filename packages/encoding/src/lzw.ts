@@ -200,25 +200,68 @@ export function compressLzw(input: Uint8Array): Uint8Array {
  * Like {@link compressLzw}, but returns `undefined` if the output exceeds `maxBytes`, or if roughly the first
  * `sampleBytes` of the input do not compress.
  */
-export const compressLzwWithin = /* @__PURE__ */ makeEncoder()
+export function compressLzwWithin(
+  input: Uint8Array,
+  maxBytes: number,
+  sampleBytes: number = Number.POSITIVE_INFINITY,
+): Uint8Array | undefined {
+  const encoding = startEncoding()
+  let isSampleChecked = false
+  for (;;) {
+    const isLast = encodeDictionary(input, encoding)
+    if (encoding.size > maxBytes) return undefined
+    if (isLast) return concatBytes(encoding.pieces)
+    // Check the compression ratio once, when the next dictionary could extend past the sample.
+    if (!isSampleChecked && encoding.at >= sampleBytes - 2 * DICTIONARY_PHRASES) {
+      if (encoding.size >= encoding.at) return undefined
+      isSampleChecked = true
+    }
+  }
+}
 
-function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: number) => Uint8Array | undefined {
+/** Like {@link compressLzw}, but yields at the first end of a dictionary after each `stepBytes` of input. */
+export function* compressLzwInSteps(input: Uint8Array, stepBytes: number): Generator<void, Uint8Array> {
+  const encoding = startEncoding()
+  for (let stepAt = 0; !encodeDictionary(input, encoding); ) {
+    if (encoding.at - stepAt < stepBytes) continue
+    stepAt = encoding.at
+    yield
+  }
+  return concatBytes(encoding.pieces)
+}
+
+/** The progress of an encoder between two dictionaries, where it needs none of the shared tables. */
+interface Encoding {
+  readonly pieces: Uint8Array[]
+  /** The total size of the pieces. */
+  size: number
+  /** The input offset of the next dictionary. */
+  at: number
+  /** Pending output bits (fewer than eight) that do not fill a byte yet. */
+  rest: number
+  restBits: number
+}
+
+/** The stream begins with a Clear code, which is 256 in nine bits. */
+const startEncoding = (): Encoding => ({ pieces: [Uint8Array.of(0)], size: 1, at: 0, rest: 1, restBits: 1 })
+
+/** Encodes the next dictionary, and returns whether it was the last. */
+const encodeDictionary = /* @__PURE__ */ makeEncoder()
+
+function makeEncoder(): (input: Uint8Array, encoding: Encoding) => boolean {
   const phrases = makePhrases()
   // Output buffer for one dictionary: at most twelve bits per code, plus slack for 32-bit writes.
   const packed = new Uint8Array(2 * DICTIONARY_PHRASES)
   const view = new DataView(packed.buffer)
-  /** Pending output bits (fewer than eight) that do not fill a byte yet. */
-  let rest = 0
-  let restBits = 0
 
   /** Packs the first `count` codes of a dictionary. Returns the number of full bytes. */
-  function pack(count: number): number {
+  function pack(count: number, encoding: Encoding): number {
     const output = view
     const { codes } = phrases
     let width = 9
     let widerAt = 255
-    let pending = rest
-    let bits = restBits
+    let pending = encoding.rest
+    let bits = encoding.restBits
     let out = 0
     for (let at = 0; at < count; at++) {
       if (at === widerAt) {
@@ -237,37 +280,22 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
       pending >>>= bits & 24
       bits &= 7
     }
-    rest = pending
-    restBits = bits
+    encoding.rest = pending
+    encoding.restBits = bits
     return out
   }
 
-  return (input, maxBytes, sampleBytes = Number.POSITIVE_INFINITY) => {
+  return (input, encoding) => {
     const CLEAR = 256
     const END = 257
-    // The stream begins with a Clear code of nine bits.
-    const pieces = [Uint8Array.of(CLEAR & 255)]
-    rest = CLEAR >> 8
-    restBits = 1
-    let size = 1
-    let at = 0
-    let isSampleChecked = false
-    for (;;) {
-      at = phrases.find(input, at)
-      const isLast = phrases.count < DICTIONARY_PHRASES
-      phrases.codes[phrases.count] = isLast ? END : CLEAR
-      let out = pack(phrases.count + 1)
-      if (isLast && restBits > 0) packed[out++] = rest
-      size += out
-      if (size > maxBytes) return undefined
-      pieces.push(packed.slice(0, out))
-      if (isLast) return concatBytes(pieces)
-      // Check the compression ratio once, when the next dictionary could extend past the sample.
-      if (!isSampleChecked && at >= sampleBytes - 2 * DICTIONARY_PHRASES) {
-        if (size >= at) return undefined
-        isSampleChecked = true
-      }
-    }
+    encoding.at = phrases.find(input, encoding.at)
+    const isLast = phrases.count < DICTIONARY_PHRASES
+    phrases.codes[phrases.count] = isLast ? END : CLEAR
+    let out = pack(phrases.count + 1, encoding)
+    if (isLast && encoding.restBits > 0) packed[out++] = encoding.rest
+    encoding.size += out
+    encoding.pieces.push(packed.slice(0, out))
+    return isLast
   }
 }
 
@@ -285,15 +313,58 @@ const MAX_GROWTH = 16
  * Throws `DecodeError`: 'too-large' if the output exceeds `maxOutputBytes`, 'truncated' if the End code is missing, and
  * 'malformed' for an undefined code.
  */
-export const uncompressLzw = /* @__PURE__ */ makeDecoder()
+export function uncompressLzw(input: Uint8Array, maxOutputBytes: number): Uint8Array {
+  return decode(input, maxOutputBytes, startDecoding(input, maxOutputBytes), input.length, maxOutputBytes)!
+}
 
-function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Array {
+/**
+ * Like {@link uncompressLzw}, but yields the size of its buffer at the first Clear code after each `stepBytes` of input
+ * or output.
+ */
+export function* uncompressLzwInSteps(
+  input: Uint8Array,
+  maxOutputBytes: number,
+  stepBytes: number,
+): Generator<number, Uint8Array> {
+  const decoding = startDecoding(input, maxOutputBytes)
+  for (;;) {
+    const output = decode(input, maxOutputBytes, decoding, decoding.at + stepBytes, decoding.out + stepBytes)
+    if (output) return output
+    yield decoding.output.length
+  }
+}
+
+/** The progress of a decoder after a Clear code, where it needs none of the shared tables. */
+interface Decoding {
+  output: Uint8Array<ArrayBuffer>
+  out: number
+  at: number
+  /** Input bits that were read, but not decoded yet. */
+  pending: number
+  bits: number
+}
+
+function startDecoding(input: Uint8Array, maxOutputBytes: number): Decoding {
+  const sizeBytes = Math.min(maxOutputBytes, Math.max(256, Math.min(input.length * 4, FIRST_OUTPUT_BYTES)))
+  return { output: new Uint8Array(sizeBytes), out: 0, at: 0, pending: 0, bits: 0 }
+}
+
+/** Returns the output, or `undefined` at a Clear code beyond `lastAt` of the input or `lastOut` of the output. */
+const decode = /* @__PURE__ */ makeDecoder()
+
+function makeDecoder(): (
+  input: Uint8Array,
+  maxOutputBytes: number,
+  decoding: Decoding,
+  lastAt: number,
+  lastOut: number,
+) => Uint8Array | undefined {
   // Each dictionary entry is the previous expansion plus the next byte. These are adjacent in the output, so an offset
   // and a length suffice. The tables need no clearing, since only codes defined by the current stream are read.
   const places = new Int32Array(DICTIONARY_CODES)
   const lengths = new Int32Array(DICTIONARY_CODES)
 
-  return (input, maxOutputBytes) => {
+  return (input, maxOutputBytes, decoding, lastAt, lastOut) => {
     const CLEAR = 256
     const END = 257
     const MIN_WIDTH = 9
@@ -302,12 +373,8 @@ function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Arra
     const FIRST_LIMIT = 512
     const placeOf = places
     const lengthOf = lengths
-    let output = new Uint8Array(Math.min(maxOutputBytes, Math.max(256, Math.min(input.length * 4, FIRST_OUTPUT_BYTES))))
+    let { output, out, at, pending, bits } = decoding
     let view = new DataView(output.buffer)
-    let out = 0
-    let at = 0
-    let pending = 0
-    let bits = 0
     let width = MIN_WIDTH
     let top = FIRST_TOP
     let limit = FIRST_LIMIT
@@ -345,6 +412,10 @@ function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Arra
       } else {
         if (code === END) return output.subarray(0, out)
         if (code === CLEAR) {
+          if (at > lastAt || out > lastOut) {
+            Object.assign(decoding, { output, out, at, pending, bits })
+            return undefined
+          }
           width = MIN_WIDTH
           top = FIRST_TOP
           limit = FIRST_LIMIT

@@ -92,6 +92,16 @@ export function compressSnappy(input: Uint8Array): Uint8Array {
   return !isShort && isMostlyFull ? output.subarray(0, out) : output.slice(0, out)
 }
 
+/** Like {@link compressSnappy}, but yields after each `stepBytes` of input, which is a multiple of 64 KiB. */
+export function* compressSnappyInSteps(input: Uint8Array, stepBytes: number): Generator<void, Uint8Array> {
+  const pieces = new SnappyPieces()
+  for (let at = 0; at < input.length; at += stepBytes) {
+    if (at > 0) yield
+    pieces.compressed(input.subarray(at, at + stepBytes))
+  }
+  return pieces.finish()
+}
+
 /**
  * Decompresses a snappy block into `room` if it is given and large enough, otherwise into a new array. Pass `room` to
  * avoid an allocation for a short-lived result.
@@ -101,15 +111,37 @@ export function compressSnappy(input: Uint8Array): Uint8Array {
  */
 export function uncompressSnappy(block: Uint8Array, maxOutputBytes: number, room?: Uint8Array): Uint8Array {
   const reader = new ByteReader(block)
+  const size = readSize(reader, maxOutputBytes)
+  const output = room !== undefined && size <= room.length ? room.subarray(0, size) : allocateUninitialized(size)
+  uncompressBody(block, output, { at: reader.offset, out: 0 }, block.length)
+  return output
+}
+
+/** The input that one step decodes is this fraction of `stepBytes`, because it can expand up to 22 times. */
+const STEP_INPUT_SHARE = 1 / 4
+
+/** Like {@link uncompressSnappy}, but yields the size of its buffer after about each `stepBytes` of output. */
+export function* uncompressSnappyInSteps(
+  block: Uint8Array,
+  maxOutputBytes: number,
+  stepBytes: number,
+): Generator<number, Uint8Array> {
+  const reader = new ByteReader(block)
+  const output = allocateUninitialized(readSize(reader, maxOutputBytes))
+  const progress = { at: reader.offset, out: 0 }
+  const inputBytes = Math.ceil(stepBytes * STEP_INPUT_SHARE)
+  while (!uncompressBody(block, output, progress, Math.min(block.length, progress.at + inputBytes))) yield output.length
+  return output
+}
+
+function readSize(reader: ByteReader, maxOutputBytes: number): number {
   const size = readUvarint32(reader)
   if (size > maxOutputBytes)
     reader.fail('too-large', `the declared size is ${size} bytes, and the limit is ${maxOutputBytes}`, 0)
   // Reject an impossible declared size before allocating. One element of two or three bytes yields at most 64 bytes.
   if (size > Math.ceil(reader.remaining / 2) * 64)
     reader.fail('malformed', `${reader.remaining} bytes cannot expand to the declared ${size}`, 0)
-  const output = room !== undefined && size <= room.length ? room.subarray(0, size) : allocateUninitialized(size)
-  uncompressBody(block, reader.offset, output)
-  return output
+  return size
 }
 
 /** Minimum size for which allocating uninitialized memory is faster. */
@@ -121,12 +153,17 @@ function allocateUninitialized(size: number): Uint8Array {
   return size < LARGE_BYTES || !Buffer ? new Uint8Array(size) : new Uint8Array(Buffer.allocUnsafeSlow(size).buffer)
 }
 
-function uncompressBody(block: Uint8Array, start: number, output: Uint8Array): void {
+/** Decodes the elements that begin before `end`, and advances `progress`. Returns whether the block is complete. */
+function uncompressBody(
+  block: Uint8Array,
+  output: Uint8Array,
+  progress: { at: number; out: number },
+  end: number,
+): boolean {
   const from = viewOf(block)
   const to = viewOf(output)
-  let at = start
-  let out = 0
-  while (at < block.length) {
+  let { at, out } = progress
+  while (at < end) {
     const tagAt = at
     const tag = block[at++]!
     if ((tag & 3) === 0) {
@@ -163,7 +200,11 @@ function uncompressBody(block: Uint8Array, start: number, output: Uint8Array): v
     repeat(output, to, out - offset, out, length)
     out += length
   }
+  progress.at = at
+  progress.out = out
+  if (at < block.length) return false
   if (out !== output.length) throw new DecodeError('truncated', at, 'the output is shorter than declared')
+  return true
 }
 
 function littleEndian(block: Uint8Array, at: number, width: number): number {
