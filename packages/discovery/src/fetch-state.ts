@@ -160,17 +160,20 @@ async function requestState(transport: Transport, stateRequest: StateRequest): P
   const answer = (): Promise<StreamResult> =>
     new Promise((resolve) => {
       const read = (): void => {
-        const result = reader.next()
+        const result = reader.step()
+        if (reader.isExpanding && !signal.aborted) setImmediate(read)
         if (result.kind === 'message') resolve(result)
         if (result.kind !== 'failed' || reader.isMemberlist === undefined) return
         const isForeign = !reader.isMemberlist && result.drop.reason !== 'empty'
         resolve(isForeign ? { ...result, drop: { ...result.drop, reason: 'unknown-type' } } : result)
       }
       const onData = (chunk: Uint8Array): void => {
+        if (reader.isExpanding) return
         reader.push(chunk)
         read()
       }
       const onEnd = (): void => {
+        if (reader.isExpanding) return
         reader.end()
         read()
       }

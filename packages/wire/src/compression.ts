@@ -8,6 +8,13 @@ import {
   uncompressLzw,
   uncompressSnappy,
 } from '@hearsay/encoding'
+import {
+  compressLzwInSteps,
+  compressSnappyInSteps,
+  concatBytes,
+  uncompressLzwInSteps,
+  uncompressSnappyInSteps,
+} from '@hearsay/encoding/internal'
 import { type Compressed, compressed, MessageType } from './messages.ts'
 
 /**
@@ -30,6 +37,34 @@ export function compressMessage(message: Uint8Array, compression: Exclude<Compre
 export function compressLargeMessage(message: Uint8Array, sampleBytes: number): Uint8Array | undefined {
   const data = compressLzwWithin(message, message.length - WRAPPER_BYTES - 1, sampleBytes)
   return data && wrapped('lzw', data)
+}
+
+/** Size of the plain data that one step compresses or expands. With LZW, that takes up to 5 ms. */
+export const STEP_BYTES: number = 256 * 1024
+
+/** Like {@link compressMessage}, in steps of {@link STEP_BYTES}. */
+export function* compressInSteps(
+  message: Uint8Array,
+  compression: Exclude<Compression, 'none'>,
+): Generator<void, Uint8Array> {
+  const data = yield* (compression === 'lzw' ? compressLzwInSteps : compressSnappyInSteps)(message, STEP_BYTES)
+  yield
+  return wrapped(compression, data)
+}
+
+const SAMPLE_PIECES = 8
+const SAMPLE_PIECE_BYTES = 16 * 1024
+
+/**
+ * Estimates the ratio to which a message of more than {@link STEP_BYTES} compresses. The sample covers all of it,
+ * because a state may begin with the random hashes of its deletion log.
+ */
+export function estimateRatio(message: Uint8Array, compression: Exclude<Compression, 'none'>): number {
+  const pieces = Array.from({ length: SAMPLE_PIECES }, (_, index) => {
+    const start = Math.floor(((index + 0.5) * message.length) / SAMPLE_PIECES - SAMPLE_PIECE_BYTES / 2)
+    return message.subarray(start, start + SAMPLE_PIECE_BYTES)
+  })
+  return compressMessage(concatBytes(pieces), compression).length / (SAMPLE_PIECES * SAMPLE_PIECE_BYTES)
 }
 
 /** Number of bytes that {@link looksRandom} samples. */
@@ -91,4 +126,12 @@ export function expandMessage({ algorithm, data }: Compressed, maxBytes: number)
   if (algorithm === algorithms.lzw) return uncompressLzw(bytes, maxBytes)
   if (algorithm === algorithms.snappy) return uncompressSnappy(bytes, maxBytes)
   throw new DecodeError('malformed', 0, `unknown compression algorithm ${algorithm}`)
+}
+
+/** Like {@link expandMessage}, in steps of {@link STEP_BYTES}. Each yields the size of the buffer for the output. */
+export function* expandInSteps(wrapper: Compressed, maxBytes: number): Generator<number, Uint8Array> {
+  const { algorithm, data } = wrapper
+  if (data && algorithm === algorithms.lzw) return yield* uncompressLzwInSteps(data, maxBytes, STEP_BYTES)
+  if (data && algorithm === algorithms.snappy) return yield* uncompressSnappyInSteps(data, maxBytes, STEP_BYTES)
+  return expandMessage(wrapper, maxBytes)
 }

@@ -6,7 +6,16 @@
 
 import { ByteReader, ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
 import { assertByteFields } from './byte-arguments.ts'
-import { type Compression, compressLargeMessage, compressMessage, expandMessage, looksRandom } from './compression.ts'
+import {
+  type Compression,
+  compressInSteps,
+  compressLargeMessage,
+  compressMessage,
+  estimateRatio,
+  expandInSteps,
+  looksRandom,
+  STEP_BYTES,
+} from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
   assertNoMisplacedKeyring,
@@ -50,14 +59,11 @@ import { entryEnd, PackedStates, ReceivedStates, wordsOf } from './push-pull-ent
 import { startsLikeStream } from './recognition.ts'
 import { type BodyCodec, MapProgress } from './schema.ts'
 
-/** Size of the prefix that is compressed as a trial. A larger message is compressed only if this prefix shrinks. */
+/** Size of the prefix that is compressed as a trial. A larger message of one step is compressed only if it shrinks. */
 const SAMPLE_BYTES = 64 * 1024
 
-/**
- * Largest stream message for which LZW is tried. It blocks the event loop of both members for 10 to 20 ms per MiB, and
- * a link of 1 Gbit/s sends that much in less.
- */
-const MAX_LZW_BYTES = 2 * 1024 * 1024
+/** Snappy is about four times as fast as LZW, which is worth a result that is this much larger. */
+const SNAPPY_TOLERANCE = 1.25
 
 /** Options for encoding a stream message. */
 export interface StreamOptions {
@@ -65,10 +71,11 @@ export interface StreamOptions {
   readonly compression?: Compression | undefined
   /**
    * When to compress. `always` compresses even if the message grows, like HashiCorp's memberlist. `if-smaller` (the
-   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that
-   * look random, nor on more than 2 MiB.
+   * default) follows Grafana's fork, and compresses only if a sample of the message shrinks, and then the whole.
    */
   readonly when?: 'always' | 'if-smaller' | undefined
+  /** @internal Lets `if-smaller` use snappy instead of LZW for a large message, unless LZW saves much more. */
+  readonly peerReadsSnappy?: boolean | undefined
   /** The cluster label, used as associated data for encryption. The label header is not written. Default none. */
   readonly label?: string | undefined
   /** Encryption settings. Default: nothing is encrypted. */
@@ -80,21 +87,47 @@ export interface StreamOptions {
  * header, but still authenticates the label when encrypted.
  */
 export function encodeStreamMessage(message: StreamMessage, options: StreamOptions = {}): Uint8Array {
-  assertByteFields(message)
-  if (options.encryption === undefined) assertNoMisplacedKeyring('encodeStreamMessage()', options)
-  const compact = encodeCompact(message, options)
-  const seal = sealing(options.encryption)
-  return seal ? sealFrame(compact, options.label ?? '', seal) : compact
+  const steps = encodeStreamMessageInSteps(message, options)
+  for (;;) {
+    const step = steps.next()
+    if (step.done) return step.value
+  }
 }
 
-function encodeCompact(
+/**
+ * Like {@link encodeStreamMessage}, in steps of a few milliseconds. The first copies the message, and is the only one
+ * for a small message.
+ */
+export function* encodeStreamMessageInSteps(
   message: StreamMessage,
-  { compression = 'none', when = 'if-smaller' }: StreamOptions,
-): Uint8Array {
+  options: StreamOptions,
+): Generator<void, Uint8Array> {
+  assertByteFields(message)
+  if (options.encryption === undefined) assertNoMisplacedKeyring('encodeStreamMessage()', options)
   const plain = encodePlain(message)
+  const compact = plain.length > STEP_BYTES ? yield* compactLarge(plain, options) : compactSmall(plain, options)
+  const seal = sealing(options.encryption)
+  if (!seal) return compact
+  if (compact.length > STEP_BYTES) yield
+  return sealFrame(compact, options.label ?? '', seal)
+}
+
+function* compactLarge(
+  plain: Uint8Array,
+  { compression = 'none', when = 'if-smaller', peerReadsSnappy = false }: StreamOptions,
+): Generator<void, Uint8Array> {
   if (compression === 'none' || plain.length > MAX_COMPRESSIBLE_BYTES) return plain
-  if (when === 'if-smaller' && compression === 'lzw' && (plain.length > MAX_LZW_BYTES || looksRandom(plain)))
-    return plain
+  yield
+  const ratio = when === 'always' ? 0 : estimateRatio(plain, compression)
+  const snappyRatio = peerReadsSnappy && compression === 'lzw' ? estimateRatio(plain, 'snappy') : 1
+  const isSnappy = snappyRatio < Math.min(1, SNAPPY_TOLERANCE * ratio)
+  if (ratio >= 1 && !isSnappy) return plain
+  const compact = yield* compressInSteps(plain, isSnappy ? 'snappy' : compression)
+  return when === 'always' || compact.length < plain.length ? compact : plain
+}
+
+function compactSmall(plain: Uint8Array, { compression = 'none', when = 'if-smaller' }: StreamOptions): Uint8Array {
+  if (compression === 'none' || (when === 'if-smaller' && compression === 'lzw' && looksRandom(plain))) return plain
   if (when === 'if-smaller' && plain.length > SAMPLE_BYTES) {
     if (compression === 'lzw') return compressLargeMessage(plain, SAMPLE_BYTES) ?? plain
     if (compressMessage(plain.subarray(0, SAMPLE_BYTES), compression).length >= SAMPLE_BYTES) return plain
@@ -347,6 +380,9 @@ export class StreamReader {
   readonly #compressedMap = new MapProgress()
   /** The decoder of an unencrypted, uncompressed message, once such a message has started. */
   #message: MessageReader | undefined
+  /** The remaining steps of a compressed message that has arrived in full. */
+  #expansion: Generator<number, StreamResult> | undefined
+  #expansionBytes = 0
   // Invariant: a decoded message is final, and a failure stays a failure.
   #result: StreamResult = needMore
 
@@ -394,7 +430,7 @@ export class StreamReader {
 
   /** Approximate memory held for the incomplete message. Use it to enforce a limit across streams. */
   get heldBytes(): number {
-    return this.#bytes.length + NODE_STATE_MEMORY_BYTES * (this.#message?.nodes.length ?? 0)
+    return this.#bytes.length + this.#expansionBytes + NODE_STATE_MEMORY_BYTES * (this.#message?.nodes.length ?? 0)
   }
 
   /** Signals that the peer has finished sending. */
@@ -404,12 +440,25 @@ export class StreamReader {
 
   /** Returns the message if it is complete, or else the current state. Never throws. */
   next(): StreamResult {
+    let result = this.step()
+    while (this.isExpanding) result = this.step()
+    return result
+  }
+
+  /** @internal Like {@link next}, but works for a few milliseconds only. Call it again while {@link isExpanding}. */
+  step(): StreamResult {
     if (this.#result.kind === 'need-more') this.#result = this.#read()
-    if (this.#result.kind === 'need-more' && this.#ended) this.#result = this.#truncated()
+    if (this.#result.kind === 'need-more' && this.#ended && !this.#expansion) this.#result = this.#truncated()
     return this.#result
   }
 
+  /** @internal Whether the whole message has arrived, and {@link step} has yet to decompress the rest of it. */
+  get isExpanding(): boolean {
+    return this.#expansion !== undefined && this.#result.kind === 'need-more'
+  }
+
   #read(): StreamResult {
+    if (this.#expansion) return this.#advance(this.#expansion)
     if (!this.#labelRead) {
       const problem = this.#readLabel()
       if (problem) return problem
@@ -513,11 +562,22 @@ export class StreamReader {
   }
 
   #expand(wrapper: Compressed): StreamResult {
+    return this.#advance(this.#expandInSteps(wrapper))
+  }
+
+  #advance(expansion: Generator<number, StreamResult>): StreamResult {
+    const step = expansion.next()
+    this.#expansion = step.done ? undefined : expansion
+    this.#expansionBytes = step.done ? 0 : step.value
+    return step.done ? step.value : needMore
+  }
+
+  *#expandInSteps(wrapper: Compressed): Generator<number, StreamResult> {
     if ((wrapper.data?.length ?? 0) > MAX_COMPRESSED_BYTES)
       return failure('too-large', this.#offset, `compressed data above ${MAX_COMPRESSED_BYTES} bytes`, true)
     let message: Uint8Array
     try {
-      message = expandMessage(wrapper, this.#options.limits?.maxDecompressedBytes ?? MAX_DECOMPRESSED_BYTES)
+      message = yield* expandInSteps(wrapper, this.#options.limits?.maxDecompressedBytes ?? MAX_DECOMPRESSED_BYTES)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       return failure(error.reason === 'too-large' ? 'too-large' : 'compression', this.#offset, error.message, true)

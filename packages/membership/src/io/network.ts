@@ -5,9 +5,11 @@ import { MAX_CLOCK_DIFFERENCE_MS, OwnClock } from '@hearsay/runtime/internal'
 import type { Address, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import type { Admit } from '@hearsay/transport/internal'
 import {
+  type Ack,
   type DecodedPacket,
   type Drop,
   decodePacket,
+  type ErrorReply,
   encodePacket,
   encodeStreamMessage,
   openPacket,
@@ -18,7 +20,13 @@ import {
   type StreamMessage,
   sealPacket,
 } from '@hearsay/wire'
-import { encryptionOverheadBytes, isFrameTooLarge, labelOverheadBytes, MAX_FRAME_BYTES } from '@hearsay/wire/internal'
+import {
+  encodeStreamMessageInSteps,
+  encryptionOverheadBytes,
+  isFrameTooLarge,
+  labelOverheadBytes,
+  MAX_FRAME_BYTES,
+} from '@hearsay/wire/internal'
 import type { Input } from '../contract/inputs-effects.ts'
 import { hostOf } from '../contract/members.ts'
 import { hashBytes } from '../table/endpoint-index.ts'
@@ -32,7 +40,7 @@ import { MemberlistConfigError } from './options.ts'
 import { isNotice, noticePart } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { PROGRESS_NOTICE } from './state-transfers.ts'
-import { type EffectOf, type NetworkSettings, type StreamNetwork, Streams } from './streams.ts'
+import { type EffectOf, type EncodingOptions, type NetworkSettings, type StreamNetwork, Streams } from './streams.ts'
 
 /** Sends and receives packets and streams over a transport. */
 export class Network implements TransportHandler, StreamNetwork {
@@ -215,15 +223,27 @@ export class Network implements TransportHandler, StreamNetwork {
     } else this.settings.logger?.debug('rejected data from a peer', { peer, reason, offset, detail })
   }
 
-  /** Encodes a stream message. For a reply, pass the label of the request as `label`. */
-  encodeStreamMessage(message: StreamMessage, peer: Address, label: string = this.settings.label): Uint8Array {
+  /** Encodes a small stream message. For a reply, pass the label of the request as `label`. */
+  encodeStreamMessage(message: Ping | Ack | ErrorReply, label: string = this.settings.label): Uint8Array {
+    const { compression, streamCompression, encryption } = this.settings
+    return encodeStreamMessage(message, { compression, when: streamCompression, label, encryption })
+  }
+
+  /** Encodes a stream message of any size. */
+  *encodeInSteps(message: StreamMessage, peer: Address, options: EncodingOptions): Generator<void, Uint8Array> {
     const { compression, streamCompression, encryption, system } = this.settings
+    const { label = this.settings.label } = options
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
     const stamped = message.type === 'push-pull' ? { ...message, clock, processId: this.#idFor(message) } : message
-    let bytes = encodeStreamMessage(stamped, { compression, when: streamCompression, label, encryption })
+    let bytes = yield* encodeStreamMessageInSteps(stamped, {
+      ...options,
+      when: streamCompression,
+      label,
+      encryption,
+    })
     // Compression may have been skipped to save time, which must not make the message unusable.
     if (isFrameTooLarge(bytes) && streamCompression !== 'always' && compression !== 'none') {
-      const forced = encodeStreamMessage(stamped, { compression, when: 'always', label, encryption })
+      const forced = yield* encodeStreamMessageInSteps(stamped, { compression, when: 'always', label, encryption })
       if (forced.length < bytes.length) bytes = forced
     }
     if (isFrameTooLarge(bytes)) {

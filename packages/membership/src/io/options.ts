@@ -80,10 +80,7 @@ export interface MemberlistOptions {
   readonly allowedCidrs?: readonly string[] | undefined
   /** Compression for packets and streams. Default `lzw`, which every member can decode. */
   readonly compression?: 'lzw' | 'snappy' | 'none' | undefined
-  /**
-   * `always` compresses a stream message even if that makes it larger, or if it has more than 2 MiB, which blocks the
-   * event loop and pays only on a slow link. Default `if-smaller`.
-   */
+  /** `always` compresses a stream message even if that makes it larger. Default `if-smaller`. */
   readonly streamCompression?: 'always' | 'if-smaller' | undefined
   /** The member's metadata, at most 512 bytes. A delegate's `meta` takes precedence. Default empty. */
   readonly meta?: Uint8Array | undefined

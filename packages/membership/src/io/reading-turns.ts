@@ -1,14 +1,16 @@
-/** Yields to the event loop between large messages, since decoding one can take 100 ms. */
+/** Yields to the event loop between large messages, and between the steps of compressing or expanding one. */
 import type { System } from '@hearsay/runtime'
 
-/** Time spent decoding large messages before yielding to the event loop. The last message may overrun it. */
+/** Time spent on large messages before yielding to the event loop. The last step may overrun it. */
 export const READING_TURN_MS = 10
 
-/** Inbound data that is ready to be decoded. */
+/** Inbound data that is ready to be decoded, or an outbound message that is being encoded. */
 export interface Arrival {
   /** Number of buffered bytes. */
   readonly sizeBytes: number
   read(): void
+  /** Whether `read` has done only one step, and must be called again. */
+  readonly hasMoreSteps?: boolean
 }
 
 /**
@@ -27,8 +29,23 @@ export class ReadingTurns {
   }
 
   take(arrival: Arrival): void {
-    if (this.#spentMs < READING_TURN_MS) this.#read(arrival)
-    else this.#waiting.add(arrival)
+    while (this.#spentMs < READING_TURN_MS) {
+      this.#read(arrival)
+      if (!arrival.hasMoreSteps) return
+    }
+    this.#waiting.add(arrival)
+  }
+
+  /** Calls `step` until it returns true, over as many turns as that takes. */
+  repeat(sizeBytes: number, step: () => boolean): void {
+    const work = {
+      sizeBytes,
+      hasMoreSteps: true,
+      read(): void {
+        work.hasMoreSteps = !step()
+      },
+    }
+    this.take(work)
   }
 
   /** Removes an item from the queue without decoding it. */
@@ -52,7 +69,7 @@ export class ReadingTurns {
     this.#system.afterIo(() => {
       this.#isYielding = false
       this.#spentMs = 0
-      while (this.#waiting.size > 0 && this.#spentMs < READING_TURN_MS) this.#read(this.#takeSmallest())
+      while (this.#waiting.size > 0 && this.#spentMs < READING_TURN_MS) this.take(this.#takeSmallest())
     })
   }
 

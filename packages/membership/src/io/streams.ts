@@ -4,7 +4,18 @@
  */
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
-import { type Drop, labelHeader, type Ping, type StreamMessage, StreamReader, type StreamRole } from '@hearsay/wire'
+import {
+  type Ack,
+  type Compression,
+  type Drop,
+  type ErrorReply,
+  labelHeader,
+  type Ping,
+  type StreamMessage,
+  StreamReader,
+  type StreamResult,
+  type StreamRole,
+} from '@hearsay/wire'
 import { isFrameTooLarge } from '@hearsay/wire/internal'
 import type { Effect, ExchangeId, Input } from '../contract/inputs-effects.ts'
 import {
@@ -52,6 +63,20 @@ export interface Opening {
 /** Size of an application state from which a reply is encoded in an event-loop turn of its own. */
 const DEFERRED_STATE_BYTES = 4 * 1024 * 1024
 
+/**
+ * Maximum total size of the messages that wait to be compressed. Further ones are sent uncompressed, because their
+ * streams would time out.
+ */
+const MAX_COMPRESSING_BYTES = 256 * 1024 * 1024
+
+/** How one stream message is encoded. */
+export interface EncodingOptions {
+  /** The label of the request, for a reply. */
+  readonly label?: string | undefined
+  readonly compression: Compression
+  readonly peerReadsSnappy?: boolean | undefined
+}
+
 /** The parts of the network layer that streams share with packets. */
 export interface StreamNetwork {
   readonly settings: NetworkSettings
@@ -62,7 +87,8 @@ export interface StreamNetwork {
   received(sizeBytes: number): void
   refused(refusal: Refusal, peer: string): void
   sendNotice(to: string, notice: Uint8Array): void
-  encodeStreamMessage(message: StreamMessage, peer: string, label?: string): Uint8Array
+  encodeStreamMessage(message: Ping | Ack | ErrorReply, label?: string): Uint8Array
+  encodeInSteps(message: StreamMessage, peer: string, options: EncodingOptions): Generator<void, Uint8Array>
   isOwn(message: StreamMessage): boolean
   compareClocks(message: StreamMessage, peer: string): void
 }
@@ -78,6 +104,8 @@ interface Incoming {
   waitsSinceMs: number | undefined
   /** Whether the request is a push/pull with an empty member list, as observers send. */
   isObserver?: boolean
+  /** Whether the request is a push/pull with a timestamp, which only hearsay members send. */
+  isOfHearsay?: boolean
   /** Bytes buffered for the incomplete request. */
   heldBytes: number
   timeout: TransferTimeout
@@ -110,6 +138,7 @@ export class Streams {
   #nextIncoming = -1
   // Invariant: `#heldBytes` is the total of `#incoming`, and at most `MAX_UNFINISHED_REQUEST_BYTES`.
   #heldBytes = 0
+  #compressingBytes = 0
   #stopped = false
 
   constructor(network: StreamNetwork) {
@@ -167,21 +196,50 @@ export class Streams {
   #closeNow({ exchange, reply }: EffectOf<'close-stream'>): void {
     const incoming = this.#incoming.get(exchange)
     if (!incoming) return
-    if (reply) {
-      this.#counters.messagesOut.add(`stream-${reply.type}`)
-      if (reply.type === 'push-pull') this.#counters.pushPullsServed++
-      incoming.timeout.cancel()
-      incoming.timeout = this.#limit(incoming.stream)
+    if (!reply) return incoming.stream.end()
+    this.#counters.messagesOut.add(`stream-${reply.type}`)
+    if (reply.type === 'push-pull') this.#counters.pushPullsServed++
+    incoming.timeout.cancel()
+    incoming.timeout = this.#limit(incoming.stream)
+    const brokenLinks = incoming.isObserver ? this.#network.links?.brokenLinks() : undefined
+    const message = brokenLinks && reply.type === 'push-pull' ? { ...reply, brokenLinks } : reply
+    const options = {
+      label: incoming.label,
+      compression: this.#settings.compression,
+      peerReadsSnappy: incoming.isOfHearsay,
+    }
+    const isOpen = (): boolean => this.#incoming.has(exchange)
+    this.#encode(message, incoming.stream.remote, options, isOpen, (bytes) => {
       incoming.waitsSinceMs = this.#settings.system.now()
-      const brokenLinks = incoming.isObserver ? this.#network.links?.brokenLinks() : undefined
-      const message = brokenLinks && reply.type === 'push-pull' ? { ...reply, brokenLinks } : reply
-      const bytes = this.#network.encodeStreamMessage(message, incoming.stream.remote, incoming.label)
       incoming.timeout.sent(bytes.length)
       incoming.transfer.sent(bytes.length, incoming.waitsSinceMs)
       incoming.transfer.onProgress = () => incoming.timeout.progressed()
       incoming.stream.write(bytes)
-    }
-    incoming.stream.end()
+      incoming.stream.end()
+    })
+  }
+
+  /** Calls `send` at once for a small message. A large one takes several turns, and is dropped if its stream closes. */
+  #encode(
+    message: StreamMessage,
+    peer: string,
+    options: EncodingOptions,
+    isOpen: () => boolean,
+    send: (bytes: Uint8Array) => void,
+  ): void {
+    const sizeBytes = bodyBytes(message)
+    const compression = this.#compressingBytes + sizeBytes > MAX_COMPRESSING_BYTES ? 'none' : options.compression
+    const steps = this.#network.encodeInSteps(message, peer, { ...options, compression })
+    const first = steps.next()
+    if (first.done) return send(first.value)
+    this.#compressingBytes += sizeBytes
+    this.#network.turns.repeat(sizeBytes, () => {
+      const step = isOpen() && !this.#stopped ? steps.next() : undefined
+      if (step && !step.done) return false
+      this.#compressingBytes -= sizeBytes
+      if (step) send(step.value)
+      return true
+    })
   }
 
   /** Accepts an inbound stream and reads its request. */
@@ -215,6 +273,10 @@ export class Streams {
         waits = false
         // A socket reports that it has closed in a later turn, so a request can still be queued after `stop`.
         if (!this.#stopped) read()
+        waits = reader.isExpanding && !this.#stopped && this.#incoming.has(exchange)
+      },
+      get hasMoreSteps() {
+        return waits
       },
     }
     const readInTurn = (): void => {
@@ -228,7 +290,7 @@ export class Streams {
       this.#boundMemory()
     }
     const read = (): void => {
-      const result = reader.next()
+      const result = reader.step()
       this.#hold(incoming, result.kind === 'need-more' ? reader.heldBytes : 0)
       if (result.kind === 'need-more') {
         // A push/pull counts towards the limit from its first byte. Otherwise the number of incomplete ones would be
@@ -242,9 +304,7 @@ export class Streams {
       uncounted = result.drop
       countRejection()
       if (result.reply !== undefined)
-        stream.write(
-          this.#network.encodeStreamMessage({ type: 'error', error: result.reply }, stream.remote, reader.label),
-        )
+        stream.write(this.#network.encodeStreamMessage({ type: 'error', error: result.reply }, reader.label))
       stream.end()
     }
     stream.receive({
@@ -306,6 +366,7 @@ export class Streams {
     if (message.type === 'push-pull' && !this.#admitPushPull(incoming)) return
     incoming.waitsSinceMs = undefined
     incoming.isObserver = message.type === 'push-pull' && message.nodes.length === 0
+    incoming.isOfHearsay = message.type === 'push-pull' && message.clock !== undefined
     if (message.type !== 'push-pull' || incoming.isObserver) this.transfers.open.delete(incoming.transfer)
     this.#network.compareClocks(message, incoming.stream.remote)
     this.#network.input({ kind: 'stream-request', exchange, from: incoming.stream.remote, message })
@@ -381,7 +442,7 @@ export class Streams {
   }
 
   #runExchange(effect: EffectOf<'open-stream'>, stream: TransportStream, signal: AbortSignal): void {
-    const { system, label } = this.#settings
+    const { system, label, compression } = this.#settings
     if (signal.aborted || this.#stopped) return stream.destroy()
     let settled = false
     const transfer = new StateTransfer(effect.to, false, system.now())
@@ -407,7 +468,17 @@ export class Streams {
     const fail = (reason: string, isRejected = false): void =>
       finish(() => this.#fail(effect, true, reason, { isRejected }))
     const read = (): void => {
-      const result = reader.next()
+      const result = reader.step()
+      if (!reader.isExpanding) return conclude(result)
+      // The whole reply has arrived, so what happens to the stream no longer matters.
+      timeout.cancel()
+      reader.end()
+      this.#network.turns.repeat(reader.heldBytes, () => {
+        if (!settled) conclude(reader.step())
+        return settled
+      })
+    }
+    const conclude = (result: StreamResult): void => {
       if (result.kind === 'need-more') return
       if (result.kind === 'message') finish(() => this.#reply(effect, result.message))
       else if (!isUndecided(result.drop, reader)) {
@@ -423,7 +494,7 @@ export class Streams {
     stream.receive({
       onData: (chunk) => {
         this.#network.received(chunk.length)
-        if (settled || !effect.expectReply) return
+        if (settled || !effect.expectReply || reader.isExpanding) return
         if (transfer.received(chunk.length, system.now())) {
           timeout.progressed()
           this.#network.sendNotice(effect.to, PROGRESS_NOTICE)
@@ -434,33 +505,37 @@ export class Streams {
       },
       onEnd: () => {
         this.#network.received(0)
-        if (settled || !effect.expectReply) return
+        if (settled || !effect.expectReply || reader.isExpanding) return
         reader.end()
         read()
         fail(`${effect.to} closed the stream without replying; it may use a different cluster label or version`)
       },
       onClose: (error) => {
+        if (reader.isExpanding) return
         if (effect.expectReply && transfer.receivedBytes === 0 && isReset(error)) fail(`${effect.to} ${meanings.empty}`)
-        else if (effect.expectReply || error) fail(`${effect.to} closed the stream${error ? `: ${error.message}` : ''}`)
+        else if (effect.expectReply || error || transfer.sentBytes === 0)
+          fail(`${effect.to} closed the stream${error ? `: ${error.message}` : ''}`)
         else finish(() => this.#done({ kind: 'stream-done', exchange: effect.exchange }))
       },
     })
-    const header = labelHeader(label)
-    const request = this.#network.encodeStreamMessage(effect.message, effect.to)
-    // An oversized push/pull is still sent, since it shows the peer that this member exists. An oversized user message
-    // would only be lost.
-    if (!effect.expectReply && isFrameTooLarge(request))
-      return finish(() => {
-        stream.destroy()
-        const reason = `the message is too large: ${request.length} bytes after encryption, which no member accepts`
-        this.#fail(effect, true, reason, { isTooLarge: true })
-      })
-    transfer.sent(request.length, system.now())
-    if (effect.message.type === 'push-pull') timeout.sent(request.length)
-    if (header.length > 0) stream.write(header)
-    stream.write(request)
-    // No reply is read, so the stream's close confirms that the whole message was sent.
-    if (!effect.expectReply) stream.end()
+    const send = (request: Uint8Array): void => {
+      const header = labelHeader(label)
+      // An oversized push/pull is still sent, since it shows the peer that this member exists. An oversized user
+      // message would only be lost.
+      if (!effect.expectReply && isFrameTooLarge(request))
+        return finish(() => {
+          stream.destroy()
+          const reason = `the message is too large: ${request.length} bytes after encryption, which no member accepts`
+          this.#fail(effect, true, reason, { isTooLarge: true })
+        })
+      transfer.sent(request.length, system.now())
+      if (effect.message.type === 'push-pull') timeout.sent(request.length)
+      if (header.length > 0) stream.write(header)
+      stream.write(request)
+      // No reply is read, so the stream's close confirms that the whole message was sent.
+      if (!effect.expectReply) stream.end()
+    }
+    this.#encode(effect.message, effect.to, { compression }, () => !settled, send)
   }
 
   #reply(effect: EffectOf<'open-stream'>, message: StreamMessage): void {
@@ -501,6 +576,9 @@ export class Streams {
  * The reply to a request that has looped back to its sender. The process ID, which is added later, reveals the loop.
  */
 const emptyState: StreamMessage = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) }
+
+const bodyBytes = (message: StreamMessage): number =>
+  message.type === 'push-pull' ? message.userState.length : message.type === 'user' ? message.payload.length : 0
 
 const ledBack = (address: string): string =>
   `${address} leads back to this member, as a load balancer may; start another member, ` +
