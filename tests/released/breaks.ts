@@ -22,4 +22,5 @@ export interface Break {
 export const BREAKS: readonly Break[] = [
   { changeset: 'unsaved-writes-fail-the-leave' },
   { changeset: 'update-gets-its-own-copy' },
+  { changeset: 'start-waits-for-the-store' },
 ]

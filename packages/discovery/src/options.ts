@@ -24,8 +24,8 @@ export interface SeedOptions {
    */
   readonly join?: readonly SeedSource[] | undefined
   /**
-   * How long `createNode` waits for the first round of join attempts. With `requireJoin`, it also waits for a transfer
-   * of the state that is making progress. Default 10 000.
+   * How long `createNode` waits for the first round of join attempts. A transfer of the state that is making progress
+   * is awaited beyond it. Default 10 000.
    */
   readonly joinTimeoutMs?: number | undefined
   /**

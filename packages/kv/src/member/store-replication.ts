@@ -148,10 +148,9 @@ export class StoreReplication implements Replication {
 
   async #loadState(signal: AbortSignal | undefined): Promise<void> {
     const store = this.#store
-    const { memberlist, node } = this.#settings
-    // A node has already waited for as long as its `joinTimeoutMs` allows. A stalled transfer ends with its stream.
-    while (!node && memberlist.isFetchingState && !this.#isClosed && !signal?.aborted)
-      await pause(this.#support.system, POLL_MS)
+    const { memberlist } = this.#settings
+    // A stalled transfer ends with its stream.
+    while (memberlist.isFetchingState && !this.#isClosed && !signal?.aborted) await pause(this.#support.system, POLL_MS)
     if (this.#isClosed || signal?.aborted) return
     // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to
     // older writes.

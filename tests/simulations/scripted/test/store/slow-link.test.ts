@@ -115,7 +115,9 @@ it('a leave hands over the store while the stream of a join is half open', async
   const { world, link, start, startWithStore } = slowLink()
   const old = await startWithStore(SEED)
   const tuning = { streamTimeoutMs: 60_000 }
-  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000, tuning })
+  const joiner = await start('10.0.0.2:7946', { tuning })
+  joiner.join([SEED]).catch(() => {})
+  await world.advance(1000)
   link.losesOpenTransfers = true
   await world.advance(100)
   link.losesOpenTransfers = false
@@ -130,24 +132,25 @@ it('a join uploads a store, although the transfer outlasts the stream timeout', 
   expect(await world.finish(joiner.join([SEED]))).toMatchObject({ joinedCount: 1 })
 })
 
-it('a transfer that outlasts joinTimeoutMs is reported as such, and is not repeated', async () => {
+it.each([100, 1000])('createNode awaits a transfer that outlasts a joinTimeoutMs of %i', async (joinTimeoutMs) => {
   const { world, link, reasons, start, startWithStore } = slowLink()
   await startWithStore(SEED)
-  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000 })
+  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs })
+  expect([joiner.joined, joiner.kv.keys().length]).toEqual([true, KEYS])
   await world.advance(10_000)
-  expect(reasons).toEqual([expect.stringMatching(/^HEARSAY_JOIN_SLOW: .* the state is still being transferred/)])
-  expect(joiner.kv.keys()).toHaveLength(KEYS)
+  expect(reasons).toEqual([])
   expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)
 })
 
-it('a node is not joined until every key of a state that outlasted joinTimeoutMs is readable', async () => {
-  const { world, start } = slowLink()
+it('a node that joins in the background is not joined until every key is readable', async () => {
+  const { world, network, start } = slowLink()
   const { kv } = await start(SEED)
   const write = (at: number) => kv.update(`k${at}`, register, (it) => it.set(randomBytes(300)))
   await world.finish(Promise.all(Array.from({ length: 2000 }, (_, at) => write(at))))
-  const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000 })
+  const joiner = await start('10.0.0.2:7946', { join: ['10.0.1.1:7946'], joinTimeoutMs: 1000 })
   expect(joiner.joined).toBe(false)
-  expect(await runUntil(world, () => joiner.joined, 10_000)).toBe(true)
+  new LoadBalancer(network, '10.0.1.1:7946', () => SEED)
+  expect(await runUntil(world, () => joiner.joined, 20_000)).toBe(true)
   expect(joiner.kv.keys()).toHaveLength(2000)
 })
 
