@@ -23,4 +23,5 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'unsaved-writes-fail-the-leave' },
   { changeset: 'update-gets-its-own-copy' },
   { changeset: 'start-waits-for-the-store' },
+  { changeset: 'backup-needs-the-store' },
 ]

@@ -400,7 +400,7 @@ it.each([
   [['kv', 'put', 'k', '1', 's3cret'], 'hearsay kv put [options] <key> [value]'],
   [['kv', 'get', 'k', 's3cret'], 'hearsay kv get [options] <key>'],
   [['kv', 'list', 's3cret'], 'hearsay kv list [options]'],
-  [['kv', 'backup', 's3cret'], 'hearsay kv backup [options] > FILE'],
+  [['kv', 'backup', 'file', 's3cret'], 'hearsay kv backup [options] [file]'],
   [['members', 's3cret'], 'hearsay members [options]'],
   [['keys', 'add', 'a', 's3cret'], 'hearsay keys [options] [action] [secret]'],
 ])('hearsay %j sends no request, and shows the right call', async (argv, call) => {

@@ -1,7 +1,7 @@
 /** Internal exports for the daemon, the CLI and the demo. They may change in any release. */
 
 export { stableName } from '@hearsay/runtime/internal'
-export { type BackupJson, MAX_BACKUP_BYTES, type RestoreJson } from './api/backup.ts'
+export { type BackupJson, MAX_BACKUP_BYTES, type RestoreJson, UNJOINED_HEADER } from './api/backup.ts'
 export type { KeysJson } from './api/encryption-keys.ts'
 export { type KeyJson, keysJson } from './api/key-list.ts'
 export type { WriteJson } from './api/kv.ts'

@@ -168,7 +168,7 @@ export function resources(parts: Parts): Readonly<Record<string, Handlers>> {
         return streams.respond(req.raw, (signal) => watchValue(node, key, lastEventId(req.raw), signal))
       },
     },
-    '/api/v1/backup': { GET: () => backup(started(), system.wallNowMs()) },
+    '/api/v1/backup': { GET: ({ req }) => backup(started(), new URL(req.url).searchParams, () => system.wallNowMs()) },
     '/api/v1/restore': {
       POST: async ({ req }) => {
         const result = await restore(started(), await readText(req.raw, MAX_BACKUP_BYTES), () => system.wallNowMs())

@@ -1,19 +1,35 @@
 /** `hearsay kv backup` and `hearsay kv restore`. */
 
-import { type BackupJson, counted, MAX_BACKUP_BYTES, type RestoreJson } from '@hearsay/admin/internal'
+import { type BackupJson, counted, MAX_BACKUP_BYTES, type RestoreJson, UNJOINED_HEADER } from '@hearsay/admin/internal'
 import { printableJson } from '@hearsay/runtime/internal'
-import type { Client } from './client.ts'
+import { type Client, RefusedError } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { jsonLine, printable, type View } from './output.ts'
-import { readInput } from './system.ts'
+import { readInput, writeOutput } from './system.ts'
 
 /** Timeout for a backup or a restore, whose duration grows with the store. */
 const BACKUP_TIMEOUT_MS = 600_000
 
+/** Saves a backup in a file, or returns it as the output if that is `-`. */
+export async function kvBackup(client: Client, file: string, isLocal: boolean, view: View): Promise<string> {
+  const text = await backupText(client, isLocal, view)
+  if (file === '-') return text
+  writeOutput(file, text)
+  return ''
+}
+
 /** Returns a backup with one key per line. It is ASCII, because a shell may convert output from another code page. */
-export async function kvBackup(client: Client, view: View): Promise<string> {
+async function backupText(client: Client, isLocal: boolean, view: View): Promise<string> {
   const signal = AbortSignal.timeout(BACKUP_TIMEOUT_MS)
-  const { keys, ...header } = await client.json<BackupJson>('/api/v1/backup', { signal })
+  const answer = await client
+    .request(`/api/v1/backup${isLocal ? '?local=true' : ''}`, { signal })
+    .catch((cause: unknown) => {
+      if (!(cause instanceof RefusedError && cause.kind === 'not-joined')) throw cause
+      throw new CommandError(`${cause.kind}: ${cause.message}`, cause.exitCode, { cause })
+    })
+  const { keys, ...header } = client.parse<BackupJson>(answer)
+  if (answer.headers[UNJOINED_HEADER] && !isLocal)
+    view.warn('the member has not joined its seeds, so the backup is of its saved store, which may be out of date')
   for (const key of header.unreadable)
     view.warn(`${key} is not in the backup, because its codec is not declared; use a member that declares it`)
   const lines = Object.entries(keys).map(([key, saved]) => `\n${printableJson(key)}:${printableJson(saved)}`)

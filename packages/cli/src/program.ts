@@ -227,9 +227,15 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
       const client = clientOf(self.optsWithGlobals(), io)
       await io.untilStopped((signal) => kvWatch(client, key, io.stdout, signal))
     })
-  kv.command('backup')
-    .description('print a backup of the store, without rings and published state')
-    .action(api(async (client, view) => (await import('./kv-backup.ts')).kvBackup(client, view)))
+  kv.command('backup [file]')
+    .description('back up the store, without rings and published state; prints the backup if the file is - or omitted')
+    .option('--local', 'back up what the member has, even if it has not joined its seeds')
+    .action(
+      api(async (client, view, [file = '-'], { local = false }: { local?: boolean | undefined }) => {
+        const { kvBackup } = await import('./kv-backup.ts')
+        return kvBackup(client, file, local, view)
+      }),
+    )
   kv.command('restore [file]')
     .description('replace the value of each key in a backup; reads standard input if the file is - or omitted')
     .action(
@@ -373,7 +379,6 @@ const surplusHints: ReadonlyMap<string, string> = new Map([
     `. It deletes one whole key; to remove an entry of a map, run: hearsay kv put --stored KEY '{"entries":{"NAME":{"deleted":true}}}'`,
   ],
   ['put', '. Quote the JSON as one argument, and give a time to live with --ttl'],
-  ['backup', ' > FILE'],
 ])
 
 /** Throws if a command has more arguments than it takes. The message omits them, because one may be a key. */

@@ -1,6 +1,16 @@
 /** Host access for the commands: standard input, files, HTTP requests, time and random numbers. */
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import type { IncomingMessage, RequestOptions } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import type { UnixMs } from '@hearsay/kv'
@@ -28,6 +38,35 @@ export function readInput(source: string | 0, maxBytes: number): string {
     throw new CommandError(printable(`${source === 0 ? 'standard input' : source} ${problem}`), exitCodes.usage, {
       cause,
     })
+  }
+}
+
+/** Writes a file completely, or leaves it as it was. A new file is private, because it may hold secrets. */
+export function writeOutput(file: string, text: string): void {
+  try {
+    const existing = statSync(file, { throwIfNoEntry: false })
+    // A rename would replace a device or a pipe, and a symbolic link instead of its target.
+    if (existing && !existing.isFile()) writeFileSync(file, text)
+    else replaceFile(existing ? realpathSync(file) : file, text, (existing?.mode ?? 0o600) & 0o777)
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException
+    throw new CommandError(printable(`${file} cannot be written (${code})`), exitCodes.failed, { cause })
+  }
+}
+
+function replaceFile(path: string, text: string, mode: number): void {
+  const temporary = `${path}.${randomBytes(6).toString('hex')}.tmp`
+  const descriptor = openSync(temporary, 'wx', mode)
+  try {
+    try {
+      writeFileSync(descriptor, text)
+      fsyncSync(descriptor)
+    } finally {
+      closeSync(descriptor)
+    }
+    renameSync(temporary, path)
+  } finally {
+    rmSync(temporary, { force: true })
   }
 }
 

@@ -4,7 +4,7 @@ import { codeOf } from '@hearsay/runtime/internal'
 import type { AdminNode } from '../admin-node.ts'
 import { EncodedJson, type JsonText, membersText, objectText } from '../http/json-text.ts'
 import { type LargeJson, parseInSteps } from '../http/large-json.ts'
-import { noSuchName } from '../http/parameters.ts'
+import { booleanOf, noSuchName } from '../http/parameters.ts'
 import { ProblemError } from '../http/requests.ts'
 import { inSteps, pace, sortInSteps } from '../pace.ts'
 import { translate, typeFor, visibleOf, writable, writeTo } from './kv.ts'
@@ -16,6 +16,9 @@ export const MAX_BACKUP_BYTES = 256 * 1024 * 1024
 
 /** The `format` field of a backup. */
 export const BACKUP_FORMAT = 'hearsay-backup-1'
+
+/** Marks the backup of a node that has not joined. It is no field, because a restore refuses unknown fields. */
+export const UNJOINED_HEADER = 'hearsay-unjoined'
 
 /** A backup of the store. */
 export interface BackupJson {
@@ -45,11 +48,29 @@ const dskitCodecs: ReadonlySet<string> = new Set([
 const isLiveState = (key: string, codecId: string): boolean =>
   dskitCodecs.has(codecId) || key.startsWith('hearsay/published/')
 
-/** Responds with a backup. It shows the store at one moment, although it is encoded over many turns. */
-export async function backup({ kv }: AdminNode, nowMs: number): Promise<Response> {
+function notJoined(node: AdminNode): ProblemError {
+  const seeds = node.seeds()
+  const reason = seeds.find(({ outcome }) => outcome === 'failed')?.reason
+  return new ProblemError(
+    'not-joined',
+    `no backup was made, because this member has not received the store from its seeds${reason ? ` (${reason})` : ''}. ` +
+      'Retry when it has joined, or use another member. To back up only what it has, pass --local, or ?local=true',
+    { seeds },
+  )
+}
+
+/**
+ * Responds with a backup. It shows the store at one moment, although it is encoded over many turns. A node that has not
+ * joined is refused unless it has restored a saved store, which after an outage may be the only copy.
+ */
+export async function backup(node: AdminNode, query: URLSearchParams, wallNowMs: () => number): Promise<Response> {
+  const { kv, joined } = node
+  if (!booleanOf(query, 'local') && !joined && !kv.hasRestoredData) throw notJoined(node)
+  // A state that has arrived is merged over many turns.
+  await kv.idle()
   const header: Omit<BackupJson, 'keys'> = {
     format: BACKUP_FORMAT,
-    takenAt: new Date(nowMs).toISOString(),
+    takenAt: new Date(wallNowMs()).toISOString(),
     unreadable: kv
       .undeclared()
       .flatMap(({ key, codecId, deleted }) => (deleted || isLiveState(key, codecId) ? [] : key)),
@@ -57,7 +78,7 @@ export async function backup({ kv }: AdminNode, nowMs: number): Promise<Response
   const json = await EncodedJson.of(objectText(header, { keys: keysText(kv.scan()) }), MAX_BACKUP_BYTES)
   if (json.sizeBytes > MAX_BACKUP_BYTES)
     throw new ProblemError('store-full', `the backup would exceed ${MAX_BACKUP_BYTES} bytes, and could not be restored`)
-  return json.response()
+  return json.response(joined ? {} : { [UNJOINED_HEADER]: 'true' })
 }
 
 function* keysText(entries: Iterable<KvEntry>): JsonText {

@@ -116,6 +116,7 @@ const kinds = {
   'token-required': { status: 401, title: 'The bearer token is required' },
   'access-denied': { status: 403, title: 'The request is not authorized' },
   'not-started': { status: 503, title: 'The node is still starting' },
+  'not-joined': { status: 503, title: "The node does not have its cluster's store" },
   'too-many-streams': { status: 503, title: 'Too many event streams are open' },
   'request-malformed': { status: 400, title: 'Malformed request' },
   'path-malformed': { status: 400, title: 'Invalid percent-encoding in the path' },

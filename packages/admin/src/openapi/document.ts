@@ -121,6 +121,12 @@ const etagAsSent = {
     schema: text,
   },
 }
+const unjoined = {
+  'Hearsay-Unjoined': {
+    description: 'Present if the node has not joined its seeds, whose values may differ',
+    schema: text,
+  },
+}
 const ifMatch = header('If-Match', text, 'Apply only to the version with this ETag')
 const stream = 'text/event-stream'
 
@@ -257,8 +263,9 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'GET /api/v1/backup': {
     id: 'backUp',
     summary: 'A backup of the store, without rings and published state',
-    answers: { 200: json('The backup', ref('Backup')) },
-    problems: ['store-full'],
+    parameters: [query('local', flag, 'Back up what this node has, even if it has not joined its seeds')],
+    answers: { 200: json('The backup', ref('Backup'), unjoined) },
+    problems: ['not-joined', 'store-full'],
   },
   'POST /api/v1/restore': {
     id: 'restore',
