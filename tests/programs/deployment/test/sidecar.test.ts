@@ -38,12 +38,17 @@ it.concurrent('a single replica that leaves during the join of its successor fin
   using old = await startBehind(link, 'old')
   await old.fillStore(200, 10_000)
   link.bytesPerMs = 625
-  // The successor stops waiting for its join, which then continues in the background.
-  using successor = await startMessenger('successor', { join: old, node: { joinTimeoutMs: 100 } })
+  let hasStarted = false
+  const starting = startMessenger('successor', { join: old }).finally(() => {
+    hasStarted = true
+  })
   await vi.waitFor(async () => expect((await old.state()).alive).toBe(2), { timeout: 10_000 })
+  const leftDuringJoin = !hasStarted
   await old.leave()
   // The proxy ends with the process, and discards what it has buffered.
   link.stop()
+  using successor = await starting
+  expect(leftDuringJoin).toBe(true)
   expect((await old.state()).warnings).not.toContain('HEARSAY_STORE_NOT_TRANSFERRED')
-  await vi.waitFor(async () => expect(await successor.keyCount()).toBe(200), { timeout: 5000 })
+  expect(await successor.keyCount()).toBe(200)
 })

@@ -128,18 +128,10 @@ describe.each([1, 3])('a join through %i seeds whose store takes 8 s to arrive',
     return { cluster, sidecars, join: seeds.map(({ node }) => node.address) }
   }
 
-  it('is awaited beyond joinTimeoutMs if it is required', async () => {
+  it.each([true, false])('is awaited beyond joinTimeoutMs, with requireJoin: %s', async (requireJoin) => {
     const { cluster, join } = await slowSeeds()
-    const { node, warnings } = await cluster.start('new', undefined, { join, requireJoin: true, joinTimeoutMs: 4000 })
+    const { node, warnings } = await cluster.start('new', undefined, { join, requireJoin, joinTimeoutMs: 4000 })
     expect([node.kv.keys().length, node.joined, warnings]).toEqual([KEYS, true, []])
-  })
-
-  it('counts as joined only once the store has arrived', async () => {
-    const { cluster, join } = await slowSeeds()
-    const { node } = await cluster.start('new', undefined, { join, joinTimeoutMs: 4000 })
-    expect([node.kv.keys().length, node.joined]).toEqual([0, false])
-    await cluster.wait(6000)
-    expect([node.kv.keys().length, node.joined]).toEqual([KEYS, true])
   })
 
   it('is awaited although an empty seed has answered first', async () => {
