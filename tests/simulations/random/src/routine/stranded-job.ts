@@ -65,7 +65,7 @@ export async function runStrandedJob(world: World, service: Service): Promise<vo
     ),
     sleep(world, WAIT_MS).then(() => false),
   ])
-  const isStored = service.serving().some(({ node }) => node.kv.get(KEY, register) !== undefined)
+  const isStored = service.serving().some(({ node }) => node.kv.get(KEY) !== undefined)
   const isLost = await losesWrites(job.leave())
   process.crash()
   if (!isStored && (isPropagated || !isLost))
