@@ -24,4 +24,6 @@ export const BREAKS: readonly Break[] = [
   { changeset: 'update-gets-its-own-copy' },
   { changeset: 'start-waits-for-the-store' },
   { changeset: 'backup-needs-the-store' },
+  { changeset: 'flush-timeout-limits-the-handover' },
+  { changeset: 'deletions-are-writes' },
 ]

@@ -220,7 +220,7 @@ export interface NodeOptions
   readonly obsoleteEntriesTimeoutMs?: number | undefined
   /**
    * How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0
-   * means no limit. Default 10 000. Only a different value limits a transfer of the store that is making progress.
+   * means no limit. Default: 10 000, and no limit for a transfer of the store that is making progress.
    */
   readonly flushTimeoutMs?: number | undefined
   /** How long `leave` waits for the leave announcement to propagate, in milliseconds. Default 20 000. */
@@ -290,7 +290,7 @@ const defaults = {
   gossipVerifyIncoming: true,
   gossipVerifyOutgoing: true,
   snapshotIntervalMs: 5000,
-  ...leaveDefaults,
+  goodbyeTimeoutMs: leaveDefaults.goodbyeTimeoutMs,
 } satisfies NodeOptions
 
 /** The options of a node with the defaults filled in. `kvTraffic` is false where the profile does not allow it. */

@@ -79,8 +79,5 @@ admin.close()
 adminServer.close().closeAllConnections()
 setTimeout(() => app.server.closeAllConnections(), DRAIN_TIMEOUT_MS).unref()
 await app.close() // closes the WebSockets, whose pages reconnect to another replica
-// Hands the rooms over. The store has only rate counters, so it does no harm if no other replica has confirmed them.
-await node.leave().catch((error) => {
-  if (error.code !== 'WRITES_UNCONFIRMED') throw error
-})
+await node.leave() // hands the rooms over
 await database.close()

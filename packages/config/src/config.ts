@@ -396,6 +396,8 @@ export function optionsOf(config: Config): NodeOptions {
     bindPortRange: given.has('memberlist.bind-port-range'),
     advertisePort: hasOwnPort(config),
     packetSizeBytes: given.has('memberlist.packet-size'),
+    // Only a timeout that was set limits a handover that is making progress.
+    flushTimeoutMs: given.has('memberlist.broadcast-timeout-for-local-updates-on-shutdown'),
     dataDir: values['data-dir'] !== '',
     rejoinSeeds: values['memberlist.rejoin-seed-nodes'].length > 0,
     tags: given.has('serf.tag'),

@@ -22,6 +22,11 @@ const problems = (...argv: string[]) => {
   return request.kind === 'invalid' ? request.problems : []
 }
 
+it('passes a flush timeout only if it was set, even to its default', () => {
+  expect(options()).not.toHaveProperty('flushTimeoutMs')
+  expect(options('-memberlist.broadcast-timeout-for-local-updates-on-shutdown=10s').flushTimeoutMs).toBe(10_000)
+})
+
 describe('-memberlist.bind-port-range', () => {
   it('replaces the default port', () => {
     const { bindPort, bindPortRange } = options('-memberlist.bind-port-range=8000-8015')

@@ -1,10 +1,8 @@
 // The tables that remember peers, deletions and changes keep to their limits, and forget what has ended.
 import { describe, expect, it, vi } from 'vitest'
 import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_DISAGREEMENTS } from '../src/direct/anti-entropy.ts'
-import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
 import { MAX_COMPARED_TYPES } from '../src/direct/messages.ts'
 import { asUnixMs, register } from '../src/index.ts'
-import { ProbedMembers } from '../src/member/probed-members.ts'
 import { encodePair } from '../src/replica/codec.ts'
 import { bucketOf, digestOf, placeOf } from '../src/replica/digests.ts'
 import { Deletions } from '../src/replica/unknown-deletions.ts'
@@ -151,16 +149,6 @@ describe('deletions of unknown keys', () => {
     for (const key of keys(1024)) deletions.add(key, later, later)
     expect([deletions.has('old', now), deletions.has('0', later)]).toEqual([ageMs < 2000, true])
   })
-})
-
-it('the table of probed members has its whole capacity again after a join', () => {
-  const probed = new ProbedMembers()
-  for (const round of 'ab') {
-    const names = keys(MAX_MISSING_MEMBERS + 1).map((key) => round + key)
-    for (const name of names) probed.answered(name)
-    expect(names.filter((name) => probed.isReplaced(name))).toEqual(names.slice(-1))
-    probed.joined()
-  }
 })
 
 it.each(['end', 'hang'])('retries that %s run in turn, and leave no queue or timer', async (outcome) => {

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest'
 import type { KvBroadcast, QueuedBroadcast } from '../src/contract/delegate.ts'
 import { AckTimeout } from '../src/direct/ack-timeout.ts'
-import { Departures, MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
 import { MAX_IN_FLIGHT_BYTES, MAX_QUEUED_BYTES, PeerLink, type Pending } from '../src/direct/peer-link.ts'
 import { MAX_OPENING_LINKS } from '../src/direct/peer-links.ts'
 import { MAX_RECENT_BYTES, RecentChanges } from '../src/direct/recent-changes.ts'
@@ -14,6 +13,7 @@ import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
 import { PairQueue } from '../src/store/pair-queue.ts'
 import { MAX_STATE_BYTES, Receiver } from '../src/store/receiver.ts'
+import { Departures, MAX_MISSING_MEMBERS } from '../src/sync/departures.ts'
 import { Counters } from '../src/telemetry/metrics.ts'
 import { stickyType } from './machine-peer.ts'
 import { watched } from './peer-network.ts'
@@ -233,31 +233,26 @@ it.each<[string, (pairs: UnappliedPairs) => void]>([
 })
 
 describe('the record of departures', () => {
-  const host = { broadcast() {}, memberCount: () => 2, memberNames: () => ['peer'] }
-
   it('forgets a failed member that is the oldest of too many, returns, leaves, or failed ten minutes ago', async () => {
     const system = new VirtualSystem()
-    const departures = new Departures(host, system)
+    const departures = new Departures(system, () => 1)
     const names = keys(MAX_MISSING_MEMBERS + 1)
-    for (const name of names) departures.memberChanged('fail', name)
-    departures.memberChanged('join', '1')
-    departures.memberChanged('leave', '2')
+    for (const name of names) departures.memberChanged('fail', name, '')
+    departures.memberChanged('join', '1', '')
+    departures.memberChanged('leave', '2', '')
     await system.advance(599_999)
-    expect(departures.missing()).toEqual(names.slice(3))
+    expect(departures.missing().map(({ member }) => member)).toEqual(names.slice(3))
     await system.advance(1)
     expect(departures.missing()).toEqual([])
   })
 
-  it.each(['fail', 'leave', 'restart'] as const)(
-    'keeps the leave notice of a known member until the event %s',
-    (event) => {
-      let incarnation = 1
-      const departures = new Departures({ ...host, incarnationOf: () => incarnation }, new VirtualSystem())
-      for (const name of ['peer', 'unknown']) departures.noticeArrived(name)
-      expect([departures.isLeaving('peer'), departures.isLeaving('unknown')]).toEqual([true, false])
-      if (event === 'restart') incarnation++
-      else departures.memberChanged(event, 'peer')
-      expect(departures.isLeaving('peer')).toBe(false)
-    },
-  )
+  it.each(['fail', 'leave', 'restart'] as const)('keeps the leave notice of a member until the event %s', (event) => {
+    let incarnation = 1
+    const departures = new Departures(new VirtualSystem(), () => incarnation)
+    departures.noticeArrived('peer')
+    expect([departures.isLeaving('peer'), departures.isLeaving('unknown')]).toEqual([true, false])
+    if (event === 'restart') incarnation++
+    else departures.memberChanged(event, 'peer', '')
+    expect(departures.isLeaving('peer')).toBe(false)
+  })
 })

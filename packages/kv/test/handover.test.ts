@@ -37,6 +37,13 @@ describe.each([
     expect(stayer.store.keys()).toHaveLength(100)
   })
 
+  it.each([9999, 10_000, 10_001])('ends a transfer that makes progress at a flushTimeoutMs of %i', async (ms) => {
+    const { cluster, leaver } = await pair(ms)
+    leaver.sidecar.bytesPerMs = 50
+    await cluster.write(leaver, 10, 80_000)
+    await expect(cluster.leave([leaver])).rejects.toMatchObject(LOSS)
+  })
+
   it('hands over the writes made during its announcement, and then rejects writes', async () => {
     const { cluster, stayer, leaver } = await pair()
     void leaver.replication.leave()

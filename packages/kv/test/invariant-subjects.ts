@@ -5,18 +5,15 @@ import { fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { MultiClient } from '../src/clients/clients.ts'
 import { PublishedState } from '../src/clients/published-state.ts'
 import { AckTimeout } from '../src/direct/ack-timeout.ts'
-import { ConfirmationRequests, type ConfirmingPeers, MAX_CONFIRMED_KEYS } from '../src/direct/confirmation-requests.ts'
-import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
-import { Fragments, fragmentsOf, MAX_FRAGMENT_BYTES } from '../src/direct/write-messages.ts'
 import { TypeFilter } from '../src/gossip/type-filter.ts'
 import { asUnixMs, KvError, KvStore, lastWriterMap, register } from '../src/index.ts'
-import { ProbedMembers } from '../src/member/probed-members.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
 import { EncodeAhead } from '../src/store/encode-ahead.ts'
 import { RetryQueues } from '../src/store/retry-queues.ts'
 import { PeerClocks } from '../src/store/warnings.ts'
+import type { Channel } from '../src/sync/channel.ts'
+import { Fragments, fragmentsOf, MAX_FRAGMENT_BYTES } from '../src/sync/messages.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
-import { ComposedMembers } from './composed-members.ts'
 import { Member, pairOf, ring, stateWith } from './dskit-member.ts'
 import { mapType, Peer, START, stateOf } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'
@@ -34,33 +31,8 @@ const logger = { warn() {} }
 /** A store may reject a call, and must leave the invariants intact then too. */
 const attempt = (call: Promise<unknown>): Promise<unknown> => call.catch((error) => ok(error instanceof KvError, error))
 
-/** A member that has begun to leave, while its two peers fail and recover. */
-async function handover(hasMessaging: boolean): Promise<Subject> {
-  const cluster = new ComposedMembers(hasMessaging)
-  const leaver = await cluster.start('leaver')
-  const peers = [await cluster.start('m1', leaver), await cluster.start('m2', leaver)]
-  for (const { sidecar } of peers) sidecar.stop('refused', true)
-  await cluster.write(leaver, 3)
-  void attempt(leaver.replication.leave())
-  await cluster.wait(1)
-  const root = fieldsOf<{ handover: object }>(leaver.replication).handover
-  return [
-    () => [root],
-    {
-      write: (pick) => void attempt(leaver.store.update(`k${pick % 5}`, register, (old) => old.set(pick))),
-      cut: (pick) => choose(peers, pick).sidecar.stop(choose(['refused', 'dropped'] as const, pick >> 1), true),
-      heal: (pick) => choose(peers, pick).sidecar.start(),
-      poll: () => cluster.wait(30),
-      wait: (pick) => cluster.wait(choose([100, 300, 1000], pick)),
-    },
-  ]
-}
-
 /** By the names of the classes that each one reaches in every history. */
 export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>> = {
-  StoreHandover: () => handover(false),
-  'StoreHandover, Confirmations, MemberRecord': () => handover(true),
-
   async 'ForeignEntries, EntryOrigins, DskitServers'() {
     const member = new Member()
     const { store, delegate, system } = member
@@ -136,16 +108,20 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  'WriteChannel, Fragments'() {
+  'Channel, Fragments'() {
     const system = new VirtualSystem()
+    const peers = { names: () => [], send: () => new Promise<void>(() => {}) }
     const sides = ['a', 'b'].map((writer) => {
       const store = new KvStore({ system, logger, writer })
-      const order = store.link.orderWrites()
-      return { writer, store, order, channel: order.open('peer', () => {}), written: [] as string[], sentCount: 0 }
+      store.delegate().attach({ broadcast() {}, memberCount: () => 1, peers })
+      const order = store.link.orderWrites((): Channel => channel)
+      const channel = order.open('peer', () => {}) as Channel
+      return { writer, store, order, channel, written: [] as string[], sentCount: 0 }
     })
     function carry(from: number): void {
       const message = choose(sides, from).channel.take(true)
-      if (message) ok(choose(sides, from + 1).channel.receive(message))
+      const { channel, store } = choose(sides, from + 1)
+      if (message && !channel.receive(message)) store.delegate().onPeerMessage(message, 'peer')
     }
     function roots(): object[] {
       for (const [index, side] of sides.entries()) {
@@ -187,46 +163,6 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
           choose(sides, pick + 1).channel.discardUnfinished()
         },
         wait: (pick) => system.advance(choose([1, 60_000], pick)),
-      },
-    ]
-  },
-
-  'ConfirmationRequests, Series'() {
-    const system = new VirtualSystem()
-    const requests = new ConfirmationRequests(system)
-    const unanswered: ((outcome: boolean | undefined) => void)[] = []
-    let connectionId = 1
-    let version = 0
-    const peers: ConfirmingPeers = {
-      hasConnectionIds: true,
-      connectionId: () => connectionId,
-      requestComparison: () => false,
-      requestConfirmation(members, { key }, settle) {
-        if (key === 'k') for (const member of members) unanswered.push((outcome) => settle(member, outcome))
-        return true
-      },
-    }
-    function request(key: string): void {
-      const state = stateOf({ large: ['x'.repeat(5000), 0], small: version })
-      const wanted = { key, type: mapType, state, isWhole: true, deleted: false, deletedAt: undefined }
-      requests.request(peers, wanted, ['m1'], () => {})
-    }
-    request('k')
-    return [
-      () => [requests],
-      {
-        request(pick) {
-          for (let count = 0; count < 3; count++) {
-            version += (pick >> count) & 1
-            request('k')
-          }
-        },
-        requestMany(pick) {
-          for (let index = pick % MAX_CONFIRMED_KEYS; index > 0; index--) request(`${pick} ${index}`)
-        },
-        answer: (pick) => unanswered.splice(pick % 2, 1)[0]?.(choose([true, true, false, undefined], pick >> 1)),
-        reconnect: (pick) => pick % 4 === 0 && connectionId++,
-        wait: (pick) => system.advance(choose([1000, 1000, 60_000], pick)),
       },
     ]
   },
@@ -370,22 +306,18 @@ export const subjects: Readonly<Record<string, () => Subject | Promise<Subject>>
     ]
   },
 
-  'PeerClocks, ProbedMembers, AckTimeout'() {
-    const [clocks, probed, timeout] = [new PeerClocks(), new ProbedMembers(), new AckTimeout()]
+  'PeerClocks, AckTimeout'() {
+    const [clocks, timeout] = [new PeerClocks(), new AckTimeout()]
     const names = (pick: number, limit: number): string[] =>
       Array.from({ length: pick % limit }, (_, index) => `m${(pick + index) % (2 * limit)}`)
     let now = 0
     return [
-      () => [clocks, probed, timeout],
+      () => [clocks, timeout],
       {
         write(pick) {
           now += 2000
           for (const name of names(pick, MAX_COMPARED_PEERS)) clocks.aheadOf(name, now, now, asUnixMs(now))
         },
-        answer(pick) {
-          for (const name of names(pick, MAX_MISSING_MEMBERS)) probed.answered(name)
-        },
-        join: (pick) => pick % 4 === 0 && probed.joined(),
         sample: (pick) => timeout.sample(pick % 5000, pick % 7),
       },
     ]

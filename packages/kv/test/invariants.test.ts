@@ -9,7 +9,6 @@ import { AntiEntropy } from '../src/direct/anti-entropy.ts'
 import { PeerLink, type Pending } from '../src/direct/peer-link.ts'
 import { RecentChanges } from '../src/direct/recent-changes.ts'
 import { UnappliedPairs } from '../src/direct/unapplied-pairs.ts'
-import { WriteLog } from '../src/direct/write-log.ts'
 import { Backlog } from '../src/gossip/backlog.ts'
 import { asUnixMs, counter, KvError, type KvStoreOptions, lastWriterMap, orSet, register } from '../src/index.ts'
 import { DeletionLog } from '../src/replica/deletion-log.ts'
@@ -17,8 +16,8 @@ import { BucketDigests } from '../src/replica/digests.ts'
 import { PrefixIndex } from '../src/replica/prefix-index.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
 import { UndeclaredPairs } from '../src/replica/unmerged-pairs.ts'
-import { OwnWrites } from '../src/store/own-writes.ts'
 import { PairQueue, type QueuedPair } from '../src/store/pair-queue.ts'
+import { WriteLog } from '../src/sync/write-log.ts'
 import { ComposedMembers, type Member } from './composed-members.ts'
 import { choose, type Steps, subjects } from './invariant-subjects.ts'
 import { checkInvariants, checks } from './invariants.ts'
@@ -175,14 +174,18 @@ describe('a table at its limits', () => {
       ]
     },
     WriteLog() {
-      const log = new WriteLog({ size: 0, entry: () => undefined })
-      let now = 0
+      const log = new WriteLog({ size: 0, entry: () => undefined }, () => 1)
+      log.keepWrites()
+      const upTo = (pick: number): number => pick % (log.count + 1)
       return [
         log,
         {
-          add: (pick) => log.add(keyOf(pick), bytes(pick, 1_100_000), now),
-          read: (pick) => log.deltasAfter(pick % (log.count + 1), now),
-          wait: (pick) => (now += pick % 3000),
+          add: (pick) => log.add(changeOf(pick, 1_100_000), 'c', 0),
+          read: (pick) => log.writesAfter(upTo(pick)),
+          confirm: (pick) => log.confirmed(keyOf(pick), upTo(pick >> 4)),
+          deliver(pick) {
+            for (let index = pick % 700; index > 0; index--) log.delivered(`${pick} ${index}`, 0, upTo(pick))
+          },
         },
       ]
     },
@@ -255,21 +258,6 @@ describe('a table at its limits', () => {
         },
       ]
     },
-    OwnWrites() {
-      const writes = new OwnWrites()
-      const writeMany = (pick: number): void => {
-        for (let index = 0; index < pick % 700; index++) writes.written(`${keyOf(pick)} ${index}`, 'c', 0)
-      }
-      return [
-        writes,
-        {
-          writeMany,
-          confirm: (pick) => writes.confirmed(`${keyOf(pick)} 0`, writes.count),
-          change: (pick) => writes.memberChanged(choose(['join', 'fail', 'leave'] as const, pick), `m${pick % 2}`),
-          miss: (pick) => writes.missedBy(`m${pick % 2}`),
-        },
-      ]
-    },
     AntiEntropy() {
       const store = { entries: () => [], types: () => [], freeKeys: () => 1 }
       const parts = { digests: new BucketDigests(), log: new DeletionLog(), unapplied: new UnappliedPairs() }
@@ -286,7 +274,6 @@ describe('a table at its limits', () => {
               kind: choose(['lost', 'send-failed', 'repair-failed'] as const, pick),
               member: choose(names, pick >> 4),
             }),
-          urgent: (pick) => input({ kind: 'urgent', members: [choose(names, pick)] }),
           reply: (pick) =>
             input({ kind: 'message', member: choose(names, pick), message: { kind: 'buckets', types: new Map() } }),
           work: () => input({ kind: 'work' }),

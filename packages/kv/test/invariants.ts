@@ -4,15 +4,10 @@ import { MAX_COMPARED_PEERS } from '@hearsay/runtime/internal'
 import { fieldsOf } from '../../../tests/kit/private-fields.ts'
 import { MAX_ACK_TIMEOUT_MS } from '../src/direct/ack-timeout.ts'
 import { MAX_DISAGREEMENTS } from '../src/direct/anti-entropy.ts'
-import { MAX_CONFIRMED_KEYS } from '../src/direct/confirmation-requests.ts'
-import { MAX_MISSING_MEMBERS } from '../src/direct/departures.ts'
-import { FIRST_REPAIR_RECEIPT } from '../src/direct/messages.ts'
+import { FIRST_SYNC_ID } from '../src/direct/messages.ts'
 import { MAX_IN_FLIGHT_BYTES, MAX_QUEUED_BYTES } from '../src/direct/peer-link.ts'
 import { MAX_RECENT_BYTES } from '../src/direct/recent-changes.ts'
 import { MAX_UNAPPLIED_KEYS } from '../src/direct/unapplied-pairs.ts'
-import { MAX_WAITING_COMPARISONS } from '../src/direct/value-comparisons.ts'
-import { MAX_LOGGED_BYTES } from '../src/direct/write-log.ts'
-import { MAX_FRAGMENT_BYTES, MAX_WRITES_MESSAGE_BYTES } from '../src/direct/write-messages.ts'
 import { MAX_WAITING_CHANGE_BYTES } from '../src/gossip/backlog.ts'
 import { BURST_EXCHANGES } from '../src/gossip/type-filter.ts'
 import { decodePair, encodePair, LENGTH_BYTES } from '../src/replica/codec.ts'
@@ -21,7 +16,10 @@ import { BUCKETS, bucketOf, digestOf, placeOf } from '../src/replica/digests.ts'
 import { type Entry, pairOf } from '../src/replica/entry.ts'
 import { reserveOf } from '../src/replica/reserves.ts'
 import { MAX_UNDECLARED_BYTES } from '../src/replica/unmerged-pairs.ts'
-import { MAX_TRACKED_KEYS } from '../src/store/own-writes.ts'
+import { MAX_MISSING_MEMBERS } from '../src/sync/departures.ts'
+import { MAX_FRAGMENT_BYTES, MAX_WRITES_MESSAGE_BYTES } from '../src/sync/messages.ts'
+import { MAX_CONFIRMED_KEYS, MAX_WAITING_COMPARISONS } from '../src/sync/sync.ts'
+import { MAX_LOGGED_BYTES, MAX_TRACKED_MEMBERS } from '../src/sync/write-log.ts'
 import { addDigests } from '../src/values/common.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: private fields have no types outside their class
@@ -228,12 +226,6 @@ export const checks: Readonly<Record<string, Check>> = {
     )
     ok(waitingCount === 0 || isScheduled)
   },
-  OwnWrites({ unconfirmed, confirmed, count, lacking, failed }) {
-    disjoint(confirmed, unconfirmed)
-    ok(unconfirmed.size + confirmed.size <= Math.min(count, MAX_TRACKED_KEYS + 1))
-    disjoint(lacking, failed)
-    ok(failed.size <= MAX_MISSING_MEMBERS)
-  },
   WatcherIndex({ all, byLength }) {
     const groups = list(byLength.values()).flatMap((byName) => list(byName.values()))
     ok([...byLength.values(), ...groups].every(({ size }) => size > 0))
@@ -308,16 +300,13 @@ export const checks: Readonly<Record<string, Check>> = {
     ok(host === undefined || disarmPeriodic !== undefined)
   },
 
-  DirectReplicator({ whenSent, dissemination, behind, links, repairs, isClosed }) {
-    equal(dissemination.isFlushing, whenSent.size > 0)
+  DirectReplicator({ behind, links, repairs, isClosed }) {
     if (!isClosed) for (const member of behind) ok(links.find(member))
     ok(!isClosed || fields(repairs).repairs.size === 0)
   },
-  Dissemination({ outgoing, lastOutgoing, localCount, batchedCount, editCount, inFlight, undelivered, cancelFlush }) {
+  Dissemination({ outgoing, lastOutgoing, localCount, batchedCount, inFlight, cancelFlush }) {
     equal(outgoing.length, localCount - batchedCount)
-    ok(localCount <= editCount)
     equal(lastOutgoing, new Map(outgoing.map((each: Untyped) => [each.key, each])))
-    subset(undelivered, inFlight)
     ascending([...inFlight, batchedCount])
     ok(outgoing.length === 0 || cancelFlush !== undefined)
   },
@@ -340,14 +329,11 @@ export const checks: Readonly<Record<string, Check>> = {
     ascending(members.map((name: string) => `${name < self ? 1 : 0}${name}`))
     ascending([-1, ...peers, members.length])
   },
-  AntiEntropy({ names, urgentRounds, disagreements, round, nextAt, attempts, postponed, requests }) {
+  AntiEntropy({ names, disagreements, round, nextAt, attempts, postponed, requests }) {
     const members = new Set(names)
-    subset([...urgentRounds.keys(), ...disagreements.keys()], members)
+    subset(disagreements.keys(), members)
     ok(members.size === 0 || round !== undefined || nextAt !== undefined)
     ok(Math.max(attempts.size, postponed.size) <= MAX_DISAGREEMENTS && requests.size <= 4096)
-  },
-  Repairs({ repairs }) {
-    for (const { message } of repairs.values()) ok(message)
   },
   RecentChanges({ indexed, unindexed, byDigest, bytes }) {
     equal(
@@ -367,36 +353,32 @@ export const checks: Readonly<Record<string, Check>> = {
     ok(failed.size <= MAX_MISSING_MEMBERS)
     neverDescending(list(failed.values()).map(({ atMs }) => atMs))
   },
-  WriteLog({ deltas, start, bytes, count, latest }) {
-    const kept = deltas.slice(start)
-    equal(bytes, sum(kept, payloadBytes) + 192 * kept.length)
-    ok(bytes <= MAX_LOGGED_BYTES && kept.length <= count && 2 * start <= deltas.length)
-    ok(list(latest.values()).every((number) => number <= count))
+  WriteLog({ writes, start, bytes, count, latest, confirmed, progress }) {
+    const kept = writes.slice(start)
+    equal(bytes, sum(kept, payloadBytes) + 192 * kept.length + 32 * sum(kept, ({ names }) => names.length))
+    ok(bytes <= MAX_LOGGED_BYTES && kept.length <= count && 2 * start <= writes.length)
+    ok([...latest.values(), ...list(progress.values()).map((each) => each.count)].every((number) => number <= count))
+    subset(confirmed, latest)
+    ok(progress.size <= MAX_TRACKED_MEMBERS)
   },
   Propagations({ waits, disarm }) {
     ok(waits.size === 0 || disarm !== undefined)
   },
-  ConfirmationRequests({ byKey }) {
-    ok(byKey.size <= MAX_CONFIRMED_KEYS && list(byKey.values()).every(({ disarm }) => disarm !== undefined))
-  },
-  ValueComparisons({ requests, waitingCount }) {
+  Sync({ confirmations, waitingCount }) {
+    ok(confirmations.size <= MAX_CONFIRMED_KEYS && list(confirmations.values()).every(({ disarm }) => disarm))
     ok(waitingCount >= 0 && waitingCount <= MAX_WAITING_COMPARISONS)
-    ok(list(requests.values()).every(({ disarm }) => disarm !== undefined))
-  },
-  Series({ unreported }) {
-    equal(unreported.first?.result, undefined)
   },
   AckTimeout({ peakRttMs }) {
     ok(peakRttMs >= 0 && peakRttMs <= MAX_ACK_TIMEOUT_MS / 2)
   },
   BroadcastTree({ lastReceipt }) {
-    ok(lastReceipt >= 0 && lastReceipt < FIRST_REPAIR_RECEIPT)
+    ok(lastReceipt >= 0 && lastReceipt < FIRST_SYNC_ID)
   },
   Alarm({ at, disarm }) {
     ok(at === Number.POSITIVE_INFINITY || disarm !== undefined)
   },
-  WriteChannel({ sentCount, store, received, isAnswering }) {
-    ok(sentCount <= store.log.count)
+  Channel({ sentCount, store, received, isAnswering }) {
+    ok(sentCount <= store.count())
     ok(received === undefined || isAnswering)
   },
   Fragments({ parts, sizeBytes }) {
@@ -405,27 +387,9 @@ export const checks: Readonly<Record<string, Check>> = {
     ok(sizeBytes <= MAX_WRITES_MESSAGE_BYTES && list(parts).every(({ length }) => length <= MAX_FRAGMENT_BYTES))
   },
 
-  StoreReplication({ isHearsayByPeer, hasHadPeer, handover, settings: { memberlist } }) {
+  ExpectedMembers({ isHearsayByPeer, hasHadPeer, probed, memberlist }) {
     ok(!isHearsayByPeer.has(memberlist.name) && (hasHadPeer || isHearsayByPeer.size === 0))
-    ok(handover === undefined || memberlist.shutdown.isLeaving)
-  },
-  ProbedMembers({ current }) {
-    ok(current.size <= MAX_MISSING_MEMBERS)
-  },
-  StoreHandover({ codecIds, storedCodecIds, exchanges, isFinal, isWriteRejected, earlierKeeper }) {
-    subset(codecIds, new Set(storedCodecIds))
-    const all = list(exchanges)
-    neverDescending(all.map(({ atMs }) => atMs))
-    for (const { member } of all) ok(all.filter((each) => each.member === member).length <= 2)
-    ok(isFinal || (!isWriteRejected && earlierKeeper === undefined && all.every((each) => !each.isFinal)))
-  },
-  Confirmations({ records, replicator }) {
-    for (const { confirmedEdits = 0 } of records.values()) ok(confirmedEdits <= replicator.dissemination.editCount)
-  },
-  MemberRecord({ incompleteRepairs, logTransfers, shownCodecIds, shownKeys }, { confirmedEdits }) {
-    ok(confirmedEdits === undefined || incompleteRepairs === 0)
-    ok(logTransfers >= 0)
-    equal(shownCodecIds.size === 0, shownKeys.size === 0)
+    ok(probed.size <= MAX_MISSING_MEMBERS)
   },
   PublishedState({ node, store, own, goneSince, isSweeping, repairing, streams, closing, stopWatchingClock }) {
     ok(goneSince.size === 0 || isSweeping)
@@ -479,19 +443,13 @@ export const checks: Readonly<Record<string, Check>> = {
 }
 
 /** Classes without a check of their own, through which the others are reached. */
-const containers = new Set(['ClusterLink', 'StaleData', 'Counter', 'WriteTurns'])
+const containers = new Set(['StoreReplication', 'ClusterLink', 'StaleData', 'Counter', 'WriteTurns'])
 
 /** The stateful objects that a class keeps in a collection, by class name. */
 const collected: Readonly<Record<string, (fields: Untyped) => Items>> = {
   PeerLinks: ({ links }) => links.values(),
   EntryTable: ({ byKey }) => list(byKey.values()).flatMap((entry) => [entry, entry.state]),
-  // The first two keys stand for the rest, because reading private fields is slow.
-  ConfirmationRequests: ({ byKey }) =>
-    list(byKey.values())
-      .slice(0, 2)
-      .flatMap(({ byMember }) => list(byMember.values())),
   ForeignEntries: ({ origins }) => origins.values(),
-  Confirmations: ({ records }) => records.values(),
   RequestTimes: ({ histograms }) => list(histograms).map(({ histogram }) => histogram),
   ChunkedMap: ({ index }) => [index.sorted],
 }

@@ -38,12 +38,4 @@ export {
 } from './packet.ts'
 export { type PacketForm, packetForm } from './recognition.ts'
 export type { Bytes, Versions } from './schema.ts'
-export {
-  encodeStreamMessage,
-  type StreamLimits,
-  type StreamOptions,
-  StreamReader,
-  type StreamReaderOptions,
-  type StreamResult,
-  type StreamRole,
-} from './stream.ts'
+export * from './stream.ts'

@@ -7,6 +7,8 @@ const CHUNK_BYTES = 16_384
 export class Sidecar {
   /** The bandwidth that all streams of the process share for sending. */
   bytesPerMs = Number.POSITIVE_INFINITY
+  /** The bytes that the process has written to streams. */
+  sentBytes = 0
   #streams: 'pass' | 'refused' | 'dropped' = 'pass'
   #passesPackets = true
   #freeAtMs = 0
@@ -67,7 +69,8 @@ export class Sidecar {
               handler.onClose(error)
             },
           }),
-        write(bytes) {
+        write: (bytes) => {
+          this.sentBytes += bytes.length
           for (let at = 0; at < bytes.length; at += CHUNK_BYTES) add(bytes.slice(at, at + CHUNK_BYTES))
         },
         end: () => add('end'),

@@ -52,8 +52,6 @@ it.each([
     const transport = network.transport('10.0.0.2:7946')
     const node = await createNode({ name: 'new', join: [old.address], transport, values: [type], logger: quiet })
     onTestFinished(() => node.close())
-    // The leave notice then carries a name.
-    node.kv.replicator!.departures.memberChanged('fail', 'crashed')
     await node.kv.update('key', type, (held) => held.set(new Uint8Array(1)))
     expect(await node.leave().catch(({ code }) => code)).toBe(hasType ? undefined : 'WRITES_UNCONFIRMED')
     expect([old.kv.keys(), old.kv.metrics().peerMessagesInvalid ?? 0]).toEqual([hasType ? ['key'] : [], 0])

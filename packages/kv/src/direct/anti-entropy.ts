@@ -38,10 +38,6 @@ const MAX_NEW_MEMBERS = 2
 const MAX_QUESTIONS = 4096
 /** Maximum number of keys compared in one round. The next round continues with the rest. */
 export const MAX_COMPARED_KEYS = 16_384
-/** A round that reached the key limit still counts as complete below this many differences, except in a pass. */
-const FEW_DIFFERENCES = MAX_COMPARED_KEYS / 100
-/** Time after which an unfinished urgent comparison may be repeated, since the member may have restarted. */
-const URGENT_ROUND_MS = 2000
 /** A value that changed within this time may differ only because the change is still in flight. */
 const SETTLED_AFTER_MS = 2000
 /** Minimum interval between follow-up comparisons for recently changed keys. */
@@ -76,15 +72,6 @@ export interface ComparedStore {
   freeKeys(): number
 }
 
-/** A pass is a series of comparisons with one member that covers every key. `handover/confirmations.ts` tracks them. */
-export interface Passes {
-  /** The types for which deliberately mismatching totals are sent. */
-  readonly probedCodecs: readonly number[]
-  hasCovered(member: string, bucket: string): boolean
-  /** A comparison of these buckets has ended. If it was cut at the key limit, the pass continues. */
-  roundEnded(member: string, isCut: boolean, buckets: readonly string[]): void
-}
-
 type ComparisonMessage = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
 
 export type ComparisonInput =
@@ -100,10 +87,6 @@ export type ComparisonInput =
   | { readonly kind: 'rejected' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
-  /** From now on, comparisons are part of passes, and skip no difference. */
-  | { readonly kind: 'passes'; readonly passes: Passes }
-  /** Compares with all of `members` now, concurrently. */
-  | { readonly kind: 'urgent'; readonly members: readonly string[] }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
   | { readonly kind: 'send-failed' | 'repair-failed'; readonly member: string }
   /** Performs one step of the pending work; see {@link AntiEntropy.isWorking}. */
@@ -120,8 +103,8 @@ export type ComparisonEffect =
   | { readonly kind: 'started'; readonly member: string }
   /** Whole values must be sent to a member. */
   | { readonly kind: 'repair'; readonly member: string; readonly entries: readonly Entry[] }
-  /** Locally started comparisons have covered the whole store. The member has it once its repairs are complete. */
-  | { readonly kind: 'covered'; readonly member: string }
+  /** A locally started comparison has found no difference at all. */
+  | { readonly kind: 'agreed'; readonly member: string }
 
 /** A comparison started by this store. */
 interface Round {
@@ -129,8 +112,6 @@ interface Round {
   readonly endsAt: number
   /** Whether some differing buckets were deferred to the next comparison. */
   isCut: boolean
-  /** The buckets whose key digests were sent as part of a pass. The reply then includes recently changed keys. */
-  asked?: readonly string[] | undefined
 }
 
 /** Whether a value expires or awaits its purge, which each member does by its own clock. */
@@ -142,9 +123,9 @@ function deleteEntriesOf(member: string, table: Map<string, unknown>): void {
 }
 
 export class AntiEntropy {
-  // Invariants: while `#names` has a member, a round is running or `#nextAt` is set. `#urgentRounds` and
-  // `#disagreements` have only those members. `#attempts` and `#postponed` have at most MAX_DISAGREEMENTS entries, and
-  // `#requests` at most MAX_QUESTIONS.
+  // Invariants: while `#names` has a member, a round is running or `#nextAt` is set. `#disagreements` has only those
+  // members. `#attempts` and `#postponed` have at most MAX_DISAGREEMENTS entries, and `#requests` at most
+  // MAX_QUESTIONS.
   readonly #store: ComparedStore
   readonly #random: (() => number) | undefined
   #names: readonly string[] = []
@@ -153,8 +134,6 @@ export class AntiEntropy {
   /** Members for which changes were lost. */
   readonly #lossy = new Set<string>()
   #round: Round | undefined
-  readonly #urgentRounds = new Map<string, Round>()
-  #passes: Passes | undefined
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /**
@@ -211,12 +190,6 @@ export class AntiEntropy {
       case 'clock-stepped':
         this.#startOver()
         break
-      case 'passes':
-        this.#passes = input.passes
-        break
-      case 'urgent':
-        for (const member of input.members) this.#compareNow(member)
-        break
       case 'message':
         this.#enqueue(input.member, input.message)
         break
@@ -258,7 +231,7 @@ export class AntiEntropy {
     const before = new Set(this.#names)
     const now = new Set(names)
     this.#names = names
-    for (const table of [this.#due, this.#lossy, this.#urgentRounds])
+    for (const table of [this.#due, this.#lossy])
       for (const name of table.keys()) if (!now.has(name)) table.delete(name)
     for (const name of before) if (!now.has(name)) this.#forgetDifferences(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
@@ -320,18 +293,6 @@ export class AntiEntropy {
     this.#nextAt = Math.min(this.#nextAt ?? at, at)
   }
 
-  #compareNow(member: string): void {
-    const isRunning = this.#now < (this.#urgentRounds.get(member)?.endsAt ?? 0)
-    if (isRunning || !this.#names.includes(member)) return
-    const { isCut = false, asked } = this.#roundWith(member) ?? {}
-    this.#urgentRounds.set(member, { member, endsAt: this.#now + URGENT_ROUND_MS, isCut, asked })
-    this.#enqueue(member, undefined)
-  }
-
-  #roundWith(member: string): Round | undefined {
-    return this.#urgentRounds.get(member) ?? (this.#round?.member === member ? this.#round : undefined)
-  }
-
   #reachDeadline(): void {
     if (this.#round) {
       if (this.#round.endsAt <= this.#now) this.#failRound()
@@ -381,14 +342,9 @@ export class AntiEntropy {
    * data.
    */
   #compared(member: string, differences: number): void {
-    const round = this.#roundWith(member)
-    if (round === undefined) return
-    const { isCut } = round
-    this.#urgentRounds.delete(member)
-    this.#effects.push({ kind: 'compared', member, differences })
-    this.#passes?.roundEnded(member, isCut, round.asked ?? [])
-    if (!isCut || (differences < FEW_DIFFERENCES && !this.#passes)) this.#effects.push({ kind: 'covered', member })
     if (this.#round?.member !== member) return
+    const { isCut } = this.#round
+    this.#effects.push({ kind: 'compared', member, differences })
     const { unapplied } = this.#store
     const wantedCount = unapplied.wanted.size
     // If the sender of a rejected value has gone, a comparison with any member counts as the request for it.
@@ -421,8 +377,7 @@ export class AntiEntropy {
       case undefined: {
         this.#effects.push({ kind: 'started', member })
         const totals = new Map<number, number>()
-        for (const [codec, sums] of this.#nextTypes(yield* this.#sums()))
-          totals.set(codec, addDigests(totalOf(sums), this.#passes?.probedCodecs.includes(codec) ? 1 : 0))
+        for (const [codec, sums] of this.#nextTypes(yield* this.#sums())) totals.set(codec, totalOf(sums))
         totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
       }
@@ -443,8 +398,6 @@ export class AntiEntropy {
       case 'differences': {
         const selected = yield* selectEntries(this.#store.entries(), (_, place) => request.places.has(place))
         this.#repair(member, selected)
-        // A reply to a request from before the pass omits the keys that have changed recently.
-        if (this.#passes && this.#roundWith(member)?.asked === undefined) return
         return this.#compared(member, request.places.size)
       }
     }
@@ -457,28 +410,27 @@ export class AntiEntropy {
     return new Map(this.#store.types().map(({ codecId }) => [digestOf(codecId), digests.of(codecId)]))
   }
 
-  /** Selects the types of one comparison. If they do not all fit, they take turns, and probed ones come first. */
+  /** Selects the types of one comparison. If they do not all fit, they take turns. */
   #nextTypes(sums: ReadonlyMap<number, BucketSums>): (readonly [number, BucketSums])[] {
     // One slot is reserved for the deletion log.
     const count = MAX_COMPARED_TYPES - 1
     const all = [...sums]
     if (all.length <= count) return all
     const first = (count * this.#typeTurn++) % all.length
-    const rank = (codec: number): number => (this.#passes?.probedCodecs.includes(codec) ? 0 : 1)
-    return [...all.slice(first), ...all.slice(0, first)].sort(([a], [b]) => rank(a) - rank(b)).slice(0, count)
+    return [...all.slice(first), ...all.slice(0, first)].slice(0, count)
   }
 
   *#answerBuckets(member: string, { types }: BucketsMessage): Generator<void, void> {
     if (types.size === 0) {
       this.#agreed(member, this.#store.types().length)
+      if (this.#round?.member === member) this.#effects.push({ kind: 'agreed', member })
       return this.#compared(member, 0)
     }
     const own = yield* this.#sums()
     const wanted: (BucketKeys & { readonly digests: Map<number, number> })[] = []
     for (const [codec, theirs] of types)
       for (const [bucket, sum] of (own.get(codec) ?? []).entries())
-        if (sum !== theirs[bucket] && !this.#passes?.hasCovered(member, `${codec} ${bucket}`))
-          wanted.push({ codec, bucket, digests: new Map() })
+        if (sum !== theirs[bucket]) wanted.push({ codec, bucket, digests: new Map() })
     if (wanted.length === 0) return this.#compared(member, 0)
     const bucketFor = this.#bucketFinder(wanted)
     const selected = yield* selectEntries(this.#store.entries(), (codecId, place) => !!bucketFor(codecId, place))
@@ -494,16 +446,14 @@ export class AntiEntropy {
     const buckets: BucketKeys[] = []
     let keyCount = 0
     // Start at a random bucket, so that the key limit does not always exclude the same ones.
-    const first = this.#passes ? 0 : randomBelow(wanted.length, this.#random)
+    const first = randomBelow(wanted.length, this.#random)
     for (const each of [...wanted.slice(first), ...wanted.slice(0, first)]) {
       if (buckets.length > 0 && keyCount + each.digests.size > MAX_COMPARED_KEYS) break
       keyCount += each.digests.size
       buckets.push(each)
     }
-    const round = this.#roundWith(member)
-    if (round) round.isCut = buckets.length < wanted.length
-    if (round && this.#passes) round.asked = buckets.map(({ codec, bucket }) => `${codec} ${bucket}`)
-    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member) || this.#passes !== undefined, buckets })
+    if (this.#round?.member === member) this.#round.isCut = buckets.length < wanted.length
+    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member), buckets })
   }
 
   *#answerKeys(member: string, { isLossy, buckets }: KeysMessage): Generator<void, void> {

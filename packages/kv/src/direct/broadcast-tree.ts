@@ -4,7 +4,7 @@
  * and every name has a responsible relay even if membership views differ. A relay reports when it has covered its
  * range; otherwise the sender reassigns the range.
  */
-import { encodeBatch, FIRST_REPAIR_RECEIPT, type ReceiptMessage } from './messages.ts'
+import { encodeBatch, FIRST_SYNC_ID, type ReceiptMessage } from './messages.ts'
 import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
 import type { PeerLinks } from './peer-links.ts'
 
@@ -41,7 +41,7 @@ export interface Batch {
   /** Called once every target member has received the batch or has been reported to `onUnreached`. */
   readonly onRouted?: (() => void) | undefined
   /** Called for each delivery that ends after a member with a store has acknowledged it. */
-  readonly onDelivered?: (() => void) | undefined
+  readonly onDelivered?: ((member: string) => void) | undefined
   /** Called when no delivery of the batch is in flight any more. */
   readonly onEnd?: (() => void) | undefined
 }
@@ -62,7 +62,7 @@ interface Reroute {
 }
 
 export class BroadcastTree {
-  // Invariant: `#lastReceipt` is below FIRST_REPAIR_RECEIPT, so that no repair has the same number.
+  // Invariant: `#lastReceipt` is below FIRST_SYNC_ID, so that no sync has the same number.
   readonly #links: PeerLinks
   readonly #hasName: boolean
   #lastReceipt: number
@@ -179,7 +179,7 @@ export class BroadcastTree {
     const { range, relayHops, onOverdue } = options
     const { pairs, isRouted, isCatchUp, onReceipt } = broadcast.batch
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
-    if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % (FIRST_REPAIR_RECEIPT - 1)) + 1
+    if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % (FIRST_SYNC_ID - 1)) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
     // Do not wait for a member that is known to be slow, because that would delay this relay's receipt to the upstream
     // sender.
@@ -198,7 +198,7 @@ export class BroadcastTree {
         finishWaiting()
       },
       onEnd: (answer, isAcknowledged) => {
-        if (isAcknowledged && link?.hasStore) broadcast.batch.onDelivered?.()
+        if (isAcknowledged && link?.hasStore) broadcast.batch.onDelivered?.(member)
         onReceipt?.(member, answer)
         finishWaiting()
         endDelivery(broadcast)

@@ -4,51 +4,36 @@
  * by gossip and push/pull.
  */
 import type { Disarm } from '@hearsay/runtime'
-import { Driver, whenAborted } from '@hearsay/runtime/internal'
+import { Driver, droppable } from '@hearsay/runtime/internal'
 import type { KvBroadcast, KvHost, KvPeers } from '../contract/delegate.ts'
 import type { KvSystem } from '../contract/system.ts'
+import type { WriteLog } from '../sync/write-log.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import {
-  AntiEntropy,
-  type ComparedStore,
-  type ComparisonEffect,
-  type ComparisonInput,
-  type Passes,
-} from './anti-entropy.ts'
-import { Departures } from './departures.ts'
-import { Dissemination, type OnSettled } from './dissemination.ts'
+import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
+import type { Packable } from './batches.ts'
+import { Dissemination } from './dissemination.ts'
 import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
 import {
-  type BucketsMessage,
-  CANNOT_COMPARE,
   decodeStoreMessage,
   encodeStoreMessage,
+  FIRST_SYNC_ID,
+  LEAVE_NOTICE,
   type LogBucketsMessage,
   MAX_PAIR_BYTES,
   type PairsMessage,
   receiptOffsetAt,
   type StoreMessage,
+  type SyncRequestOrReply,
   type TotalsMessage,
 } from './messages.ts'
 import { PeerLinks } from './peer-links.ts'
 import { Repairs } from './repairs.ts'
-import { ValueComparisons, type ValueComparisonsOptions } from './value-comparisons.ts'
-import type { Wanted } from './wanted.ts'
 
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250
 
 /** Minimum size of a message that counts as part of a bulk transfer. Backlogs and repairs are sent in batches. */
 const BULK_MESSAGE_BYTES = 16 * 1024
-
-const LEAVE_NOTICE = encodeStoreMessage({ kind: 'leaving' })
-
-/** An encoded key-value pair that members are asked to merge and acknowledge. */
-export interface PairToConfirm {
-  readonly key: string
-  readonly codecId: string
-  readonly payload: Uint8Array
-}
 
 /** The parts of a store that a {@link DirectReplicator} depends on. */
 export interface DirectReplicatorOptions {
@@ -58,7 +43,7 @@ export interface DirectReplicatorOptions {
   readonly sliceMs: number
   readonly counters: Counters
   readonly store: ComparedStore
-  readonly confirmableValue: ValueComparisonsOptions['confirmableValue']
+  readonly log: WriteLog
   readonly maySend: (codecId: string) => boolean
   /** Merges pairs received from a member. The callee may keep the bytes. */
   readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
@@ -69,66 +54,31 @@ export interface DirectReplicatorOptions {
   /** Queues a change for gossip. */
   readonly gossip: (change: KvBroadcast) => void
   readonly isGossipSaturated: () => boolean
-  /** Called when a member has received the whole store. */
-  readonly onHolder?: (member: string) => void
-  /** Called when a member may have missed a batch. */
-  readonly onMissed?: (member: string) => void
-}
-
-/**
- * - `acknowledged`, `refused`: a message to the member has arrived, or could not be sent.
- * - `replied`: it has answered a comparison.
- * - `value-missed`, `repair-failed`: a repair has left out a value, or was abandoned.
- * - `value-oversized`: the member lacks a value that only a full state can carry.
- * - `log-started`, `log-ended`: a transfer of the deletion log to it.
- * - `deletion-rejected`: it has rejected the deletion of data that it still has.
- */
-export type HandoverEvent =
-  | 'acknowledged'
-  | 'refused'
-  | 'replied'
-  | 'value-missed'
-  | 'value-oversized'
-  | 'repair-failed'
-  | 'log-started'
-  | 'log-ended'
-  | 'deletion-rejected'
-
-/** Receives what the replicator learns during a leave. `handover/confirmations.ts` implements it. */
-export interface HandoverObserver extends Passes {
-  observe(member: string, event: HandoverEvent): void
-  /** The set of connected members has changed. */
-  connected(members: readonly string[]): void
-  /** A pass that began after `editCount` local edits has ended. Returns whether it has left nothing out. */
-  passEnded(member: string, editCount: number): boolean
-  /** `state` is borrowed. */
-  pushPullAnswered(member: string, state: Uint8Array): void
-  /** A backlog of local changes may have drained. */
-  progressed(): void
+  /** Sends a member what it lacks of a value that is too large for a batch. */
+  readonly syncKey: (member: string, key: string) => void
+  readonly onLeaveNotice: (member: string) => void
 }
 
 export class DirectReplicator {
-  // Invariants: `dissemination.isFlushing` is true exactly while `#whenSent` has a caller. Each member of `#behind` has
-  // a link, and no repair outlives `close`.
+  // Invariants: each member of `#behind` has a link, and no repair outlives `close`.
   readonly dissemination: Dissemination
-  readonly departures: Departures
-  readonly system: KvSystem
-  /** The total size of the large messages that members have acknowledged. It grows while a backlog or repair drains. */
+  /** The offset of this process's request ids. */
+  readonly receiptOffset: number
+  /** The total size of the large messages that members have acknowledged. It grows while a transfer makes progress. */
   bulkBytes = 0
+  onSyncMessage: ((member: string, message: SyncRequestOrReply) => void) | undefined
+  /** Called when a member that was asked for its deletion log has acknowledged the records that it lacked. */
+  onLogSent: ((member: string) => void) | undefined
+  isLeaving = false
   readonly links: PeerLinks
   readonly #options: DirectReplicatorOptions
   readonly #comparisons: AntiEntropy
   readonly #comparisonDriver: Driver<ComparisonInput, ComparisonEffect>
   readonly #repairs: Repairs
-  readonly #values: ValueComparisons
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
-  /** The members that are known to have received the whole store, with their incarnation at that time. */
-  readonly #holders = new Map<string, number | undefined>()
-  /** For each member, the number of local edits at the start of its oldest unfinished comparison. */
-  readonly #comparedEdits = new Map<string, number>()
-  #handover: HandoverObserver | undefined
-  readonly #whenSent = new Set<() => void>()
+  /** The count of the write log when the latest comparison started. */
+  #comparedWrites = 0
   #isWorking = false
   #cancelPoll: Disarm | undefined
   #isClosed = false
@@ -136,9 +86,8 @@ export class DirectReplicator {
   constructor(options: DirectReplicatorOptions) {
     this.#options = options
     const { system, store, counters } = options
-    this.system = system
-    this.departures = new Departures(options.host, system)
     const receiptOffset = receiptOffsetAt(system.wallNow())
+    this.receiptOffset = receiptOffset
     this.#comparisons = new AntiEntropy(store, system.random)
     this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
       {
@@ -149,38 +98,18 @@ export class DirectReplicator {
       system,
     )
     this.#repairs = new Repairs({
-      system,
       counters,
-      receiptOffset,
-      post: (member, payload, onEnd) => this.#post(member, payload, onEnd),
-      onComplete: (member) => this.#storeCompared(member),
-      onMissed: (member) => this.#handover?.observe(member, 'value-missed'),
-      onFailed: (member) => {
-        this.#handover?.observe(member, 'repair-failed')
-        this.#comparisonDriver.input({ kind: 'repair-failed', member })
-      },
-      onLateFailure: (member) => this.#comparisonDriver.input({ kind: 'send-failed', member }),
-      onOversized: (member) => {
-        this.dissemination.hasOversizedValue = true
-        this.#handover?.observe(member, 'value-oversized')
-      },
-    })
-    this.#values = new ValueComparisons({
-      ...options,
-      firstId: receiptOffset,
-      connectionId: (member) => this.connectionId(member),
-      post: (member, payload, onEnd) => this.#post(member, payload, onEnd),
-      confirm: (member, { key, type }, payload, onSettled) =>
-        this.requestConfirmation([member], { key, codecId: type.codecId, payload }, onSettled),
+      send: (member, payload) => this.send(member, payload),
+      onFailed: (member) => this.#comparisonDriver.input({ kind: 'repair-failed', member }),
+      onOversized: options.syncKey,
     })
     this.links = new PeerLinks({
       ...options,
-      transmit: (member, payload) => this.#transmit(member, payload),
+      transmit: (member, payload) => this.send(member, payload),
       onConnected: (added) => this.#connected(added),
       onOverflow: (member) => {
         counters.peerChangesForgotten++
         this.#behind.add(member)
-        this.#holders.delete(member)
         this.#comparisonDriver.input({ kind: 'lost', member })
       },
     })
@@ -189,80 +118,13 @@ export class DirectReplicator {
       links: this.links,
       receiptOffset,
       scheduleAntiEntropy: () => this.#comparisonDriver.input({ kind: 'learned' }),
-      onProgress: () => {
-        this.#checkSent()
-        this.#handover?.progressed()
-      },
-      onMissed: (member) => {
-        this.#holders.delete(member)
-        options.onMissed?.(member)
-      },
     })
   }
 
-  /** Called when the result of `KvPeers.names` has changed. */
-  membersChanged(isJoin: boolean): void {
-    this.links.membersChanged()
-    if (isJoin || this.#holders.size + this.#comparedEdits.size === 0) return
-    const names = new Set(this.#options.peers.names())
-    for (const table of [this.#holders, this.#comparedEdits])
-      for (const member of table.keys()) if (!names.has(member)) table.delete(member)
-  }
-
-  /** Called with a member's answer to a push/pull. `state` is borrowed. */
-  pushPullAnswered(member: string, state: Uint8Array): void {
-    this.#handover?.pushPullAnswered(member, state)
-    this.#holdsStore(member)
-  }
-
-  /** Records that a member has received the whole store, which does not prove that it has accepted it. */
-  #holdsStore(member: string): void {
-    this.#holders.set(member, this.#options.host.incarnationOf?.(member))
-    this.dissemination.markDelivered()
-    this.#options.onHolder?.(member)
-  }
-
-  /** Returns the other members that are alive or suspect. */
-  memberNames(): readonly string[] {
-    return this.#options.host.memberNames?.() ?? this.links.overlay.members
-  }
-
-  /** Returns the members that have received the whole store, although they may have restarted since. */
-  holders(): Iterable<string> {
-    return this.#holders.keys()
-  }
-
-  /** Whether the current process of a member has received the whole store, and has missed no change since. */
-  hadStore(member: string): boolean {
-    // A new incarnation may be a new process.
-    return this.#holders.has(member) && this.#holders.get(member) === this.#options.host.incarnationOf?.(member)
-  }
-
-  /** Records the result of a comparison of the whole store. Nothing else confirms a handover. */
-  #storeCompared(member: string): void {
-    const editCount = this.#comparedEdits.get(member) ?? -1
-    this.#comparedEdits.delete(member)
-    if (this.#handover?.passEnded(member, editCount) ?? true) this.#holdsStore(member)
-  }
-
-  /** Sends the leave notice. It precedes every later confirmation, so two leaving members never rely on each other. */
-  beginHandover(observer: HandoverObserver): void {
-    this.#handover = observer
+  /** Tells the connected members, and those that connect later, not to rely on this member's copy of the store. */
+  announceLeave(): void {
+    this.isLeaving = true
     for (const member of this.links.connected()) this.#post(member, LEAVE_NOTICE)
-    // A comparison from before the leave may have skipped differences, so its repairs cannot confirm the handover.
-    this.#repairs.requireReceipts()
-    this.#comparisonDriver.input({ kind: 'passes', passes: observer })
-  }
-
-  get isHandingOver(): boolean {
-    return this.#handover !== undefined
-  }
-
-  /** Starts a comparison with each of these members at once. Call it after {@link beginHandover}. */
-  compareNow(members: readonly string[]): void {
-    for (const member of members) this.#repairs.expire(member)
-    // A comparison during a repair would find the same differences again.
-    this.#comparisonDriver.input({ kind: 'urgent', members: members.filter((name) => !this.#repairs.has(name)) })
   }
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
@@ -277,28 +139,44 @@ export class DirectReplicator {
 
   /** Whether a member is expected to get every change over connections, from this member or through relays. */
   isReplicatedDirectly(member: string): boolean {
+    return !this.dissemination.needsFullStates && this.isConnectable(member)
+  }
+
+  /** Whether a connection to a member's store works, or has not failed yet and is likely to work. */
+  isConnectable(member: string): boolean {
     const links = this.links
-    if (this.dissemination.hasOversizedValue || !links.overlay.has(member)) return false
-    return links.find(member)?.isUsable ?? !links.hasGossipOnlyMember
+    return links.overlay.has(member) && (links.find(member)?.isUsable ?? !links.hasGossipOnlyMember)
   }
 
-  /**
-   * Requests confirmation from members that they have merged a pair. One that is too large is left to push/pulls.
-   * Returns false if the pair cannot be sent.
-   */
-  requestConfirmation(members: readonly string[], pair: PairToConfirm, onSettled: OnSettled): boolean {
-    if (!this.#options.maySend(pair.codecId)) return false
-    const isOversized = pair.payload.length > MAX_PAIR_BYTES
-    if (isOversized) this.dissemination.hasOversizedValue = true
-    else this.dissemination.requestConfirmation(members, pair, onSettled)
-    return !isOversized
+  /** Sends a pair, and resolves with whether the member has accepted it. Rejects if no receipt arrives. */
+  confirm(member: string, { key, payload }: Packable): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      this.dissemination.needsFullStates ||= payload.length > MAX_PAIR_BYTES
+      if (payload.length > MAX_PAIR_BYTES) return resolve(false)
+      const onSettled = (isAccepted: boolean | undefined): void =>
+        isAccepted === undefined ? reject(new Error(`${member} has sent no receipt`)) : resolve(isAccepted)
+      this.dissemination.requestConfirmation({ member, key, payload, onSettled })
+    })
   }
 
-  /** Like {@link requestConfirmation}, but sends each member only the entries of a large value that it may lack. */
-  requestComparison(members: readonly string[], wanted: Wanted, onSettled: OnSettled): boolean {
-    if (!this.#options.maySend(wanted.type.codecId)) return false
-    this.#values.request(members, wanted, onSettled)
-    return true
+  /** Sends a message outside the send window, and resolves when it is acknowledged. */
+  async send(member: string, payload: Uint8Array): Promise<void> {
+    const { counters, peers } = this.#options
+    if (this.#isClosed) throw new Error('the store was closed')
+    counters.peerMessagesSent++
+    counters.peerMessagesSentBytes += payload.length
+    await peers.send(member, payload)
+    this.progressed(payload.length)
+  }
+
+  /** Like {@link send}, but after the local changes so far, so that a comparison does not find them missing. */
+  async sendAfterChanges(member: string, payload: Uint8Array): Promise<void> {
+    await this.dissemination.drain(member)
+    return this.send(member, payload)
+  }
+
+  progressed(sizeBytes: number): void {
+    if (sizeBytes >= BULK_MESSAGE_BYTES) this.bulkBytes += sizeBytes
   }
 
   /** Whether the host identifies its connections. */
@@ -325,19 +203,14 @@ export class DirectReplicator {
     }
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
-    else if (message.kind === 'leaving') this.departures.noticeArrived(member)
-    else if (message.kind === 'probe') return
+    else if (message.kind === 'leaving') this.#options.onLeaveNotice(member)
     else if ('receipt' in message) {
-      if (message.receipt === CANNOT_COMPARE) this.#values.declined(member)
       this.links.receiptArrived(member, message)
-      this.#repairs.receiptArrived(member, message)
-      this.#handover?.progressed()
-    } else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
-    else if (message.kind === 'log-buckets') this.#sendLog(member, message)
-    else if (message.kind === 'value-buckets') this.#values.asked(member, message)
-    else if (message.kind === 'value-differences') this.#values.answered(member, message)
+      if (message.receipt >= FIRST_SYNC_ID) this.onSyncMessage?.(member, message)
+    } else if ('id' in message) this.onSyncMessage?.(member, message)
+    else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
+    else if (message.kind === 'log-buckets') this.#sendLog(member, message).catch(() => {})
     else {
-      if (message.kind === 'totals' || message.kind === 'buckets') this.#recordTypes(member, message)
       if (message.kind === 'totals') this.#compareLogs(member, message)
       this.#comparisonDriver.input({ kind: 'message', member, message })
     }
@@ -349,11 +222,9 @@ export class DirectReplicator {
    * deletion that it missed.
    */
   correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
-    if (member !== undefined && this.isReplicatedDirectly(member))
-      this.requestConfirmation([member], { key: item.key, codecId, payload: item.payload }, (_, isAccepted) => {
-        if (isAccepted === false) this.#handover?.observe(member, 'deletion-rejected')
-      })
-    else if (member !== undefined || this.links.hasGossipOnlyMember) this.#options.gossip(item)
+    if (member !== undefined && this.isReplicatedDirectly(member)) {
+      if (this.#options.maySend(codecId)) this.confirm(member, item).catch(() => {})
+    } else if (member !== undefined || this.links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 
   /**
@@ -361,24 +232,7 @@ export class DirectReplicator {
    * all were sent.
    */
   async flushed(signal?: AbortSignal): Promise<boolean> {
-    const { dissemination } = this
-    const count = dissemination.localCount
-    if (!dissemination.hasSent(count) && !signal?.aborted && !this.#isClosed)
-      await new Promise<void>((resolve) => {
-        const end = (): void => {
-          this.#whenSent.delete(check)
-          dissemination.isFlushing = this.#whenSent.size > 0
-          stopListening?.()
-          resolve()
-        }
-        const check = (): void => {
-          if (dissemination.hasSent(count) || this.#isClosed) end()
-        }
-        const stopListening = signal && whenAborted(signal, end)
-        this.#whenSent.add(check)
-        dissemination.isFlushing = true
-      })
-    return dissemination.hasSent(count) && this.#behind.size === 0
+    return (await this.dissemination.sent(signal)) && this.#behind.size === 0
   }
 
   /** Number of keys on which this store cannot converge with a peer. */
@@ -391,28 +245,8 @@ export class DirectReplicator {
     this.#cancelPoll?.()
     this.links.close()
     this.dissemination.close()
-    this.#values.close()
     this.#comparisonDriver.stop()
     this.#repairs.retain([])
-    this.#checkSent()
-  }
-
-  /** Whether local changes may still be on their way to a member. */
-  isSendingTo(member: string): boolean {
-    const { dissemination } = this
-    const count = dissemination.localCount
-    if (!dissemination.hasDelivered(count)) return true
-    return !dissemination.hasSent(count) && (this.links.find(member)?.isBusy ?? true)
-  }
-
-  #recordTypes(member: string, message: TotalsMessage | BucketsMessage): void {
-    const link = this.links.find(member)
-    if (link === undefined) return
-    if (message.kind === 'totals') link.codecs = [...message.totals.keys()]
-    else if (this.#handover) {
-      link.codecs = [...message.types.keys()]
-      this.#handover.observe(member, 'replied')
-    }
   }
 
   #compareLogs(member: string, { totals }: TotalsMessage): void {
@@ -429,28 +263,16 @@ export class DirectReplicator {
   /**
    * Sends the differing log records, one message per event loop turn. The next comparison makes up for a lost message.
    */
-  #sendLog(member: string, message: LogBucketsMessage): void {
+  async #sendLog(member: string, message: LogBucketsMessage): Promise<void> {
     const { store, system, idle } = this.#options
-    const answers = answerLogBuckets(store.log, message)
-    // A handover that begins later does not track this transfer.
-    const handover = this.#handover
-    const sent: Promise<boolean>[] = []
-    const finish = async (): Promise<void> => {
-      if ((await Promise.all(sent)).includes(false)) this.#holders.delete(member)
-      handover?.observe(member, 'log-ended')
+    const sent: Promise<void>[] = []
+    await idle()
+    for (const answer of answerLogBuckets(store.log, message)) {
+      sent.push(droppable(this.send(member, encodeStoreMessage(answer))))
+      await new Promise<void>((resolve) => system.afterIo(resolve))
     }
-    handover?.observe(member, 'log-started')
-    const sendNext = (): void => {
-      const answer = answers.next().value
-      if (!answer || this.#isClosed) return void finish()
-      sent.push(new Promise((resolve) => this.#post(member, encodeStoreMessage(answer), resolve)))
-      system.afterIo(sendNext)
-    }
-    void idle().then(sendNext)
-  }
-
-  #checkSent(): void {
-    for (const check of this.#whenSent) check()
+    await Promise.all(sent)
+    if (message.isAnswer) this.onLogSent?.(member)
   }
 
   #greetedBy(member: string): void {
@@ -462,10 +284,9 @@ export class DirectReplicator {
     for (const member of this.#behind) if (!this.links.find(member)) this.#behind.delete(member)
     const names = this.links.connected()
     this.#repairs.retain(names)
-    this.#handover?.connected(names)
     this.#comparisonDriver.input({ kind: 'members', names })
     if (added === undefined) return
-    if (this.#handover) this.#post(added, LEAVE_NOTICE)
+    if (this.isLeaving) this.#post(added, LEAVE_NOTICE)
     this.dissemination.connected(added)
   }
 
@@ -490,39 +311,18 @@ export class DirectReplicator {
     })
   }
 
-  #transmit(member: string, payload: Uint8Array): Promise<void> {
-    const { counters, peers } = this.#options
-    counters.peerMessagesSent++
-    counters.peerMessagesSentBytes += payload.length
-    const { length } = payload
-    const sent = peers.send(member, payload)
-    if (length >= BULK_MESSAGE_BYTES || this.#handover)
-      sent.then(
-        () => {
-          if (length >= BULK_MESSAGE_BYTES) this.bulkBytes += length
-          this.#handover?.observe(member, 'acknowledged')
-        },
-        () => this.#handover?.observe(member, 'refused'),
-      )
-    return sent
-  }
-
-  /** Sends a message outside the send window, and reports the outcome to `onEnd`. */
-  #post(member: string, payload: Uint8Array, onEnd?: (isAcknowledged: boolean) => void): void {
-    if (this.#isClosed) return
-    this.#transmit(member, payload).then(
-      () => onEnd?.(true),
-      () => onEnd?.(false),
-    )
+  /** Sends a message whose loss a later one makes up for. */
+  #post(member: string, payload: Uint8Array): void {
+    this.send(member, payload).catch(() => {})
   }
 
   #performComparison(effect: ComparisonEffect): void {
-    const { counters } = this.#options
+    const { counters, log } = this.#options
     switch (effect.kind) {
       case 'send':
-        return this.#post(effect.member, effect.payload, (isAcknowledged) => {
-          if (!isAcknowledged) this.#comparisonDriver.input({ kind: 'send-failed', member: effect.member })
-        })
+        return void this.send(effect.member, effect.payload).catch(() =>
+          this.#comparisonDriver.input({ kind: 'send-failed', member: effect.member }),
+        )
       case 'compared':
         counters.comparisons++
         counters.comparedDifferences += effect.differences
@@ -530,13 +330,12 @@ export class DirectReplicator {
         else if (this.#behind.has(effect.member)) this.#comparisonDriver.input({ kind: 'lost', member: effect.member })
         return
       case 'started':
-        if (!this.#comparedEdits.has(effect.member))
-          this.#comparedEdits.set(effect.member, this.dissemination.editCount)
+        this.#comparedWrites = log.count
         return
       case 'repair':
         return this.#repairs.add(effect.member, effect.entries)
-      case 'covered':
-        return this.#repairs.complete(effect.member)
+      case 'agreed':
+        return log.delivered(effect.member, 0, this.#comparedWrites)
     }
   }
 

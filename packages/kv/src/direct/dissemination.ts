@@ -5,13 +5,14 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
+import { whenAborted } from '@hearsay/runtime/internal'
 import type { ChangedPart, KvBroadcast, KvHost } from '../contract/delegate.ts'
 import type { KvSystem } from '../contract/system.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replica/codec.ts'
 import type { ChangeSource } from '../replica/inputs-effects.ts'
 import { type Packable, packBatches } from './batches.ts'
 import { type Batch, BroadcastTree, MAX_LEAVES } from './broadcast-tree.ts'
-import { MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from './messages.ts'
+import { EMPTY_BATCH, MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from './messages.ts'
 import type { PeerLinks } from './peer-links.ts'
 import { RecentChanges } from './recent-changes.ts'
 
@@ -35,44 +36,42 @@ const REPAIR_GAP_MS = 500
  */
 const MAX_CATCH_UP_BYTES = 32 * 1024
 
-/** Called with whether a member has merged a change, or with `undefined` if that is unknown. */
-export type OnSettled = (member: string, isAccepted: boolean | undefined) => void
-
-/** A request for members to confirm that they have merged a pair. */
+/** A request for a member to confirm that it has merged a pair. */
 interface ConfirmationRequest extends Packable {
-  readonly members: readonly string[]
-  readonly onSettled: OnSettled
+  readonly member: string
+  /** Called with whether the member has accepted the pair, or with `undefined` if that is unknown. */
+  readonly onSettled: (isAccepted: boolean | undefined) => void
 }
 
 /** A local change waiting for the next batch. */
 interface Outgoing extends Packable {
   readonly change: KvBroadcast
   readonly requests: ConfirmationRequest[]
+  /** The count of the write log after this change. */
+  readonly writeCount: number
 }
 
 export interface DisseminationOptions {
   readonly host: KvHost
   readonly system: KvSystem
   readonly links: PeerLinks
+  readonly log: { readonly count: number; delivered(member: string, from: number, to: number): void }
   readonly receiptOffset: number
   /** Whether this member may send pairs of a codec. */
   readonly maySend: (codecId: string) => boolean
   /** Queues a change for gossip. */
   readonly gossip: (change: KvBroadcast) => void
+  /** Sends a member what it lacks of a value that is too large for a batch. */
+  readonly syncKey: (member: string, key: string) => void
   /** Whether the gossip queue is full. */
   readonly isGossipSaturated: () => boolean
   /** Schedules an anti-entropy comparison soon. */
   readonly scheduleAntiEntropy: () => void
-  /** Called when a batch of local changes is no longer in flight. */
-  readonly onProgress: () => void
-  /** Called when a member that has a link may have missed a batch. */
-  readonly onMissed: (member: string) => void
 }
 
 export class Dissemination {
-  // Invariants: `#undelivered` is a subset of `#inFlight`, which ascends and stays below `#batchedCount`. `#outgoing`
-  // has `#localCount - #batchedCount` changes, and a flush is scheduled while it has any. `#localCount` is at most
-  // `editCount`.
+  // Invariants: `#inFlight` ascends and stays below `#batchedCount`. `#outgoing` has `#localCount - #batchedCount`
+  // changes, and a flush is scheduled while it has any.
   readonly #options: DisseminationOptions
   readonly #links: PeerLinks
   readonly #tree: BroadcastTree
@@ -89,27 +88,23 @@ export class Dissemination {
   #batchedCount = 0
   /** For each batch in flight, the number of local changes before it. In ascending order. */
   readonly #inFlight = new Set<number>()
-  /** The batches of `#inFlight` that no member has acknowledged. */
-  readonly #undelivered = new Set<number>()
-  /** The number of local changes before the first batch that ended without any acknowledgement. */
-  #lostFrom = Number.POSITIVE_INFINITY
+  /** The count of the write log after the latest batch. */
+  #batchedWrites: number
+  /** The callers of {@link sent}. While there are any, local batches stay in flight until they are merged. */
+  readonly #whenSent = new Set<() => void>()
   #flushedAt = Number.NEGATIVE_INFINITY
   #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
   #isClosed = false
-  /**
-   * Whether a caller is awaiting a flush. If so, local batches request receipts, and stay in flight until they are
-   * merged.
-   */
-  isFlushing = false
-  /** Whether a value is too large for a direct message, so that members also need push/pulls. */
-  hasOversizedValue = false
-  /** The number of local changes on any route, including those that are too large for a batch. */
-  editCount = 0
+  /** The number of the latest write that was in no batch. The delivery of a later batch says nothing about it. */
+  #oversizedWrite = 0
+  /** Whether a value is too large for a direct message, and the host has no channels to carry it in fragments. */
+  needsFullStates = false
 
   constructor(options: DisseminationOptions) {
     this.#options = options
     this.#links = options.links
+    this.#batchedWrites = options.log.count
     this.#tree = new BroadcastTree(options.links, options.host.name !== undefined, options.receiptOffset)
   }
 
@@ -123,18 +118,15 @@ export class Dissemination {
     // collection.
     const change = { key, names, version, class: broadcastClass, payload }
     const { gossip, scheduleAntiEntropy, system } = this.#options
-    const isOversized = change.payload.length > MAX_PAIR_BYTES
-    this.hasOversizedValue ||= isOversized
-    if (source === 'local') this.editCount++
-    if (source === 'repair') {
+    if (change.payload.length > MAX_PAIR_BYTES) this.#sendOversized(change, source)
+    else if (source === 'repair') {
       // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of
       // them.
       scheduleAntiEntropy()
-      // Anti-entropy covers neither oversized values nor Go members, so gossip remains their safeguard.
-      if (isDisseminated && !isOversized && !this.#links.hasGossipOnlyMember) return
-      if (isOversized || !(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
-    } else if (isOversized) gossip(change)
-    else if (source === 'unrouted') {
+      // Anti-entropy does not cover Go members, so gossip remains their safeguard.
+      if (isDisseminated && !this.#links.hasGossipOnlyMember) return
+      if (!(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
+    } else if (source === 'unrouted') {
       // No broadcast tree covers this change. Gossip it, and also forward it to the successor, which reaches members
       // that gossip misses.
       gossip(change)
@@ -151,6 +143,16 @@ export class Dissemination {
       if (this.#links.hasGossipOnlyMember) gossip(change)
       else this.#recent.add(change, system.now())
     }
+  }
+
+  /** No batch can carry this change. Its writer syncs it with each peer, and anti-entropy takes it further. */
+  #sendOversized(change: KvBroadcast, source: ChangeSource): void {
+    const { gossip, scheduleAntiEntropy, syncKey, log } = this.#options
+    if (source === 'local') {
+      this.#oversizedWrite = log.count
+      for (const member of this.#links.overlay.peerNames()) syncKey(member, change.key)
+    } else scheduleAntiEntropy()
+    if (this.needsFullStates || this.#links.hasGossipOnlyMember) gossip(change)
   }
 
   /**
@@ -217,44 +219,50 @@ export class Dissemination {
     this.#forward(recent.slice(lastOmitted + 1), [member], true) // mutant: catch-up
   }
 
-  /**
-   * Requests confirmation that members have merged a pair. The pair is sent separately unless the next batch contains
-   * it.
-   */
-  requestConfirmation(members: readonly string[], pair: Packable, onSettled: OnSettled): void {
-    const request = { key: pair.key, payload: pair.payload, members, onSettled }
-    const outgoing = this.#lastOutgoing.get(pair.key)
-    const isOutgoing = outgoing !== undefined && Buffer.compare(outgoing.payload, pair.payload) === 0
-    ;(isOutgoing ? outgoing.requests : this.#requests).push(request)
+  /** Asks a member for a receipt of a pair, which is sent separately unless the next batch contains it. */
+  requestConfirmation(request: ConfirmationRequest): void {
+    ;(this.isInNextBatch(request) ? this.#lastOutgoing.get(request.key)!.requests : this.#requests).push(request)
     this.#flushSoon()
   }
 
-  /** The number of local changes so far; see {@link hasSent}. */
-  get localCount(): number {
-    return this.#localCount
+  isInNextBatch({ key, payload }: Packable): boolean {
+    const outgoing = this.#lastOutgoing.get(key)
+    return outgoing !== undefined && Buffer.compare(outgoing.payload, payload) === 0
   }
 
-  /** Whether none of the first `count` local changes is queued or in flight. */
-  hasSent(count: number): boolean {
-    const [sentCount = this.#batchedCount] = this.#inFlight
-    return sentCount >= count
+  /** Resolves when the local changes so far have entered the connection to a member, or have been dropped. */
+  async drain(member: string): Promise<void> {
+    if (this.#outgoing.length > 0) this.#flush()
+    if (!this.#links.find(member)?.isWindowFull) return
+    await new Promise((onEnd) => {
+      if (!this.#links.send(member, { payload: EMPTY_BATCH, receipt: 0, relayHops: 0, onEnd })) onEnd(undefined)
+    })
   }
 
-  /** Whether each of the first `count` local changes is known to have reached another member. */
-  hasDelivered(count: number): boolean {
-    const [deliveredCount = this.#batchedCount] = this.#undelivered
-    return Math.min(deliveredCount, this.#lostFrom) >= count
-  }
-
-  /** Records that a member has received the whole store, and with it the changes that nobody acknowledged. */
-  markDelivered(): void {
-    this.#undelivered.clear()
-    this.#lostFrom = Number.POSITIVE_INFINITY
+  /**
+   * Waits until none of the local changes so far is queued or in flight. Resolves to false if the wait is cut short.
+   */
+  async sent(signal?: AbortSignal): Promise<boolean> {
+    const count = this.#localCount
+    const hasSent = (): boolean => (this.#inFlight.values().next().value ?? this.#batchedCount) >= count
+    if (!hasSent() && !signal?.aborted && !this.#isClosed)
+      await new Promise<void>((resolve) => {
+        const check = (): void => {
+          if (!hasSent() && !signal?.aborted && !this.#isClosed) return
+          this.#whenSent.delete(check)
+          stopListening?.()
+          resolve()
+        }
+        const stopListening = signal && whenAborted(signal, check)
+        this.#whenSent.add(check)
+      })
+    return hasSent()
   }
 
   close(): void {
     this.#isClosed = true
     this.#cancelFlush?.()
+    for (const check of this.#whenSent) check()
   }
 
   /**
@@ -272,12 +280,12 @@ export class Dissemination {
   get #isConnectedToAll(): boolean {
     const links = this.#links
     const isUp = (member: string): boolean => links.find(member)?.status === 'up'
-    return !this.hasOversizedValue && !links.hasGossipOnlyMember && links.overlay.members.every(isUp)
+    return !this.needsFullStates && !links.hasGossipOnlyMember && links.overlay.members.every(isUp)
   }
 
   #broadcast(change: KvBroadcast, part: ChangedPart | undefined): void {
     const { key, payload } = change
-    const outgoing = { key, payload, part, change, requests: [] }
+    const outgoing = { key, payload, part, change, requests: [], writeCount: this.#options.log.count }
     this.#localCount++
     this.#outgoing.push(outgoing)
     this.#lastOutgoing.set(key, outgoing)
@@ -304,6 +312,7 @@ export class Dissemination {
     this.#unrouted = []
     this.#requests = []
     this.#lastOutgoing.clear()
+    this.#cancelFlush?.()
     this.#cancelFlush = undefined
     this.#flushedAt = this.#options.system.now()
     this.#sendLocal(outgoing, requests)
@@ -317,15 +326,16 @@ export class Dissemination {
    * `unsent`.
    */
   #sendLocal(outgoing: readonly Outgoing[], unsent: ConfirmationRequest[]): void {
-    const { system, gossip, onProgress } = this.#options
+    const { system, gossip, log } = this.#options
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
       const before = this.#batchedCount
       this.#inFlight.add(before)
-      this.#undelivered.add(before)
+      const [from, to] = [Math.max(this.#batchedWrites, this.#oversizedWrite), changes.at(-1)!.writeCount]
+      this.#batchedWrites = to
       this.#batchedCount += changes.length
       const requests = changes.map((each) => each.requests)
       const gossipable = changes.map(({ change }) => change)
-      const isAwaited = this.isFlushing || requests.some(({ length }) => length > 0)
+      const isAwaited = this.#whenSent.size > 0 || requests.some(({ length }) => length > 0)
       const isGossiped = this.#links.hasGossipOnlyMember
       const batch: Batch = {
         pairs,
@@ -336,16 +346,14 @@ export class Dissemination {
           for (const change of gossipable)
             if (this.#recent.take(change.payload, system.now()) || !isGossiped) gossip(change)
         }),
-        onDelivered: () => this.#undelivered.delete(before),
+        onDelivered: (member) => log.delivered(member, from, to),
         onEnd: () => {
-          if (this.#undelivered.delete(before)) this.#lostFrom = Math.min(this.#lostFrom, before)
           this.#inFlight.delete(before)
-          onProgress()
+          for (const check of this.#whenSent) check()
         },
       }
       const recipients = this.#tree.broadcast(batch, [this.#links.overlay.everyone])
-      for (const request of requests.flat())
-        unsent.push({ ...request, members: request.members.filter((member) => !recipients.has(member)) })
+      for (const request of requests.flat()) if (!recipients.has(request.member)) unsent.push(request)
     }
   }
 
@@ -360,7 +368,7 @@ export class Dissemination {
   #sendRequests(requests: readonly ConfirmationRequest[]): void {
     const byMember = new Map<string, ConfirmationRequest[]>()
     for (const request of requests)
-      for (const member of request.members) if (!byMember.get(member)?.push(request)) byMember.set(member, [request])
+      if (!byMember.get(request.member)?.push(request)) byMember.set(request.member, [request])
     for (const [member, own] of byMember)
       for (const { changes, pairs, positions } of packBatches(own, this.#options.system.wallNow())) {
         const onReceipt = settling(
@@ -403,7 +411,6 @@ export class Dissemination {
       // Gossip-only members get no direct packets, because among Go members zone-aware routing decides which members
       // communicate.
       if (link === undefined || link.status === 'unsupported') return gossipOnce()
-      this.#options.onMissed(link.member)
       const payloads = payloadsOf(pairs, MAX_HEDGED_PAIRS + 1)
       const isHedged = payloads.length <= MAX_HEDGED_PAIRS
       if (isHedged || !link.isUsable) gossipOnce()
@@ -441,5 +448,6 @@ const settling =
   (member: string, receipt: ReceiptMessage | undefined): void => {
     const refused = new Set(receipt?.refused)
     for (const [index, own] of requests.entries())
-      for (const { onSettled } of own) onSettled(member, receipt && !refused.has(positions[index]!))
+      for (const request of own)
+        if (request.member === member) request.onSettled(receipt && !refused.has(positions[index]!))
   }

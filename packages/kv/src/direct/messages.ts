@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
 import { BUCKETS, type BucketSums, digestOf } from '../replica/digests.ts'
 import type { NameRange } from './overlay.ts'
 
-/** The kinds of messages. `write-messages.ts` has 10 and 11. */
+/** The kinds of messages. 10 is a fragment of a channel's message. */
 const Kind = {
   pairs: 1,
   receipt: 2,
@@ -17,6 +17,7 @@ const Kind = {
   relayed: 7,
   'log-buckets': 8,
   'log-records': 9,
+  'check-result': 11,
   'value-buckets': 12,
   'value-differences': 13,
 } as const
@@ -32,14 +33,14 @@ export const MAX_COMPARED_TYPES = 256
 /** Maximum number of buckets in which the entries of one large value are compared. */
 export const MAX_VALUE_BUCKETS = 1024
 
-/** The receipt ids of repairs start here. Lower ones belong to broadcasts. */
-export const FIRST_REPAIR_RECEIPT = 0x8000_0000
+/** The ids of a sync's requests start here. Lower ones belong to broadcasts. */
+export const FIRST_SYNC_ID = 0x8000_0000
 
 /**
  * Returns the offset of a process's first receipt id. It differs between processes, so that a late receipt matches no
  * request of a restarted member with the same name.
  */
-export const receiptOffsetAt = (startedAt: number): number => digestOf(String(startedAt)) % (FIRST_REPAIR_RECEIPT / 2)
+export const receiptOffsetAt = (startedAt: number): number => digestOf(String(startedAt)) % (FIRST_SYNC_ID / 2)
 
 /** A batch of changes or whole values. */
 export interface PairsMessage {
@@ -132,17 +133,14 @@ export interface ValueBucketsMessage {
   readonly digests: readonly number[]
 }
 
-/** The reply to `value-buckets`: the buckets whose entries the sender may lack. */
-export interface ValueDifferencesMessage {
-  readonly kind: 'value-differences'
+/** The reply to a channel's check or to `value-buckets`: the positions of the digests that differ. */
+export interface PositionsMessage {
+  readonly kind: 'check-result' | 'value-differences'
   readonly id: number
-  readonly positions: ReadonlySet<number>
+  readonly positions: readonly number[]
 }
 
-/** See {@link COMPARISON_PROBE}. */
-export interface ProbeMessage {
-  readonly kind: 'probe'
-}
+export type SyncRequestOrReply = ValueBucketsMessage | PositionsMessage | ReceiptMessage
 
 /** Any message between two stores. */
 export type StoreMessage =
@@ -156,8 +154,7 @@ export type StoreMessage =
   | LogBucketsMessage
   | LogRecordsMessage
   | ValueBucketsMessage
-  | ValueDifferencesMessage
-  | ProbeMessage
+  | PositionsMessage
 
 /** The flags of a {@link PairsMessage}. */
 const WHOLE = 1
@@ -167,8 +164,6 @@ const RANGE = 4
 /** The batch is empty, and stands for a {@link LeavingMessage}. */
 const LEAVING = 8
 const CATCH_UP = 16
-/** The batch is empty, and stands for a {@link ProbeMessage}. */
-const PROBE = 32
 
 /** Encodes a {@link PairsMessage}. `pairs` has the layout of a full state. */
 export function encodeBatch(
@@ -205,19 +200,13 @@ export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
   range: { from: '', to: '' },
 })
 
-/** The receipt id with which a member states that it cannot compare values. */
-export const CANNOT_COMPARE = 0xffff_fffe
+/** A message without an effect, whose acknowledgement shows that earlier ones have arrived. */
+export const EMPTY_BATCH: Uint8Array = writeBatch(ROUTED, 0, [], new Uint8Array(0))
 
-/**
- * Accompanies `value-buckets`. A member that can compare values ignores it. Any other takes it for an empty batch, and
- * replies with the receipt {@link CANNOT_COMPARE}.
- */
-export const COMPARISON_PROBE: Uint8Array = writeBatch(PROBE, CANNOT_COMPARE, [], new Uint8Array(0))
+export const LEAVE_NOTICE: Uint8Array = writeBatch(LEAVING, 0, [], new Uint8Array(0))
 
-/** Encodes any message other than a {@link PairsMessage}. */
-export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>): Uint8Array {
-  if (message.kind === 'leaving') return writeBatch(LEAVING, 0, [], new Uint8Array(0))
-  if (message.kind === 'probe') return COMPARISON_PROBE
+/** Encodes any message that is not a batch. */
+export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage | LeavingMessage>): Uint8Array {
   const out = new ByteWriter()
   out.u8(Kind[message.kind])
   switch (message.kind) {
@@ -266,6 +255,7 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
       for (const digest of message.digests) writeDigest(out, digest)
       out.bytes(encodeText(message.key))
       break
+    case 'check-result':
     case 'value-differences':
       out.u32(message.id)
       for (const position of message.positions) out.u16(position)
@@ -312,8 +302,11 @@ export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefine
       return { kind: 'log-records', records: reader.rest() }
     case Kind['value-buckets']:
       return readValueBuckets(reader)
-    case Kind['value-differences']:
-      return { kind: 'value-differences', id: reader.u32(), positions: new Set(readAll(reader, () => reader.u16())) }
+    case Kind['check-result']:
+    case Kind['value-differences']: {
+      const [id, positions] = [reader.u32(), readAll(reader, () => reader.u16())]
+      return { kind: kind === Kind['check-result'] ? 'check-result' : 'value-differences', id, positions }
+    }
     default:
       return undefined
   }
@@ -326,14 +319,13 @@ function readValueBuckets(reader: ByteReader): ValueBucketsMessage {
   return { kind: 'value-buckets', id, digests, key: reader.text(reader.remaining) }
 }
 
-function readPairs(reader: ByteReader): PairsMessage | LeavingMessage | ProbeMessage {
+function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {
   const flags = reader.u8()
   const receipt = reader.u32()
   const count = reader.u16()
   const hasRange = (flags & RANGE) !== 0
   if (count !== (hasRange ? 2 : 0)) reader.fail('malformed', `a batch cannot have ${count} names`)
   if (flags === LEAVING) return { kind: 'leaving' }
-  if (flags === PROBE) return { kind: 'probe' }
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
   const isCatchUp = (flags & CATCH_UP) !== 0 || undefined
@@ -347,7 +339,7 @@ function readBound(reader: ByteReader): string {
   return reader.text(length)
 }
 
-export function readAll<T>(reader: ByteReader, read: () => T): T[] {
+function readAll<T>(reader: ByteReader, read: () => T): T[] {
   const all: T[] = []
   while (reader.remaining > 0) all.push(read())
   return all

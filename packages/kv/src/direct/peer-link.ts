@@ -55,8 +55,6 @@ export class PeerLink {
   firstUpAt: number | undefined
   /** Whether the member has sent a handshake or a receipt. One without a store only acknowledges. */
   hasStore = false
-  /** The digests of the codec ids that the member has named in comparisons. */
-  codecs: readonly number[] = []
   /** Whether an acknowledgement is overdue. */
   isStalled = false
   /** Whether the member can relay broadcasts, or `undefined` if that is not known yet. */

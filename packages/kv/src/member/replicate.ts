@@ -27,8 +27,8 @@ export interface ReplicateOptions {
    */
   readonly messaging?: { send(member: string, body: never): Promise<void> } | undefined
   /**
-   * How long `leave` waits for pending messages, requests and handlers, in milliseconds; 0 means no limit. Default
-   * 10 000. Only a different value limits a transfer of the store that is making progress.
+   * How long `leave` waits for pending messages, requests and handlers, in milliseconds; 0 means no limit. Default:
+   * 10 000, and no limit for a transfer of the store that is making progress.
    */
   readonly flushTimeoutMs?: number | undefined
   /** @internal Set by `createNode`. */

@@ -5,9 +5,6 @@ import {
   abortSignal,
   assertOptions,
   type Checks,
-  type Leave,
-  leaveDefaults,
-  type MemberPart,
   must,
   pause,
   runsHearsay,
@@ -16,17 +13,16 @@ import {
 import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
 import { KvError } from '../contract/errors.ts'
 import { invalidOptions } from '../contract/options.ts'
-import { StoreHandover, type Unconfirmed } from '../handover/store-handover.ts'
 import type { KvStore } from '../store/kv-store.ts'
-import { ProbedMembers } from './probed-members.ts'
+import type { Channel } from '../sync/channel.ts'
+import { ExpectedMembers } from './expected-members.ts'
 import { type Publishing, startPublishing } from './publishing.ts'
 import { isStorePair } from './shared-channel.ts'
+import { StoreLeave } from './store-leave.ts'
 
 const POLL_MS = 10
 /** Maximum number of hearsay members that a new member asks for the types that its Go seed lacks. */
 const MAX_FETCH_ATTEMPTS = 3
-/** Maximum number of peers in one message. */
-const MAX_NAMED_PEERS = 10
 
 export interface LeaveOptions {
   /** Maximum time for the whole leave, in milliseconds. Default: each step has its own timeout. */
@@ -77,8 +73,6 @@ const noConnections: KvPeers = {
 
 /** @internal Kept out of the declarations, because this package does not depend on membership and messaging. */
 export class StoreReplication implements Replication {
-  // Invariants: `#isHearsayByPeer` never has this member, and is empty unless `#hasHadPeer`. There is a `#handover`
-  // only once the leave has begun.
   readonly publish: Publishing['publish']
   readonly unpublish: Publishing['unpublish']
   readonly published: Publishing['published']
@@ -87,13 +81,9 @@ export class StoreReplication implements Replication {
   readonly #settings: Settings
   readonly #connections: ReturnType<Messaging['connectStore']> | undefined
   readonly #support: ReturnType<Memberlist['storeSupport']>
-  readonly #probed = new ProbedMembers()
-  /** The other live members according to the events so far, which lag behind the member list, with their kind. */
-  readonly #isHearsayByPeer = new Map<string, boolean>()
-  #hasHadPeer = false
+  readonly #expected: ExpectedMembers
   #isReady = false
   #fetching: Promise<void> | undefined
-  #handover: StoreHandover | undefined
 
   constructor(store: KvStore, settings: Settings) {
     const { memberlist, messaging, node } = settings
@@ -106,7 +96,7 @@ export class StoreReplication implements Replication {
       memberlist.use({
         ...delegate,
         ownsMessage: isStorePair,
-        ...(!messaging && { onPing: ({ name }) => this.#probed.answered(name) }),
+        ...(!messaging && { onPing: ({ name }) => this.#expected.probeAnswered(name) }),
         attach: (host) => {
           // Encryption keys may have been added since this constructor ran.
           store.useLimits(memberlist.storeSupport())
@@ -114,17 +104,20 @@ export class StoreReplication implements Replication {
         },
       })
       memberlist.on('member', (event) => this.#memberChanged(delegate, event))
-      store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expectsOthers(isOnlyForHearsay)
+      store.link.propagations.expectsOthers = (isOnlyForHearsay) => this.#expected.expectsOthers(isOnlyForHearsay)
     }
     if (!node) memberlist.skipSilentSeeds()
     memberlist.startup.add({ open: () => store.openFiles?.(), loadState: (signal) => this.#loadState(signal) })
     store.useLimits(this.#support)
-    const writes = messaging && node?.replication !== 'none' ? store.link.orderWrites() : undefined
+    const channelOf = (member: string): Channel | undefined =>
+      this.#connections?.channelOf(member) as Channel | undefined
+    const writes = messaging && node?.replication !== 'none' ? store.link.orderWrites(channelOf) : undefined
     this.#connections = messaging?.connectStore(delegate.onPeerMessage, isGossipOnly, writes)
     if (this.#connections) store.useClusterClock(this.#connections.clocks)
+    this.#expected = new ExpectedMembers(memberlist, store.link.departures, this.#connections)
     const { shutdown } = memberlist
     shutdown.flushTimeoutMs = settings.flushTimeoutMs ?? shutdown.flushTimeoutMs
-    shutdown.add(this.#steps())
+    shutdown.add(new StoreLeave(store, memberlist, this.#expected).steps(settings.flushTimeoutMs))
     store.shutdown = shutdown
     const publishing = startPublishing(store, memberlist, this.#connections?.clocks, node ? 'node' : 'replication')
     this.publish = publishing.publish
@@ -171,86 +164,6 @@ export class StoreReplication implements Replication {
     return shutdown.leave(options)
   }
 
-  #steps(): MemberPart {
-    const store = this.#store
-    let needsSave = false
-    return {
-      prepare: (leave) => {
-        if (!store.isAttached || store.codecIdsOfData().next().done) return
-        leave.seedRetry = this.#isUnjoined && store.hasOwnWrites ? 'if-lost-or-unjoined' : 'if-lost'
-      },
-      startHandover: (leave) => this.#startHandover(leave),
-      // The second wait covers what handlers and listeners have written during the drain.
-      awaitHandover: ({ stored }) => stored.then(() => this.#handover?.wait()),
-      finishHandover: async ({ isNameInUse }) => {
-        await this.#handover?.finish()
-        const unconfirmed = this.#handover?.unconfirmed((member) => this.#isReplaced(member))
-        needsSave = store.isSaved && !this.#hasPeerWrites(unconfirmed)
-        const loss = this.#report(unconfirmed, isNameInUse)
-        if (loss) throw loss
-      },
-      closeStore: () => store.close(),
-      closeFiles: async () => {
-        const cause = await store.closeFiles?.()
-        if (!cause || !needsSave) return
-        const message = `this member has left, and its latest writes are lost, because no peer has confirmed them and they could not be saved: ${cause.message}. Give the member a dataDir that it can write to and that has free space, and repeat the writes.`
-        throw new KvError('WRITES_UNCONFIRMED', message, { cause })
-      },
-    }
-  }
-
-  /** Whether another member has confirmed every write of this one. */
-  #hasPeerWrites(unconfirmed: Unconfirmed | undefined): boolean {
-    const { link, writeCount } = this.#store
-    if (writeCount > link.ownWrites.count) return false
-    if (link.ownWrites.areConfirmed) return true
-    if (!this.#expectsOthers([...link.ownWrites.codecIds].some((id) => link.isOnlyForHearsay(id)))) return false
-    return unconfirmed ? !unconfirmed.hasOwnWrites : this.#handover?.isHeld === true
-  }
-
-  #startHandover(leave: Leave): void {
-    const { replicator } = this.#store
-    // Peers reject a member whose name is in use, so there is nobody to hand the store to.
-    if (leave.isNameInUse || !replicator) return
-    const { memberlist } = this.#settings
-    const { flushTimeoutMs } = memberlist.shutdown
-    // An explicit default counts as unset, because flags and saved configuration files always pass a value.
-    const isLimited = flushTimeoutMs !== 0 && flushTimeoutMs !== leaveDefaults.flushTimeoutMs
-    const limit = isLimited ? leave.limit.part(flushTimeoutMs) : leave.limit
-    this.#handover = new StoreHandover(this.#store, replicator, memberlist, limit)
-    leave.stored = this.#handover.wait()
-  }
-
-  /** Returns an error if this member's own writes end with it. Warns if only its copy of others' data may. */
-  #report(unconfirmed: Unconfirmed | undefined, isNameInUse: boolean): KvError | undefined {
-    const store = this.#store
-    // A saved store spreads its writes after the next start.
-    if (store.isSaved || !store.isAttached || store.closing.aborted) return undefined
-    if ((isNameInUse || this.#isUnjoined) && store.hasOwnWrites) {
-      const [reason, remedy] = isNameInUse
-        ? ['another member has its name', 'Give each member a unique name']
-        : ['it never reached a seed', 'Check the seeds, the label and the encryption keys']
-      return new KvError(
-        'WRITES_UNCONFIRMED',
-        `this member has left, and its writes are lost, because ${reason}. ${remedy}, and repeat the writes.`,
-      )
-    }
-    if (unconfirmed === undefined) return undefined
-    const peers = unconfirmed.peers.slice(0, MAX_NAMED_PEERS).join(', ')
-    const remedy =
-      'allow leave() more time, check the link and the clocks, limits, value types and kvTraffic of the peers, or use dataDir'
-    if (unconfirmed.hasOwnWrites)
-      return new KvError(
-        'WRITES_UNCONFIRMED',
-        `this member has left, and its writes may be lost, because no peer (${JSON.stringify(peers)}) has confirmed them. Repeat the writes; ${remedy}.`,
-      )
-    store.logger?.warn(
-      `this member is leaving before a peer has confirmed its store, so data that the other members no longer have is lost; ${remedy}`,
-      { peers, keys: store.keys().length, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
-    )
-    return undefined
-  }
-
   /** Fetches the state of a hearsay member, oldest first, if the seed was a Go member and so lacked most types. */
   async #fetchAllTypes(): Promise<void> {
     const { memberlist } = this.#settings
@@ -268,43 +181,17 @@ export class StoreReplication implements Replication {
     return this.#fetching
   }
 
-  /** Whether this member has seeds, is not one of them, and has never been in a cluster. */
-  get #isUnjoined(): boolean {
-    return !this.#hasHadPeer && this.#settings.memberlist.hasOnlyOtherSeeds && this.#isAlone
-  }
-
-  /** Whether other members are meant to have a write: seeds that were never reached, or peers that may be running. */
-  #expectsOthers(isOnlyForHearsay: boolean): boolean {
-    for (const isHearsay of this.#isHearsayByPeer.values()) if (isHearsay || !isOnlyForHearsay) return true
-    const missing = this.#store.replicator?.departures.missing(isOnlyForHearsay) ?? []
-    return this.#isUnjoined || missing.some((member) => !this.#isReplaced(member))
-  }
-
-  #isReplaced(member: string): boolean {
-    return (this.#connections ?? this.#probed).isReplaced(member)
-  }
-
-  #memberChanged(delegate: Required<KvDelegate>, { type, member }: MemberEvent): void {
-    if (type !== 'join' && type !== 'fail' && type !== 'leave') return
-    delegate.peersChanged(type === 'join')
+  #memberChanged(delegate: Required<KvDelegate>, event: MemberEvent): void {
+    const { type, member } = event
+    if ((type !== 'join' && type !== 'fail' && type !== 'leave') || member.isSelf) return
+    delegate.peersChanged()
+    const { departures, filter } = this.#store.link
     const startMs = startedAtMs(member.incarnation)
-    this.#store.replicator?.departures.memberChanged(type, member.name, startMs)
-    if (type === 'fail' && !this.#connections && this.#isAlone) this.#probed.lastPeerFailed(member.name)
-    const { ownWrites, filter } = this.#store.link
-    this.#isHearsayByPeer.delete(member.name)
-    if (!member.isSelf) ownWrites.memberChanged(type, member.name)
-    if (type !== 'join' || member.isSelf) return
-    this.#hasHadPeer = true
-    this.#isHearsayByPeer.set(member.name, startMs !== undefined)
+    departures.memberChanged(type, member.name, member.address, startMs)
+    this.#expected.memberChanged(event)
+    if (type !== 'join') return
     if (filter && this.#isReady && startMs !== undefined) void this.#fetchAllTypes()
-    this.#probed.joined()
     this.#store.peerStarted(startMs ?? Number.POSITIVE_INFINITY)
-  }
-
-  get #isAlone(): boolean {
-    return this.#settings.memberlist
-      .members()
-      .every(({ isSelf, status }) => isSelf || status === 'dead' || status === 'left')
   }
 
   get #isClosed(): boolean {

@@ -63,6 +63,8 @@ import { type StoreSupport, storeSupport } from './store-support.ts'
 import { withTags } from './tagged-members.ts'
 
 const DEFAULT_META_TIMEOUT_MS = 10_000
+/** How long a refused connection may take to fail. Windows retries for 2 s first. */
+const REFUSAL_TIMEOUT_MS = 3000
 /** Minimum event loop lag that counts as a pause. It is below the 3 s for which senders wait for an acknowledgement. */
 const MIN_PAUSE_MS = 2000
 
@@ -514,6 +516,17 @@ export class Memberlist {
       const isLive = member?.status === 'alive' || member?.status === 'suspect'
       return isLive && (await this.#contact(member.address, signal)).ok
     })
+  }
+
+  /** @internal Dials an address, and resolves with whether it refuses the connection. */
+  refuses(address: string): Promise<boolean> {
+    return this.#settings.transport.dial(address, { timeoutMs: REFUSAL_TIMEOUT_MS }).then(
+      (stream) => {
+        stream.destroy()
+        return false
+      },
+      (error: unknown) => Object(error).code === 'DIAL_REFUSED',
+    )
   }
 
   /** @internal Like {@link exchangeWith}, for a member that has left. */

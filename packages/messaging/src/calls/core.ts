@@ -11,6 +11,7 @@ import { PacketCarrier } from '../sessions/packet-carrier.ts'
 import type { RemoteProcess } from '../sessions/remote-process.ts'
 import type { Session } from '../sessions/session.ts'
 import { Streams } from '../sessions/streams.ts'
+import type { WriteChannel } from '../sessions/write-order.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
 import { type BrokenLink, Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
 import type { Body } from '../wire/bodies.ts'
@@ -432,6 +433,11 @@ export class MessagingCore {
   /** Identifies the open connection to a member. It changes when the connection is replaced. */
   connectionId(member: string): number | undefined {
     return this.#machine.connectionId(member)
+  }
+
+  /** @internal Returns the store's channel to the member's most recently connected process. */
+  writeChannel(member: string): WriteChannel | undefined {
+    return this.#machine.peer(member)?.session.writes
   }
 
   /** Whether a handshake has shown that the member supports hearsay's extensions to the memberlist protocol. */

@@ -4,6 +4,7 @@ import { type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { MessagingCore } from '../calls/core.ts'
 import type { ClockMonitor } from '../clocks/clock-monitor.ts'
 import { MessagingError } from '../errors.ts'
+import type { WriteChannel } from '../sessions/write-order.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Replacements } from './replacements.ts'
 
@@ -20,6 +21,9 @@ export interface StoreConnections {
   readonly peers: StorePeers
   readonly clocks: ClockMonitor
   isReplaced(member: string): boolean
+  channelOf(member: string): WriteChannel | undefined
+  /** When the connection to the member broke as it does in a crash, unless it has reconnected. */
+  closedAtMs(member: string): number | undefined
 }
 
 interface StoreConnectionParts extends Pick<StoreConnections, 'clocks'> {
@@ -50,5 +54,11 @@ export function storeConnections(parts: StoreConnectionParts): StoreConnections 
         advice: `allow TCP traffic to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
       }),
   }
-  return { peers, clocks, isReplaced: (member) => replacements.isReplaced(member) }
+  return {
+    peers,
+    clocks,
+    isReplaced: (member) => replacements.isReplaced(member),
+    channelOf: (member) => messaging.writeChannel(member),
+    closedAtMs: (member) => messaging.process(member)?.closedAtMs,
+  }
 }

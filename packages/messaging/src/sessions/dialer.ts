@@ -65,7 +65,10 @@ export class Dialer<Call> {
     this.#retention.unreached(peer, incarnation)
     const verdict = judgeFailedDial(problem, peer)
     this.fail(peer, { problem, detail, retains: verdict !== 'discard', keepsLate: verdict === 'retry' }, now)
-    if (problem === 'memberlist-only') peer.session = new Session(peer.name)
+    if (problem === 'memberlist-only') {
+      peer.session.writes?.close()
+      peer.session = new Session(peer.name)
+    }
     if (peer.session.takeLate()) this.connect(peer)
     else if (verdict === 'retry') this.#retry(peer, now)
   }

@@ -17,6 +17,8 @@ export interface WriteOrder {
 export interface WriteChannel {
   /** The number of local writes that the process has merged or rejected by the time it reads the next frame. */
   readonly sentCount: number
+  /** Whether {@link take} may have a message although no call waits. */
+  readonly hasMessages: boolean
   /** Returns the next message, if one is ready. `isAwaited` says that a call waits for `sentCount` to grow. */
   take(isAwaited: boolean): Uint8Array | undefined
   /** Handles a borrowed store message. Returns false if it is of another kind. */
@@ -25,4 +27,6 @@ export interface WriteChannel {
   abandonSending(): void
   /** Frees a message that has arrived in part. */
   discardUnfinished(): void
+  /** Called when the process has been replaced. */
+  close(): void
 }

@@ -88,7 +88,7 @@ export const outageMutants: readonly Mutant<OutageViolation['checker']>[] = [
     name: 'lost store not reported',
     wrong: 'a member that is cut off leaves with its last write, and without a warning',
     at: 'report-store',
-    change: condition(true),
+    change: condition(false),
     invariants: ['last-write-survives'],
     scenario: 'two-faults',
     seed: 1011,

@@ -214,12 +214,12 @@ it('a replica that leaves right after a join does not wait for the periodic comp
   expect(old.node.member('old')?.status).toBe('left')
 })
 
-it('a flushTimeoutMs that spells out the default, as the daemon does, is no limit for a transfer', async () => {
-  const { cluster, old, leave, keyCount } = await filled({ flushTimeoutMs: 10_000 })
-  const joining = cluster.spawn('new', old)
+it.each([9999, 10_000, 10_001])('a flushTimeoutMs of %i limits a transfer', async (flushTimeoutMs) => {
+  const { cluster, old, leave } = await filled({ flushTimeoutMs })
+  void cluster.spawn('new', old)
   await cluster.wait(1000)
-  await leave()
-  expect([await keyCount(joining), old.warnings]).toEqual([KEYS, []])
+  expect(await leave()).toBeLessThan(flushTimeoutMs + 1000)
+  expect(old.warnings).toContain(LOSS)
 })
 
 it('a replica raises no false alarm if the joiner restarts during the transfer', async () => {

@@ -1,14 +1,13 @@
-/** The store messages that bring a member up to date before a call. Integers are big-endian. */
+/** The messages of a channel, which travel in fragments. Integers are big-endian. */
 import { ByteReader, ByteWriter } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
+import { readDigest, writeDigest } from '../direct/messages.ts'
 import { decodeFullState, encodeFullState, encodePair } from '../replica/codec.ts'
 import { BUCKETS } from '../replica/digests.ts'
 import { NEVER } from '../rules/type-rules.ts'
-import { readAll, readDigest, writeDigest } from './messages.ts'
 
-/** The kinds of store messages. They continue those of `messages.ts`. */
+/** The kind of the store message that carries a fragment. */
 export const FRAGMENT = 10
-export const CHECK_RESULT = 11
 
 /** Maximum size of the pairs that are merged on arrival, and of a fragment. */
 export const MAX_FRAGMENT_BYTES = 32 * 1024
@@ -27,12 +26,12 @@ export type Check =
   | { readonly type: 'buckets'; readonly digests: readonly number[] }
 
 /** `immediate` pairs are merged before the next frame is read, and `queued` ones before the next check is answered. */
-export type WritesMessage =
+export type SyncMessage =
   | { readonly type: 'immediate' | 'queued'; readonly pairs: Uint8Array }
   | (Check & { readonly id: number })
 
 /** Encodes a message as one or more store messages. */
-export function* fragmentsOf(message: WritesMessage): Generator<Uint8Array, void> {
+export function* fragmentsOf(message: SyncMessage): Generator<Uint8Array, void> {
   const bytes = concatBytes([
     Uint8Array.of(Type[message.type]),
     'pairs' in message ? message.pairs : checkBytes(message),
@@ -62,7 +61,7 @@ export class Fragments {
   #sizeBytes = 0
 
   /** Adds a borrowed fragment, and returns the message that it completes. Throws a DecodeError if malformed. */
-  add(fragment: Uint8Array): WritesMessage | undefined {
+  add(fragment: Uint8Array): SyncMessage | undefined {
     const reader = new ByteReader(fragment.subarray(1))
     const flags = reader.u8()
     if (flags & FIRST) [this.#parts, this.#sizeBytes] = [[], 0]
@@ -83,7 +82,7 @@ export class Fragments {
   }
 }
 
-function decodeMessage(bytes: Uint8Array): WritesMessage | undefined {
+function decodeMessage(bytes: Uint8Array): SyncMessage | undefined {
   const reader = new ByteReader(bytes)
   const type = reader.u8()
   if (type === Type.immediate && reader.remaining <= MAX_FRAGMENT_BYTES)
@@ -97,20 +96,4 @@ function decodeMessage(bytes: Uint8Array): WritesMessage | undefined {
   const digests = Array.from({ length }, () => readDigest(reader))
   if (type === Type.buckets) return { type: 'buckets', id, digests }
   return { type: 'keys', id, digests, keys: decodeFullState(reader.rest(), length).pairs.map(({ key }) => key) }
-}
-
-export function encodeCheckResult(id: number, positions: readonly number[]): Uint8Array {
-  const out = new ByteWriter()
-  out.u8(CHECK_RESULT)
-  out.u32(id)
-  for (const position of positions) out.u16(position)
-  return out.finish()
-}
-
-/** Throws a DecodeError if malformed. */
-export function decodeCheckResult(bytes: Uint8Array): { readonly id: number; readonly positions: Set<number> } {
-  const reader = new ByteReader(bytes.subarray(1))
-  const id = reader.u32()
-  if (reader.remaining > 2 * MAX_CHECKED_KEYS) reader.fail('malformed', 'the result has too many positions')
-  return { id, positions: new Set(readAll(reader, () => reader.u16())) }
 }

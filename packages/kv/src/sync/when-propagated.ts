@@ -1,6 +1,6 @@
 /**
- * Waits until other members have a value. A member confirms a value by sending its own state, or by gossiping the
- * change, which it does only after merging it. This works with members of any implementation. State relayed by a third
+ * Waits until other members have a value. A connected member confirms it through a sync. Any other confirms it by
+ * sending its own state, or by gossiping the change, which it does only after merging it. State relayed by a third
  * member confirms nothing, and a member that restarts must confirm again.
  */
 
@@ -12,8 +12,6 @@ import type { Remedies } from '../contract/remedies.ts'
 import type { KvSystem, UnixMs } from '../contract/system.ts'
 import type { MemberReport } from '../replica/inputs-effects.ts'
 import { rulesOf } from '../rules/resolve.ts'
-import { ConfirmationRequests, type ConfirmingPeers } from './confirmation-requests.ts'
-import type { DirectReplicator } from './direct-replicator.ts'
 import type { Wanted } from './wanted.ts'
 
 /**
@@ -103,7 +101,6 @@ export class Propagations {
   readonly #remedies: Remedies
   readonly #isOnlyForHearsay: (codecId: string) => boolean
   readonly #waits = new Set<Wait>()
-  readonly #requests: ConfirmationRequests
   /** The current round. It advances only while there are waits. */
   #round = 0
   /** The last state request to each process. Cleared when no wait is left. */
@@ -114,8 +111,8 @@ export class Propagations {
   #nextRequestRound = 0
   #disarm: Disarm | undefined
   host: KvHost | undefined
-  /** Direct replication, used to request confirmations over connections. */
-  peers: (ConfirmingPeers & Pick<DirectReplicator, 'isReplicatedDirectly'>) | undefined
+  /** Set if the store has connections. `sync` resolves with the keys that the member has rejected. */
+  peers: { isConnectable(member: string): boolean; sync(member: string, value: Wanted): Promise<string[]> } | undefined
 
   /** Whether other members are meant to have this member's writes, even if none is listed. */
   expectsOthers: (isOnlyForHearsay: boolean) => boolean = () => false
@@ -124,7 +121,6 @@ export class Propagations {
     this.#isOnlyForHearsay = isOnlyForHearsay
     this.#remedies = remedies
     this.#system = system
-    this.#requests = new ConfirmationRequests(system)
   }
 
   /**
@@ -244,7 +240,6 @@ export class Propagations {
   /** Rejects all waits. */
   close(cause: unknown): void {
     for (const wait of [...this.#waits]) wait.abort(cause)
-    this.#requests.close()
     this.#disarm?.()
     this.#disarm = undefined
   }
@@ -267,6 +262,7 @@ export class Propagations {
   }
 
   #prove(wait: Wait, member: string): void {
+    if (!this.#waits.has(wait)) return
     wait.proven.add(member)
     wait.received.delete(member)
     const requested = this.#requested.get(member)
@@ -313,31 +309,30 @@ export class Propagations {
     else this.#requested.clear()
   }
 
-  /** Sends the value to unconfirmed members over connections, with a request for a receipt after the merge. */
+  /** Starts a sync with the unconfirmed members that have connections. */
   #requestConfirmations(wait: Wait): void {
     const { peers } = this
     if (peers === undefined) return
     const requested = (this.host?.memberNames?.() ?? []).filter((name) => {
       const process = this.processOf(name)
       const isDue = (wait.retryAtRound.get(process) ?? 0) <= this.#round
-      return isDue && !wait.proven.has(process) && this.#counts(name, wait) && peers.isReplicatedDirectly(name)
+      return isDue && !wait.proven.has(process) && this.#counts(name, wait) && peers.isConnectable(name)
     })
-    if (requested.length === 0) return
-    requested.length = Math.min(requested.length, MAX_ASKED_PEERS)
-    // A member may restart between its receipt and the callback.
-    const processes = new Map(requested.map((name) => [name, this.processOf(name)]))
-    for (const process of processes.values()) wait.retryAtRound.set(process, Number.POSITIVE_INFINITY)
-    this.#requests.request(peers, wait.wanted, requested, (member, isAccepted) => {
-      const process = processes.get(member) ?? this.processOf(member)
-      if (!this.#waits.has(wait)) return
-      if (isAccepted) this.#prove(wait, process)
-      else wait.retryAtRound.set(process, this.#round + (isAccepted === undefined ? 1 : MAX_PAUSE_ROUNDS))
-    })
+    for (const name of requested.slice(0, MAX_ASKED_PEERS)) {
+      // A member may restart before its reply is handled.
+      const process = this.processOf(name)
+      const retryAfter = (rounds: number): void => void wait.retryAtRound.set(process, this.#round + rounds)
+      retryAfter(Number.POSITIVE_INFINITY)
+      peers.sync(name, wait.wanted).then(
+        (refused) => (refused.length > 0 ? retryAfter(MAX_PAUSE_ROUNDS) : this.#prove(wait, process)),
+        () => retryAfter(1),
+      )
+    }
   }
 
   /** Starts a full-state exchange with the unconfirmed member whose state was requested least recently. */
   #requestState(waits: readonly Wait[]): void {
-    const others = (this.host?.memberNames?.() ?? []).filter((name) => !this.peers?.isReplicatedDirectly(name))
+    const others = (this.host?.memberNames?.() ?? []).filter((name) => !this.peers?.isConnectable(name))
     const names = new Map(others.map((name) => [this.processOf(name), name]))
     for (const process of this.#requested.keys()) if (!names.has(process)) this.#requested.delete(process)
     let next: string | undefined

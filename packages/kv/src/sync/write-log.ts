@@ -1,0 +1,132 @@
+/** Numbers this member's writes, and records how far each other member is known to have them. */
+import type { KvBroadcast } from '../contract/delegate.ts'
+import { reserveOf } from '../replica/reserves.ts'
+
+/** Maximum memory for the latest writes. Older writes are known only by their keys. */
+export const MAX_LOGGED_BYTES = 1024 * 1024
+/** Number of recent writes whose keys are remembered even after the store has purged them. */
+export const MAX_PURGED_WRITES = 4096
+/** Maximum number of members whose progress is remembered. The one that was updated longest ago is forgotten first. */
+export const MAX_TRACKED_MEMBERS = 1024
+/** Memory overhead of a logged write and of each of its names, in addition to its payload. */
+const WRITE_OVERHEAD_BYTES = 192
+const NAME_OVERHEAD_BYTES = 32
+
+export interface LoggedWrite extends Pick<KvBroadcast, 'key' | 'names' | 'payload'> {
+  readonly atMs: number
+}
+
+/** Whether a key's writes are numbered. Rings and delay beacons are rewritten on timers, and would slow calls. */
+export const isOrdered = (key: string, codecId: string): boolean =>
+  reserveOf(key, codecId) !== 'rings' && codecId !== 'propagationDelayTracker'
+
+/** Whether a key is the application's. Ring entries, published state and delay beacons describe a running member. */
+export const isApplicationData = (key: string, codecId: string): boolean =>
+  isOrdered(key, codecId) && reserveOf(key, codecId) === undefined
+
+const sizeOf = ({ payload, names }: LoggedWrite): number =>
+  payload.length + WRITE_OVERHEAD_BYTES + NAME_OVERHEAD_BYTES * names.length
+
+interface LoggedStore {
+  readonly size: number
+  entry(key: string): unknown
+}
+
+export class WriteLog {
+  // Invariants: `#bytes` is the size of the writes from `#start` on, and at most MAX_LOGGED_BYTES. At most half of
+  // `#writes` is discarded. No number in `#latest` or `#progress` exceeds `count`, and `#confirmed` and `removals` are
+  // subsets of `#latest`.
+  /** The number of writes so far, which is also the number of the latest. */
+  count = 0
+  /** The number of local changes so far, including those that are not numbered. */
+  editCount = 0
+  /** The keys that a write has left without a value. Unlike a value that has expired, that matters to other members. */
+  readonly removals: Set<string> = new Set()
+  readonly #store: LoggedStore
+  readonly #incarnationOf: (member: string) => number | undefined
+  /** The latest writes. Those before `#start` have been discarded. */
+  #writes: (LoggedWrite | undefined)[] = []
+  #start = 0
+  #keepsWrites = false
+  #bytes = 0
+  /** The number of the latest write to each key. */
+  readonly #latest = new Map<string, number>()
+  /** The keys whose latest write a member has confirmed apart from the other writes. */
+  readonly #confirmed = new Set<string>()
+  /** For each member, the number up to which it has every write. A new incarnation may be a new process. */
+  readonly #progress = new Map<string, { readonly incarnation: number | undefined; count: number }>()
+
+  constructor(store: LoggedStore, incarnationOf: (member: string) => number | undefined) {
+    this.#store = store
+    this.#incarnationOf = incarnationOf
+  }
+
+  /** Makes {@link writesAfter} work for later writes, which costs memory. */
+  keepWrites(): void {
+    this.#keepsWrites = true
+  }
+
+  /** `isRemoval` says that the key has no visible value after the write. */
+  add({ key, names, payload }: KvBroadcast, codecId: string, atMs: number, isRemoval = false): void {
+    this.editCount++
+    if (!isOrdered(key, codecId)) return
+    this.#latest.set(key, ++this.count) // mutant: write-logged
+    if (this.#confirmed.size > 0) this.#confirmed.delete(key)
+    if (isRemoval) this.removals.add(key)
+    if (this.#keepsWrites) this.#keep({ key, names, payload, atMs })
+    if (this.#latest.size > this.#store.size + 2 * MAX_PURGED_WRITES) this.#forgetPurgedKeys()
+  }
+
+  /** Returns all writes after the first `count`, or `undefined` if some have been discarded. */
+  writesAfter(count: number): readonly LoggedWrite[] | undefined {
+    const start = this.#writes.length - (this.count - count)
+    return start < this.#start ? undefined : (this.#writes.slice(start) as LoggedWrite[])
+  }
+
+  /** Returns the keys of all writes after the first `count`. */
+  keysAfter(count: number): string[] {
+    const keys: string[] = []
+    for (const [key, latest] of this.#latest) if (latest > count) keys.push(key)
+    return keys
+  }
+
+  /** Records that a member has received the writes after the first `from`, up to the number `to`. */
+  delivered(member: string, from: number, to: number): void {
+    const known = this.countOf(member)
+    if (known < from || known >= to) return
+    this.#progress.delete(member)
+    this.#progress.set(member, { incarnation: this.#incarnationOf(member), count: to })
+    if (this.#progress.size > MAX_TRACKED_MEMBERS) this.#progress.delete(this.#progress.keys().next().value!)
+  }
+
+  /** Records that a member has confirmed the value that a key had after `count` writes. */
+  confirmed(key: string, count: number): void {
+    if ((this.#latest.get(key) ?? Number.POSITIVE_INFINITY) <= count) this.#confirmed.add(key)
+  }
+
+  /** Returns the written keys that {@link confirmed} has not covered, each with the number of its latest write. */
+  unconfirmed(): (readonly [key: string, write: number])[] {
+    return [...this.#latest].filter(([key]) => !this.#confirmed.has(key))
+  }
+
+  /** Returns the number up to which the member's current process has merged or rejected every write. */
+  countOf(member: string): number {
+    const { incarnation, count = 0 } = this.#progress.get(member) ?? {}
+    return (this.#incarnationOf(member) ?? incarnation) === incarnation ? count : 0
+  }
+
+  #keep(write: LoggedWrite): void {
+    this.#writes.push(write)
+    for (this.#bytes += sizeOf(write); this.#bytes > MAX_LOGGED_BYTES; this.#writes[this.#start++] = undefined)
+      this.#bytes -= sizeOf(this.#writes[this.#start]!)
+    if (2 * this.#start <= this.#writes.length) return
+    this.#writes = this.#writes.slice(this.#start)
+    this.#start = 0
+  }
+
+  #forgetPurgedKeys(): void {
+    for (const [key, latest] of this.#latest)
+      if (latest <= this.count - MAX_PURGED_WRITES && this.#store.entry(key) === undefined)
+        for (const table of [this.#latest, this.#confirmed, this.removals]) table.delete(key)
+  }
+}

@@ -1,0 +1,117 @@
+// Goal: a peer that has visibly exited is not waited for, while a silent peer is, and so is the cluster of a job.
+// Method: whole nodes on virtual time. A crashed process closes its connections, and its host refuses new ones.
+import { defineKey, lastWriterMap, type NodeOptions, register } from '@hearsay/node'
+import { describe, expect, it } from 'vitest'
+import { Cluster, type Member } from '../../../../kit/simulation/cluster.ts'
+import { losesWrites } from '../../../../kit/simulation/leaving.ts'
+
+const WARNING = 'HEARSAY_STORE_NOT_TRANSFERRED'
+const key = defineKey<number>('key')
+
+describe.each(['direct', 'gossip'] as const)('with %s replication', (replication) => {
+  /** `a` is the seed of the others. */
+  async function start(...names: string[]) {
+    const cluster = new Cluster()
+    const a = await cluster.start('a', undefined, { replication })
+    const members = [a]
+    for (const name of names) members.push(await cluster.start(name, a, { replication }))
+    await cluster.wait(3000)
+    const untilDead = ({ node }: Member, name: string) =>
+      cluster.until(() => node.member(name)?.status === 'dead', 60_000)
+    const write = ({ node }: Member) => cluster.finish(node.kv.key(key).set(1))
+    const leave = ({ node }: Member) => cluster.finish(losesWrites(node.leave()))
+    const isPropagatedWithin = async ({ node }: Member, ms: number): Promise<boolean> => {
+      let isPropagated = false
+      node.kv.whenPropagated('key').then(
+        () => (isPropagated = true),
+        () => {},
+      )
+      await cluster.wait(ms)
+      return isPropagated
+    }
+    return { cluster, members: members as [Member, Member, Member], untilDead, write, leave, isPropagatedWithin }
+  }
+
+  it.each([0, 120_000])('whenPropagated skips the only peer, which exits after %i idle ms', async (idleMs) => {
+    const { cluster, members, untilDead, write, isPropagatedWithin } = await start('b')
+    const [a, b] = members
+    await cluster.wait(idleMs)
+    b.process.crash()
+    await untilDead(a, 'b')
+    await write(a)
+    expect(await isPropagatedWithin(a, 300)).toBe(true)
+  })
+
+  it.each(['before', 'after'])('a leave %s the only peer is declared dead resolves, and warns', async (order) => {
+    const { members, untilDead, write, leave } = await start('b')
+    const [a, b] = members
+    b.process.crash()
+    if (order === 'after') await untilDead(a, 'b')
+    await write(a)
+    expect([await leave(a), a.warnings.includes(WARNING)]).toEqual([false, true])
+  })
+
+  it.each([0, 100, 5000])('no leave of a full stop rejects after an exit, with %i ms between them', async (gapMs) => {
+    const { cluster, members, untilDead, write } = await start('b', 'c')
+    const [a, b, c] = members
+    c.process.crash()
+    for (const member of [a, b]) await untilDead(member, 'c')
+    await write(a)
+    const first = losesWrites(a.node.leave())
+    await cluster.wait(gapMs)
+    await write(b)
+    expect(await cluster.finish(Promise.all([first, losesWrites(b.node.leave())]))).toEqual([false, false])
+  })
+
+  it('waits for a peer that has fallen silent, and the leave rejects', async () => {
+    const { cluster, members, untilDead, write, leave, isPropagatedWithin } = await start('b')
+    const [a, b] = members
+    cluster.isolate(a, [b])
+    await untilDead(a, 'b')
+    await write(a)
+    expect([await isPropagatedWithin(a, 60_000), await leave(a)]).toEqual([false, true])
+  })
+
+  it('a job waits although its only peer has exited, and its leave rejects', async () => {
+    const { members, untilDead, write, leave, isPropagatedWithin } = await start('job')
+    const [a, job] = members
+    a.process.crash()
+    await untilDead(job, 'a')
+    await write(job)
+    expect([await isPropagatedWithin(job, 60_000), await leave(job)]).toEqual([false, true])
+  })
+})
+
+describe('a job whose seed is stale', () => {
+  const edits: Record<string, (kv: Member['node']['kv']) => Promise<unknown>> = {
+    'sets a key': (kv) => kv.key(key).set(1),
+    'deletes a key': (kv) => kv.delete('key'),
+    'deletes a typed key': (kv) => kv.key(key).delete(),
+    'removes an entry of a map': (kv) => kv.update('map', lastWriterMap(), (map) => map.delete('x')),
+    'clears a register': (kv) => kv.update('key', register, (old) => old.clear()),
+  }
+
+  async function startJob(options?: NodeOptions) {
+    const cluster = new Cluster()
+    const job = await cluster.start('job', undefined, { join: [cluster.hosts.add().address], ...options })
+    return { cluster, kv: job.node.kv, leave: () => cluster.finish(losesWrites(job.node.leave())) }
+  }
+
+  it.each(Object.keys(edits).flatMap((edit) => [0, 700_000].map((ms) => [edit, ms] as const)))(
+    '%s, and its leave rejects %i ms later',
+    async (edit, ms) => {
+      const { cluster, kv, leave } = await startJob()
+      await cluster.finish(edits[edit]!(kv))
+      await cluster.wait(ms)
+      expect(await leave()).toBe(true)
+    },
+  )
+
+  it('leaves quietly if it has only read, or its write has expired', async () => {
+    const { cluster, kv, leave } = await startJob()
+    kv.key(key).get()
+    await cluster.finish(kv.key(key).set(1, { ttlMs: 100 }))
+    await cluster.wait(200)
+    expect(await leave()).toBe(false)
+  })
+})
