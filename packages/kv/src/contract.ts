@@ -1,2 +1,2 @@
 /** The entry point for packages that define value types. */
-export type * from './contract/value-type.ts'
+export type * from './types/value-type.ts'

@@ -1,10 +1,8 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
-export { PublishedState } from './clients/published-state.ts'
-export type { KvBroadcast } from './contract/delegate.ts'
-export { valueTypeProblems } from './contract/options.ts'
 export { isStorePair } from './member/shared-channel.ts'
 export { leaveChecks } from './member/store-replication.ts'
+export { PublishedState } from './published/published-state.ts'
 export {
   decodeFullState,
   decodePair,
@@ -24,4 +22,6 @@ export { PUBLISHED_PREFIX } from './replica/reserves.ts'
 export { LOG_PAIR } from './replica/stale-data.ts'
 export type { SavedStore, SavedValues } from './store/saved-store.ts'
 export { DEFAULT_BUCKETS_S, Histogram } from './telemetry/metrics.ts'
+export type { KvBroadcast } from './types/delegate.ts'
+export { valueTypeProblems } from './types/options.ts'
 export { toJsonValue } from './values/msgpack.ts'

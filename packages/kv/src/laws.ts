@@ -1,7 +1,7 @@
 /** Property tests for the algebraic laws of a value type, usable with any test library. */
 import assert from 'node:assert/strict'
-import { asUnixMs, type UnixMs } from './contract/system.ts'
-import type { Merged, ValueType } from './contract/value-type.ts'
+import { asUnixMs, type UnixMs } from './types/system.ts'
+import type { Merged, ValueType } from './types/value-type.ts'
 
 /** The test functions of Vitest, `node:test` or a similar library. */
 export interface TestLibrary {

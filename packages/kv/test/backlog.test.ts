@@ -1,7 +1,7 @@
 // A backlog of thousands of changes does not delay a new one, and every change is eventually sent.
 import { describe, expect, it } from 'vitest'
-import type { QueuedBroadcast } from '../src/contract/delegate.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import type { QueuedBroadcast } from '../src/types/delegate.ts'
 import { register } from '../src/values/register.ts'
 
 /** Creates a store with a gossip queue that the test drains manually. */

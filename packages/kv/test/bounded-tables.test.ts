@@ -1,7 +1,12 @@
 // The tables that remember peers, deletions and changes keep to their limits, and forget what has ended.
 import { describe, expect, it, vi } from 'vitest'
-import { AntiEntropy, type ComparedStore, type ComparisonInput, MAX_DISAGREEMENTS } from '../src/direct/anti-entropy.ts'
-import { MAX_COMPARED_TYPES } from '../src/direct/messages.ts'
+import {
+  AntiEntropy,
+  type ComparedStore,
+  type ComparisonInput,
+  MAX_DISAGREEMENTS,
+} from '../src/anti-entropy/anti-entropy.ts'
+import { MAX_COMPARED_TYPES } from '../src/connections/messages.ts'
 import { asUnixMs, register } from '../src/index.ts'
 import { encodePair } from '../src/replica/codec.ts'
 import { bucketOf, digestOf, placeOf } from '../src/replica/digests.ts'

@@ -1,11 +1,11 @@
 // Tests of the store wrappers `prefixed` and `MultiClient`.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type KvClient, MultiClient, prefixed } from '../src/clients/clients.ts'
-import { KvError } from '../src/contract/errors.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import type { KvChange } from '../src/store/subscribers.ts'
+import { KvError } from '../src/types/errors.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
+import { type KvClient, MultiClient, prefixed } from '../src/wrappers.ts'
 
 const names = (client: { get: KvStore['get'] }, key: string) =>
   [...(client.get(key, lastWriterMap) ?? [])].map(([name]) => name)

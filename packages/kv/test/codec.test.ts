@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { asUnixMs } from '../src/contract/system.ts'
 import { decodeFullState, decodePair, encodeFullState, encodePair, type KvPair } from '../src/replica/codec.ts'
+import { asUnixMs } from '../src/types/system.ts'
 
 const hex = (text: string) => Uint8Array.from(Buffer.from(text.replace(/\s+/g, ''), 'hex'))
 

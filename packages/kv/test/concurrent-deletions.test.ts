@@ -1,8 +1,8 @@
 // Goal: a deletion removes what was written before it, also if that has not arrived, and loses nothing else.
 
 import { describe, expect, it } from 'vitest'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { counter, defineKey, lastWriterMap, orSet, register } from '../src/index.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { growOnlySet } from './grow-only-set.ts'
 import { StorePeer } from './store-peer.ts'
 import { Stores } from './stores.ts'

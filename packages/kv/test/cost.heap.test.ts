@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { countSteps } from '../../../tests/kit/steps.ts'
-import type { AnyValueType } from '../src/contract/value-type.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
 import { register } from '../src/values/register.ts'

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { asUnixMs } from '../src/contract/system.ts'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replica/codec.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { Counter, type CounterAddOptions, counter } from '../src/values/counter.ts'
 import { Stores } from './stores.ts'
 

@@ -1,9 +1,9 @@
 // Tests the counter's merge laws, and that no add is lost or counted twice.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { checkLaws } from '../src/laws.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { Counter, counter } from '../src/values/counter.ts'
 import { encodeValue, type PlainValue } from '../src/values/msgpack.ts'
 

@@ -1,7 +1,8 @@
 /** Helpers shared by the quick and the long tests of the same name. */
-import type { KvStoreOptions } from '../src/contract/options.ts'
+
 import { decodeFullState } from '../src/replica/codec.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import type { KvStoreOptions } from '../src/types/options.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

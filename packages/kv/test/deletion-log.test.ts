@@ -1,10 +1,10 @@
 // Tests the deletion log: its merge, its size limit, its replication, and its effect on stored values.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/contract/system.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { DeletionLog, RECORDS_PER_STEP } from '../src/replica/deletion-log.ts'
 import { NEVER } from '../src/rules/type-rules.ts'
+import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/types/system.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'

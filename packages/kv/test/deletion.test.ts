@@ -1,9 +1,9 @@
 // Tests deleting and purging keys under dskit's rules.
 import { describe, expect, it } from 'vitest'
-import type { KvMachineOptions } from '../src/contract/options.ts'
-import { asUnixMs } from '../src/contract/system.ts'
 import { decodePair, encodePair } from '../src/replica/codec.ts'
 import { Deletions } from '../src/replica/unknown-deletions.ts'
+import type { KvMachineOptions } from '../src/types/options.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { contents, gossip, mapType, Peer, START, stateOf, stickyType } from './machine-peer.ts'
 
 const peerOf = (options: KvMachineOptions = {}): Peer => new Peer(options, [stickyType])

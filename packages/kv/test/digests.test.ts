@@ -1,8 +1,8 @@
 // Digests are computed in steps, between which the store may change.
 import { expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { encodePair } from '../src/replica/codec.ts'
 import { selectEntries } from '../src/replica/digests.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { mapType, Peer, stateOf } from './machine-peer.ts'
 
 function selectedDigest(name: string): number | undefined {

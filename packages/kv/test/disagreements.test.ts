@@ -2,9 +2,9 @@
 // expiry under different clocks for a disagreement.
 import { describe, expect, it } from 'vitest'
 import { recorded } from '../../../tests/kit/simulation/seeds.ts'
-import type { KvStoreOptions } from '../src/contract/options.ts'
-import { asUnixMs, type KvSystem } from '../src/contract/system.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
+import type { KvStoreOptions } from '../src/types/options.ts'
+import { asUnixMs, type KvSystem } from '../src/types/system.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'

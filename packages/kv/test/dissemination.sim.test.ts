@@ -1,7 +1,7 @@
 // Tests direct connections with large clusters, values and bursts.
 import { describe, expect, it } from 'vitest'
 import { nightlyOnly } from '../../../vitest.runs.ts'
-import { MAX_PAIR_BYTES } from '../src/direct/messages.ts'
+import { MAX_PAIR_BYTES } from '../src/connections/messages.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
 import { gossiped, lacking, pairsMessages, write } from './dissemination-fixtures.ts'

@@ -1,7 +1,8 @@
 /** A store among dskit servers. The ring type, the member list and the servers' states are stand-ins. */
-import type { QueuedBroadcast } from '../src/contract/delegate.ts'
+
 import { asUnixMs, KvStore } from '../src/index.ts'
 import { decodeFullState, encodeFullState, encodePair } from '../src/replica/codec.ts'
+import type { QueuedBroadcast } from '../src/types/delegate.ts'
 import { START, stateOf, stickyType } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

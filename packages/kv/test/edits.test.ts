@@ -1,8 +1,8 @@
 // Tests of local edits by compare-and-set.
 import { describe, expect, it } from 'vitest'
-import { KvError } from '../src/contract/errors.ts'
 import { defineKey } from '../src/store/define-key.ts'
 import { MAX_RETRY_HOLD_MS } from '../src/store/retry-queues.ts'
+import { KvError } from '../src/types/errors.ts'
 import { counter } from '../src/values/counter.ts'
 import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'

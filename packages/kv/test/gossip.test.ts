@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { asUnixMs } from '../src/contract/system.ts'
 import { decodePair, encodePair } from '../src/replica/codec.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { contents, gossip, mapType, Peer, pushPull, stateOf } from './machine-peer.ts'
 import { unfrozen } from './unfrozen.ts'
 

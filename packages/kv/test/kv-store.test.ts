@@ -1,10 +1,10 @@
 // Tests what a store receives and sends through its delegate.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { Entry } from '../src/replica/entry.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import type { KvRejection } from '../src/store/subscribers.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
 import { contents, mapType, START, stateOf } from './machine-peer.ts'

@@ -1,7 +1,7 @@
 // Each law check must fail for a type that violates the law.
 import { describe, expect, it } from 'vitest'
-import type { ValueType } from '../src/contract/value-type.ts'
 import { checkLaws, type Law, type Random } from '../src/laws.ts'
+import type { ValueType } from '../src/types/value-type.ts'
 
 /** When an entry was written, and whether it was removed. */
 type State = ReadonlyMap<string, { readonly at: number; readonly gone: boolean }>

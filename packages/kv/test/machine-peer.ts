@@ -1,9 +1,9 @@
-import type { KvBroadcast } from '../src/contract/delegate.ts'
-import type { KvMachineOptions } from '../src/contract/options.ts'
-import { asUnixMs } from '../src/contract/system.ts'
 import { decodeFullState, decodePair } from '../src/replica/codec.ts'
 import type { KvEffect, KvInput, KvOutcome, PairChannel } from '../src/replica/inputs-effects.ts'
 import { KvMachine } from '../src/replica/machine.ts'
+import type { KvBroadcast } from '../src/types/delegate.ts'
+import type { KvMachineOptions } from '../src/types/options.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { type LastWriterMapJson, lastWriterMap } from '../src/values/last-writer-map.ts'
 
 /** The map type used in the tests. */

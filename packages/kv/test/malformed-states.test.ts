@@ -1,8 +1,8 @@
 // A store reports the malformed part of a full state, and merges the rest.
 import { expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
 import { LOG_PAIR } from '../src/replica/stale-data.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { mapType, stateOf } from './machine-peer.ts'
 import { StorePeer } from './store-peer.ts'
 

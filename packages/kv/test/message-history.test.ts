@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { QueuedBroadcast } from '../src/contract/delegate.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import type { QueuedBroadcast } from '../src/types/delegate.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { stickyType } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'

@@ -1,7 +1,7 @@
 // A value that was read cannot be edited, and storing it again never removes later writes.
 import { describe, expect, it } from 'vitest'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { counter, defineKey, type KvStore, lastWriterMap, MultiClient, orSet, register } from '../src/index.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { Stores } from './stores.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: one table for the states of every type

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { NEIGHBOURS, Overlay } from '../src/direct/overlay.ts'
+import { NEIGHBOURS, Overlay } from '../src/connections/overlay.ts'
 
 const named = (count: number) => Array.from({ length: count }, (_, index) => `m${String(index).padStart(5, '0')}`)
 const viewOf = (self: string, all: readonly string[], previous?: Overlay) =>

@@ -1,14 +1,14 @@
 // Packing values as encoded pairs, and updating sizes and digests incrementally, must be invisible to readers and
 // peers.
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
-import type { AnyValueType, ValueType } from '../src/contract/value-type.ts'
 import { decodeFullState, decodePair, encodePair } from '../src/replica/codec.ts'
 import { MAX_DECODED_KEYS } from '../src/replica/decoded-states.ts'
 import { BUCKETS, BucketDigests } from '../src/replica/digests.ts'
 import { Entry } from '../src/replica/entry.ts'
 import { KvMachine } from '../src/replica/machine.ts'
 import { ENCODE_AFTER_MS } from '../src/store/encode-ahead.ts'
+import { asUnixMs } from '../src/types/system.ts'
+import type { AnyValueType, ValueType } from '../src/types/value-type.ts'
 import { builtInTypes } from '../src/values/built-in-types.ts'
 import type { WriteOptions } from '../src/values/common.ts'
 import { type Counter, counter } from '../src/values/counter.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import type { PairChannel } from '../src/replica/inputs-effects.ts'
 import { PairQueue } from '../src/store/pair-queue.ts'
+import { asUnixMs } from '../src/types/system.ts'
 
 const item = (key: string, tag: number, channel: PairChannel = 'broadcast', sizeBytes = 1) => ({
   channel,

@@ -1,7 +1,7 @@
 // A local partition owner claims only what no other program uses.
 import { expect, it } from 'vitest'
+import { EntryOrigins } from '../src/dskit/entry-origins.ts'
 import type { Entry } from '../src/replica/entry.ts'
-import { EntryOrigins } from '../src/replica/entry-origins.ts'
 
 const partitionOf: Record<string, string> = { alone: '1', sharing: '2', server: '2' }
 const state = ['1', '2', '3', ...Object.keys(partitionOf)]

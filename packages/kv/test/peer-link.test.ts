@@ -1,7 +1,7 @@
 // A link's timeouts detect a stalled member, and do not blame a live one for the time that a batch has been queued.
 import { expect, it } from 'vitest'
-import { AckTimeout, MAX_ACK_TIMEOUT_MS, MIN_ACK_TIMEOUT_MS } from '../src/direct/ack-timeout.ts'
-import { MAX_IN_FLIGHT_BYTES, PeerLink, type Pending } from '../src/direct/peer-link.ts'
+import { AckTimeout, MAX_ACK_TIMEOUT_MS, MIN_ACK_TIMEOUT_MS } from '../src/connections/ack-timeout.ts'
+import { MAX_IN_FLIGHT_BYTES, PeerLink, type Pending } from '../src/connections/peer-link.ts'
 
 /** Returns a link that was given the batches 1 and 2 at time 0. */
 function setUp(sizeBytes: number, relayHops = 0) {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { type ChangeNote, PendingChanges } from '../src/replica/pending-changes.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { contents, mapType, stateOf } from './machine-peer.ts'
 
 const note = (key: string, version: number): ChangeNote => ({

@@ -1,9 +1,9 @@
 // A propagation wait resolves when members have confirmed the value, and not before.
 import { describe, expect, it } from 'vitest'
-import type { QueuedBroadcast } from '../src/contract/delegate.ts'
-import type { KvError } from '../src/contract/errors.ts'
 import { KvStore } from '../src/store/kv-store.ts'
 import { PROOF_ROUND_MS } from '../src/sync/when-propagated.ts'
+import type { QueuedBroadcast } from '../src/types/delegate.ts'
+import type { KvError } from '../src/types/errors.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
 import { register } from '../src/values/register.ts'

@@ -1,6 +1,6 @@
 // A live member's published state stays readable, and a departed member's is removed. The member list is a stand-in.
 import { describe, expect, it } from 'vitest'
-import { PublishedState } from '../src/clients/published-state.ts'
+import { PublishedState } from '../src/published/published-state.ts'
 import { PUBLISHED_PREFIX } from '../src/replica/reserves.ts'
 import { mapType } from './machine-peer.ts'
 import { watched } from './peer-network.ts'

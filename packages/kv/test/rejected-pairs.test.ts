@@ -1,8 +1,8 @@
 // Tests of received pairs with an unknown type, an empty key or a corrupt value.
 import { describe, expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { decodePair, encodeFullState, encodePair, type KvPair } from '../src/replica/codec.ts'
 import { MAX_UNDECLARED_BYTES } from '../src/replica/unmerged-pairs.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { contents, mapType, Peer, stateOf } from './machine-peer.ts'
 
 const pair = (fields: Partial<KvPair>): Uint8Array =>

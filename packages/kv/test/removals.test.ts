@@ -1,7 +1,7 @@
 // A record of the deletion log removes exactly the writes that it covers, and no sooner than their replacement expires.
 import { expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
-import type { Removal } from '../src/contract/value-type.ts'
+import { asUnixMs } from '../src/types/system.ts'
+import type { Removal } from '../src/types/value-type.ts'
 import { coveringRemoval, deletion, replacement } from '../src/values/removals.ts'
 import { START } from './machine-peer.ts'
 

@@ -1,7 +1,7 @@
 // The repairs of anti-entropy.
 import { expect, it } from 'vitest'
-import { MAX_PAIR_BYTES } from '../src/direct/messages.ts'
-import { Repairs } from '../src/direct/repairs.ts'
+import { Repairs } from '../src/anti-entropy/repairs.ts'
+import { MAX_PAIR_BYTES } from '../src/connections/messages.ts'
 import type { Entry } from '../src/replica/entry.ts'
 import { Counters } from '../src/telemetry/metrics.ts'
 

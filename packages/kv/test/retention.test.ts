@@ -1,8 +1,8 @@
 // Tests which option determines the retention of tombstones inside a value.
 import { describe, expect, it } from 'vitest'
-import type { KvStoreOptions } from '../src/contract/options.ts'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import type { KvStoreOptions } from '../src/types/options.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'

@@ -1,9 +1,9 @@
 // A store logs rejected values once a minute per reason, and identifies the wrong clock.
 import { LOG_PERIOD_MS, MAX_LOGGED_SUBJECTS } from '@hearsay/runtime/internal'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { nodeSystem } from '../src/contract/system.ts'
 import { asUnixMs, KvStore, lastWriterMap, orSet, register } from '../src/index.ts'
 import { encodeFullState, encodePair } from '../src/internal.ts'
+import { nodeSystem } from '../src/types/system.ts'
 
 const HOUR_MS = 3_600_000
 

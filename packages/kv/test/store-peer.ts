@@ -1,6 +1,6 @@
-import type { QueuedBroadcast } from '../src/contract/delegate.ts'
-import type { KvStoreOptions } from '../src/contract/options.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import type { QueuedBroadcast } from '../src/types/delegate.ts'
+import type { KvStoreOptions } from '../src/types/options.ts'
 import { mapType } from './machine-peer.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

@@ -1,7 +1,7 @@
 /** Stores on one manual clock that exchange full states only when a test says so. */
 
-import type { KvStoreOptions } from '../src/contract/options.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import type { KvStoreOptions } from '../src/types/options.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
 export class Stores {

@@ -1,7 +1,7 @@
 // When a value type throws, its values are dropped and counted, and everything else works.
 import { describe, expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { orSet } from '../src/values/or-set.ts'
 import { contents, mapType, stateOf } from './machine-peer.ts'
 import { StorePeer } from './store-peer.ts'

@@ -1,8 +1,8 @@
 // Goal: of two value types under one key, every store keeps the same one, in any order of arrival.
 
 import { describe, expect, it } from 'vitest'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { counter, type KvStore, lastWriterMap, orSet, register } from '../src/index.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { growOnlySet } from './grow-only-set.ts'
 import { stickyType } from './machine-peer.ts'
 import { Stores } from './stores.ts'

@@ -1,8 +1,8 @@
 // An update that discards the result of an edit is rejected, and one that decides to change nothing is not.
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { type Counter, counter } from '../src/values/counter.ts'
 import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'
 import { type OrSet, orSet } from '../src/values/or-set.ts'

@@ -1,8 +1,8 @@
 // What plain JavaScript does with registers, maps, sets and counters either works, or says what to write instead.
 import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { counter, defineKey, encodeValue, lastWriterMap, orSet, register } from '../src/index.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { Stores } from './stores.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: the calls are those that the compiler would reject

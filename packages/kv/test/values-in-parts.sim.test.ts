@@ -1,9 +1,9 @@
 // Merging a large map or set in parts gives the same result as merging it at once, and lets other keys be merged in
 // between.
 import { expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { encodeFullState, encodePair } from '../src/replica/codec.ts'
+import { asUnixMs } from '../src/types/system.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
 import { StorePeer } from './store-peer.ts'

@@ -1,6 +1,6 @@
 import { varied } from '../../../tests/kit/simulation/seeds.ts'
-import type { KvSystem } from '../src/contract/system.ts'
-import { asUnixMs } from '../src/contract/system.ts'
+import type { KvSystem } from '../src/types/system.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { START } from './machine-peer.ts'
 
 interface Timer {

@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
 import { register } from '../src/index.ts'
 import { encodePair } from '../src/replica/codec.ts'
 import { joinChanges } from '../src/replica/pending-changes.ts'
 import type { KvChange } from '../src/store/subscribers.ts'
 import { MAX_UNREAD_PURGED_KEYS, Subscribers } from '../src/store/subscribers.ts'
+import { asUnixMs } from '../src/types/system.ts'
 import { contents, GONE, mapType, stateOf, stickyType } from './machine-peer.ts'
 import { StorePeer } from './store-peer.ts'
 

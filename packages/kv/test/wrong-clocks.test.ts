@@ -1,8 +1,8 @@
 // Tests acknowledged writes under clocks that are ahead, behind or corrected, and values written back after a deletion.
 import { describe, expect, it } from 'vitest'
-import { asUnixMs } from '../src/contract/system.ts'
-import type { AnyValueType } from '../src/contract/value-type.ts'
 import { KvStore } from '../src/store/kv-store.ts'
+import { asUnixMs } from '../src/types/system.ts'
+import type { AnyValueType } from '../src/types/value-type.ts'
 import type { WriteOptions } from '../src/values/common.ts'
 import { type Counter, counter } from '../src/values/counter.ts'
 import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'

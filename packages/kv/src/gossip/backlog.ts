@@ -1,6 +1,6 @@
 /** Buffers changes while the gossip queue is full. */
 import { OrderedMap } from '@hearsay/runtime/internal'
-import type { KvBroadcastEnd, QueuedBroadcast } from '../contract/delegate.ts'
+import type { KvBroadcastEnd, QueuedBroadcast } from '../types/delegate.ts'
 
 /**
  * Maximum number of changes waiting for the gossip queue. Beyond it the oldest are dropped; push/pull delivers them.

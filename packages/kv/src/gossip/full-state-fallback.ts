@@ -4,7 +4,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
-import type { KvSystem } from '../contract/system.ts'
+import type { KvSystem } from '../types/system.ts'
 import { type SentChanges, stateReceivers } from './queue.ts'
 
 /** How long changes stay in the backlog before full states are exchanged. */

@@ -5,9 +5,9 @@
 
 import type { Disarm } from '@hearsay/runtime'
 import { whenAborted } from '@hearsay/runtime/internal'
-import type { KvBroadcast, KvBroadcastEnd, KvHost, QueuedBroadcast } from '../contract/delegate.ts'
-import { type KvSystem, randomBelow } from '../contract/system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
+import type { KvBroadcast, KvBroadcastEnd, KvHost, QueuedBroadcast } from '../types/delegate.ts'
+import { type KvSystem, randomBelow } from '../types/system.ts'
 import { Backlog } from './backlog.ts'
 
 /** Maximum number of members sent the full state when gossip is too slow. In a larger cluster, they forward it. */

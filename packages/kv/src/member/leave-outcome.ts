@@ -1,6 +1,6 @@
 /** The outcomes of a leave, and how each is reported. */
 import type { ProblemLogger } from '@hearsay/runtime'
-import { KvError } from '../contract/errors.ts'
+import { KvError } from '../types/errors.ts'
 
 /** Maximum number of peers in one message. */
 const MAX_NAMED_PEERS = 10

@@ -11,10 +11,10 @@ import {
   number,
   required,
 } from '@hearsay/runtime/internal'
-import type { KvDelegate } from '../contract/delegate.ts'
-import { KvError } from '../contract/errors.ts'
-import { invalidOptions } from '../contract/options.ts'
 import type { KvStore } from '../store/kv-store.ts'
+import type { KvDelegate } from '../types/delegate.ts'
+import { KvError } from '../types/errors.ts'
+import { invalidOptions } from '../types/options.ts'
 import { type NodeRole, type Replication, StoreReplication } from './store-replication.ts'
 
 /** Options of {@link replicate}. */

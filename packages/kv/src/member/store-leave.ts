@@ -2,8 +2,8 @@
 import type { Memberlist } from '@hearsay/membership'
 import { type MemberPart, pause, type TimeLimit } from '@hearsay/runtime/internal'
 import type { KvStore } from '../store/kv-store.ts'
-import { Handover } from '../sync/handover.ts'
 import type { ExpectedMembers } from './expected-members.ts'
+import { Handover } from './handover.ts'
 import { type LeaveFacts, reportLeave } from './leave-outcome.ts'
 
 /** How long a leave that would otherwise reject waits until the members whose ports refuse are declared dead. */

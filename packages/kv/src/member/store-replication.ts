@@ -10,13 +10,13 @@ import {
   runsHearsay,
   startedAtMs,
 } from '@hearsay/runtime/internal'
-import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
-import { KvError } from '../contract/errors.ts'
-import { invalidOptions } from '../contract/options.ts'
+import { type Publishing, startPublishing } from '../published/publishing.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { Channel } from '../sync/channel.ts'
+import type { KvDelegate, KvPeers } from '../types/delegate.ts'
+import { KvError } from '../types/errors.ts'
+import { invalidOptions } from '../types/options.ts'
 import { ExpectedMembers } from './expected-members.ts'
-import { type Publishing, startPublishing } from './publishing.ts'
 import { isStorePair } from './shared-channel.ts'
 import { StoreLeave } from './store-leave.ts'
 

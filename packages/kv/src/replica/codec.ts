@@ -2,8 +2,8 @@
 import { crc32 } from 'node:zlib'
 import { ByteWriter, FieldReader, FieldWriter, TextCache, writeUvarint } from '@hearsay/encoding'
 import { delimitedSize, MAX_VARINT_BYTES, tagSize, textSize, WireType } from '@hearsay/encoding/internal'
-import { KvError } from '../contract/errors.ts'
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
+import { KvError } from '../types/errors.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
 
 /**
  * A key with its value: the `KeyValuePair` of dskit, a protobuf message.

@@ -11,8 +11,8 @@
  */
 import { hash } from 'node:crypto'
 import { encodeText } from '@hearsay/encoding'
-import { isPlausible, type UnixMs } from '../contract/system.ts'
-import type { Removal } from '../contract/value-type.ts'
+import { isPlausible, type UnixMs } from '../types/system.ts'
+import type { Removal } from '../types/value-type.ts'
 import { BUCKETS, type BucketSums, digestOf, placeOf } from './digests.ts'
 
 /** Maximum number of records in the deletion log, at 26 bytes each. On overflow, the oldest eighth is discarded. */

@@ -1,9 +1,9 @@
 /** The table of stored entries, with their expiry and purge schedules and their total size. */
 
-import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType, Trimmed } from '../contract/value-type.ts'
 import { isEmpty } from '../rules/states.ts'
 import { NEVER, type Times } from '../rules/type-rules.ts'
+import { asUnixMs, isPlausible, type UnixMs } from '../types/system.ts'
+import type { AnyValueType, Trimmed } from '../types/value-type.ts'
 import { LENGTH_BYTES } from './codec.ts'
 import { DecodedStates } from './decoded-states.ts'
 import { BucketDigests } from './digests.ts'

@@ -1,10 +1,10 @@
 /** The stored form of one version of a key. */
 import { equalBytes } from '@hearsay/encoding/internal'
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { hasOnlyTombstones } from '../rules/states.ts'
 import { CLEARED, type TypeRules } from '../rules/type-rules.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 import {
   borrowValue,
   type EncodedPair,

@@ -1,8 +1,8 @@
 /** The inputs and effects of {@link KvMachine}. */
 
-import type { KvBroadcast } from '../contract/delegate.ts'
-import type { UnixMs } from '../contract/system.ts'
-import type { AnyValueType, ImplausibleEntry } from '../contract/value-type.ts'
+import type { KvBroadcast } from '../types/delegate.ts'
+import type { UnixMs } from '../types/system.ts'
+import type { AnyValueType, ImplausibleEntry } from '../types/value-type.ts'
 import type { KvPair } from './codec.ts'
 import type { Entry } from './entry.ts'
 import type { ChangeNote } from './pending-changes.ts'

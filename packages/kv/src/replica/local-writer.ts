@@ -1,8 +1,8 @@
 /** Turns local edits and deletions into merges, under this store's writer name. */
 
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
-import type { ImplausibleEntry } from '../contract/value-type.ts'
 import { type Known, NEVER, type TypeRules } from '../rules/type-rules.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
+import type { ImplausibleEntry } from '../types/value-type.ts'
 import { writerName } from '../values/common.ts'
 import type { Entry } from './entry.ts'
 import type { KvInput, Result } from './inputs-effects.ts'

@@ -3,16 +3,16 @@
  * `KvStore` drives it.
  */
 
-import type { KvMachineOptions } from '../contract/options.ts'
-import { isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { ForeignEntries } from '../dskit/foreign-entries.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Incoming } from '../rules/type-rules.ts'
+import type { KvMachineOptions } from '../types/options.ts'
+import { isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 import { type EncodedPair, encodePair, type KvPair, unpackBytes } from './codec.ts'
 import type { BucketDigests } from './digests.ts'
 import { EntryTable, type KeyTombstones } from './entries.ts'
 import type { Entry } from './entry.ts'
-import type { ForeignEntries } from './foreign-entries.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, Result } from './inputs-effects.ts'
 import type { KeyIndex } from './key-index.ts'

@@ -1,9 +1,10 @@
 /** Computes the next version of an entry from a received value or a local edit. */
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType, Trimmed } from '../contract/value-type.ts'
+
 import { rulesOf } from '../rules/resolve.ts'
 import { mergeAt } from '../rules/states.ts'
 import type { Incoming, NoMerge, Times } from '../rules/type-rules.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
+import type { AnyValueType, Trimmed } from '../types/value-type.ts'
 import { Entry } from './entry.ts'
 
 /** The result of a merge that changed the entry, which must be stored and reported to watchers. */

@@ -1,8 +1,8 @@
 /** Changes that await delivery to watchers. */
 
 import { Fifo } from '@hearsay/runtime/internal'
-import type { UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 
 /** The cause of a change: a local edit, a peer, an expiry or a restored snapshot. */
 export type ChangeOrigin = 'local' | 'remote' | 'expiry' | 'snapshot'

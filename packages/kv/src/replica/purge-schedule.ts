@@ -4,7 +4,7 @@
  * time: a whole number of timeouts after the deletion.
  */
 
-import { isPlausible, type UnixMs } from '../contract/system.ts'
+import { isPlausible, type UnixMs } from '../types/system.ts'
 import type { Entry } from './entry.ts'
 
 /** The fraction of the timeout that is allowed for clock skew and for messages in flight after a purge. */

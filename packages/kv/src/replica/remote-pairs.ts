@@ -1,7 +1,7 @@
 /** Decodes and checks the pairs that peers send, and merges what is valid and not known to be deleted. */
 
-import { asUnixMs, isPlausible } from '../contract/system.ts'
 import { asIncoming, NEVER, type TypeRules } from '../rules/type-rules.ts'
+import { asUnixMs, isPlausible } from '../types/system.ts'
 import { valueBytes } from './codec.ts'
 import type { RemotePair, Result } from './inputs-effects.ts'
 import type { Replica } from './replica.ts'

@@ -3,18 +3,18 @@
  * edits, received pairs and snapshots all end here.
  */
 
-import type { KvMachineOptions } from '../contract/options.ts'
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import { ForeignEntries } from '../dskit/foreign-entries.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Incoming, NoMerge, TypeRules } from '../rules/type-rules.ts'
 import { asIncoming, DEFAULT_TOMBSTONE_TIMEOUT_MS, NEVER } from '../rules/type-rules.ts'
+import type { KvMachineOptions } from '../types/options.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 import { Capacity, MAX_SENT_STATE_BYTES } from './capacity.ts'
 import { encodePooledPair, isAllOf, MAX_STATE_PAIRS } from './codec.ts'
 import { placeOf } from './digests.ts'
 import { EntryTable, type Swept } from './entries.ts'
 import { Entry, pairOf } from './entry.ts'
-import { ForeignEntries } from './foreign-entries.ts'
 import type { KvEffect, PairChannel, RemotePair, Result } from './inputs-effects.ts'
 import { type Merge, mergeEntry } from './merge.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from './pending-changes.ts'

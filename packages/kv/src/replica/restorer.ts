@@ -3,9 +3,9 @@
  * held back as a "hint" until a peer sends its key, the key is written, or a grace period ends.
  */
 
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import { hasRemovableParts } from '../rules/states.ts'
 import { asIncoming, END_OF_TIME, type NoMerge, type TypeRules } from '../rules/type-rules.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
 import { type KvPair, pairBytes, valueBytes } from './codec.ts'
 import type { Entry } from './entry.ts'
 import { judgeHint, type Revived } from './hint-verdict.ts'

@@ -1,11 +1,11 @@
 /** Records deletions in the deletion log, and finds data in a value that the log marks as deleted. */
 
-import type { KvBroadcast } from '../contract/delegate.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { mergeAt } from '../rules/states.ts'
 import { END_OF_TIME, NEVER, type Times } from '../rules/type-rules.ts'
+import type { KvBroadcast } from '../types/delegate.ts'
+import { asUnixMs, isPlausible, type UnixMs } from '../types/system.ts'
+import type { AnyValueType, FindRemoval, KnownDeletions } from '../types/value-type.ts'
 import { encodeValue } from '../values/msgpack.ts'
 import { register } from '../values/register.ts'
 import { encodePair, type KvPair } from './codec.ts'

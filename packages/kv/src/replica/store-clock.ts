@@ -3,8 +3,8 @@
  * wrong wall clock.
  */
 
-import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.ts'
 import { type Times, timesAt } from '../rules/type-rules.ts'
+import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../types/system.ts'
 
 /**
  * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the

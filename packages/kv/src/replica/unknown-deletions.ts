@@ -1,7 +1,7 @@
 /** Deletions of keys that the store does not have yet, or has purged. */
 
-import { isPlausible, type UnixMs } from '../contract/system.ts'
 import { asIncoming, type Incoming, NEVER } from '../rules/type-rules.ts'
+import { isPlausible, type UnixMs } from '../types/system.ts'
 import { register } from '../values/register.ts'
 import { Entry } from './entry.ts'
 import type { Merge } from './merge.ts'

@@ -1,7 +1,7 @@
 /** Pairs that are kept without being merged: those of undeclared types, and those from a stale snapshot. */
 
-import type { UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 
 /** Maximum total size of the stored values with undeclared types. */

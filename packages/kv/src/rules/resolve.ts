@@ -1,6 +1,6 @@
 /** Resolves a value type into its rules. No other code of the store tests which kind of type it has. */
 
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 import { builtInTraits } from '../values/built-in-types.ts'
 import type { BuiltIn } from '../values/traits.ts'
 import { sticky } from './sticky.ts'

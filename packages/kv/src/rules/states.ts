@@ -1,7 +1,7 @@
 /** Operations on the states of any value type. */
 
-import type { UnixMs } from '../contract/system.ts'
-import type { AnyValueType, Merged } from '../contract/value-type.ts'
+import type { UnixMs } from '../types/system.ts'
+import type { AnyValueType, Merged } from '../types/value-type.ts'
 import type { Times } from './type-rules.ts'
 
 /** Whether a state contains anything other than tombstones. */

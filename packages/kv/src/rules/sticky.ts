@@ -3,7 +3,7 @@
  * are dropped only in merges, and only the local wall clock is used.
  */
 
-import { asUnixMs } from '../contract/system.ts'
+import { asUnixMs } from '../types/system.ts'
 import { hasVisible } from './states.ts'
 import { outranks } from './type-precedence.ts'
 import type { Incoming, Joined, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'

@@ -3,9 +3,9 @@
  * time. The value and the deletion time both merge by taking the later one, so the order of arrival does not matter.
  */
 
-import type { UnixMs } from '../contract/system.ts'
-import { asUnixMs, isPlausible } from '../contract/system.ts'
-import type { AnyValueType, MergeContext, Merged } from '../contract/value-type.ts'
+import type { UnixMs } from '../types/system.ts'
+import { asUnixMs, isPlausible } from '../types/system.ts'
+import type { AnyValueType, MergeContext, Merged } from '../types/value-type.ts'
 import { hasVisible, isEmpty, mergeAt } from './states.ts'
 import { outranks } from './type-precedence.ts'
 import type { Incoming, Joined, Known, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'

@@ -3,7 +3,7 @@
  * members that compared timestamps or sizes would see different versions, and could each pick the other's type.
  */
 
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 
 /** The codecs of dskit and Mimir, whose entries are heartbeats. */
 export const SOFT_STATE_CODECS: readonly string[] = [

@@ -1,9 +1,9 @@
 /** The rules by which the store treats the values of one type. `rulesOf` resolves them. */
 
-import type { ChangedPart } from '../contract/delegate.ts'
-import type { UnixMs } from '../contract/system.ts'
-import { asUnixMs } from '../contract/system.ts'
-import type { AnyValueType, KnownDeletions } from '../contract/value-type.ts'
+import type { ChangedPart } from '../types/delegate.ts'
+import type { UnixMs } from '../types/system.ts'
+import { asUnixMs } from '../types/system.ts'
+import type { AnyValueType, KnownDeletions } from '../types/value-type.ts'
 import { MAX_TIMESTAMP_MS } from '../values/common.ts'
 import type { MergeTraits } from '../values/traits.ts'
 

@@ -1,6 +1,6 @@
 /** Argument checks that the store, its keys and its wrappers share. */
 import { shown } from '@hearsay/runtime/internal'
-import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall } from '../contract/options.ts'
+import { assertNoSurplus, callChecks, checkOptionsOf, invalidCall } from '../types/options.ts'
 import type { WatchOptions } from './subscribers.ts'
 
 /** Throws OPTION_INVALID for the arguments of a `watch` by name that it does not take. */

@@ -4,7 +4,7 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
-import type { KvSystem } from '../contract/system.ts'
+import type { KvSystem } from '../types/system.ts'
 
 /** Delay between a change and its background encoding, so that a burst of changes is encoded once. */
 export const ENCODE_AFTER_MS = 1000

@@ -4,13 +4,13 @@
  */
 import { BytePages } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime/internal'
-import type { KvSystem } from '../contract/system.ts'
 import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from '../replica/codec.ts'
 import { digestOf } from '../replica/digests.ts'
 import type { ChangeSource, PairChannel } from '../replica/inputs-effects.ts'
 import { LARGE_VALUE_BYTES, type Reading } from '../replica/reading.ts'
 import { NEVER } from '../rules/type-rules.ts'
 import type { Counters } from '../telemetry/metrics.ts'
+import type { KvSystem } from '../types/system.ts'
 import type { Arrivals, PairQueue, QueuedPair } from './pair-queue.ts'
 import type { KvRejection } from './subscribers.ts'
 

@@ -1,6 +1,6 @@
 /** Orders the retries of asynchronous updates that conflict on one key. */
 import { deferred } from '@hearsay/runtime/internal'
-import type { KvSystem } from '../contract/system.ts'
+import type { KvSystem } from '../types/system.ts'
 
 /** Maximum time that a retry delays the next one. Its function may hang, or wait for another update of the same key. */
 export const MAX_RETRY_HOLD_MS = 1000

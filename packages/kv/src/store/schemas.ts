@@ -1,7 +1,7 @@
 /** Applies the schema of a key. */
 import { inspect } from 'node:util'
 import { messageOf, type StandardSchema, shown, validate } from '@hearsay/runtime/internal'
-import { KvError } from '../contract/errors.ts'
+import { KvError } from '../types/errors.ts'
 import { decodeValue, encodeWritten } from '../values/msgpack.ts'
 
 /** Returns the schema's output. Throws VALUE_INVALID, with a message that begins with `subject`. */

@@ -6,14 +6,14 @@
 import { EventEmitter } from 'node:events'
 import { EventStream } from '@hearsay/runtime'
 import { Fifo, guarded, shown } from '@hearsay/runtime/internal'
-import { KvError } from '../contract/errors.ts'
-import type { KvSystem } from '../contract/system.ts'
-import type { ImplausibleEntry } from '../contract/value-type.ts'
 import type { KvEffect, KvOutcome, KvTypeFailure, PairChannel } from '../replica/inputs-effects.ts'
 import { isAccepted } from '../replica/inputs-effects.ts'
 import type { KvMachine } from '../replica/machine.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../replica/pending-changes.ts'
 import { rulesOf } from '../rules/resolve.ts'
+import { KvError } from '../types/errors.ts'
+import type { KvSystem } from '../types/system.ts'
+import type { ImplausibleEntry } from '../types/value-type.ts'
 import { WatcherIndex } from './watcher-index.ts'
 
 /** Prefixes whose overflowed watches are counted individually. Further ones are counted under `_OTHER`. */

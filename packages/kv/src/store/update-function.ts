@@ -1,7 +1,7 @@
 /** Calls the function of an `update` or `cas`, and rejects a result that would lose an edit or undo other writes. */
 import { isThenable, shown } from '@hearsay/runtime/internal'
-import { KvError } from '../contract/errors.ts'
 import type { TypeRules } from '../rules/type-rules.ts'
+import { KvError } from '../types/errors.ts'
 import { createDraft, draftOf, EDIT_THE_ARGUMENT, stateOf, type UpdateCall, use, within } from '../values/drafts.ts'
 
 type UpdateFunction = (argument: never) => unknown

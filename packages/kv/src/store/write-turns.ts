@@ -1,7 +1,7 @@
 /** Times the writes of a store, and makes long runs of them yield to the event loop. */
 import { cancellable, TurnBudget } from '@hearsay/runtime/internal'
-import type { KvSystem } from '../contract/system.ts'
 import type { KvRequest, RequestTimes } from '../telemetry/metrics.ts'
+import type { KvSystem } from '../types/system.ts'
 import type { Awaitable } from './edits.ts'
 
 /** Maximum time that consecutive writes may run before they yield to pending I/O. */

@@ -1,6 +1,7 @@
 /** Remembers the members that are leaving, and those that have recently failed and may still be running. */
-import type { KvSystem } from '../contract/system.ts'
+
 import type { Absence } from '../replica/unknown-deletions.ts'
+import type { KvSystem } from '../types/system.ts'
 
 /** Maximum number of failed members that a store remembers. The oldest is forgotten first. */
 export const MAX_MISSING_MEMBERS = 256

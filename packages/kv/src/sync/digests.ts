@@ -2,10 +2,11 @@
  * The three levels at which a sync compares two stores: buckets of keys, keys, and buckets of one value's entries. Both
  * sides compute them in slices, so that the member still answers probes.
  */
-import type { KvSystem } from '../contract/system.ts'
-import { MAX_VALUE_BUCKETS } from '../direct/messages.ts'
+
+import { MAX_VALUE_BUCKETS } from '../connections/messages.ts'
 import { BUCKETS, digestOf, placeOf, selectEntries } from '../replica/digests.ts'
 import type { KvMachine } from '../replica/machine.ts'
+import type { KvSystem } from '../types/system.ts'
 import { addDigests } from '../values/common.ts'
 import { payloadOf, type Wanted } from './wanted.ts'
 

@@ -1,7 +1,7 @@
 /** The messages of a channel, which travel in fragments. Integers are big-endian. */
 import { ByteReader, ByteWriter } from '@hearsay/encoding'
 import { concatBytes } from '@hearsay/encoding/internal'
-import { readDigest, writeDigest } from '../direct/messages.ts'
+import { readDigest, writeDigest } from '../connections/messages.ts'
 import { decodeFullState, encodeFullState, encodePair } from '../replica/codec.ts'
 import { BUCKETS } from '../replica/digests.ts'
 import { NEVER } from '../rules/type-rules.ts'

@@ -1,7 +1,7 @@
 /** Matches the requests of syncs with their replies. Every reply is a list of positions in its request. */
 import type { Disarm } from '@hearsay/runtime'
-import type { KvSystem } from '../contract/system.ts'
-import { FIRST_SYNC_ID } from '../direct/messages.ts'
+import { FIRST_SYNC_ID } from '../connections/messages.ts'
+import type { KvSystem } from '../types/system.ts'
 
 /** Time after which a reply counts as lost, although the connection has stayed open. */
 const REPLY_TIMEOUT_MS = 30_000

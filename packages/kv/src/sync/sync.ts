@@ -3,15 +3,15 @@
  * the handover of a leave all wait for it. A member without a connection confirms by push/pull instead.
  */
 import type { Disarm } from '@hearsay/runtime'
-import type { KvSystem } from '../contract/system.ts'
-import type { DirectReplicator } from '../direct/direct-replicator.ts'
-import { EMPTY_BATCH, encodeStoreMessage, LEAVE_NOTICE, type SyncRequestOrReply } from '../direct/messages.ts'
+import { EMPTY_BATCH, encodeStoreMessage, LEAVE_NOTICE, type SyncRequestOrReply } from '../connections/messages.ts'
 import { type EncodedPair, encodeFullState, fullStateBytes } from '../replica/codec.ts'
 import type { KvMachine } from '../replica/machine.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Counters } from '../telemetry/metrics.ts'
+import type { KvSystem } from '../types/system.ts'
 import { Channel } from './channel.ts'
 import { SyncDigests } from './digests.ts'
+import type { DirectReplicator } from './direct-replicator.ts'
 import { type Check, MAX_FRAGMENT_BYTES } from './messages.ts'
 import { Requests } from './requests.ts'
 import { type Purpose, Transfer, type TransferStore } from './transfer.ts'

@@ -1,7 +1,7 @@
 /** One run of a sync: finds what one process lacks, from coarse digests to fine ones, and sends only that. */
 import { droppable } from '@hearsay/runtime/internal'
-import { MAX_BATCH_BYTES } from '../direct/batches.ts'
-import { encodeBatch, encodeStoreMessage, MAX_PAIR_BYTES } from '../direct/messages.ts'
+import { MAX_BATCH_BYTES } from '../connections/batches.ts'
+import { encodeBatch, encodeStoreMessage, MAX_PAIR_BYTES } from '../connections/messages.ts'
 import { type EncodedPair, encodeFullState } from '../replica/codec.ts'
 import { bucketOf, placeOf } from '../replica/digests.ts'
 import type { Channel } from './channel.ts'

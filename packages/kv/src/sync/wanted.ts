@@ -1,9 +1,10 @@
 /** A value that other members are asked to confirm. */
-import type { UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+
 import { encodePair } from '../replica/codec.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { NEVER } from '../rules/type-rules.ts'
+import type { UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 
 /** The value whose propagation is being awaited. */
 export interface Wanted {

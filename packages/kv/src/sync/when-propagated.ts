@@ -6,12 +6,12 @@
 
 import type { Disarm } from '@hearsay/runtime'
 import { runsHearsay, shown, whenAborted } from '@hearsay/runtime/internal'
-import type { KvHost } from '../contract/delegate.ts'
-import { KvError, type Propagation } from '../contract/errors.ts'
-import type { Remedies } from '../contract/remedies.ts'
-import type { KvSystem, UnixMs } from '../contract/system.ts'
 import type { MemberReport } from '../replica/inputs-effects.ts'
 import { rulesOf } from '../rules/resolve.ts'
+import type { KvHost } from '../types/delegate.ts'
+import { KvError, type Propagation } from '../types/errors.ts'
+import type { Remedies } from '../types/remedies.ts'
+import type { KvSystem, UnixMs } from '../types/system.ts'
 import type { Wanted } from './wanted.ts'
 
 /**

@@ -1,6 +1,7 @@
 /** Numbers this member's writes, and records how far each other member is known to have them. */
-import type { KvBroadcast } from '../contract/delegate.ts'
+
 import { reserveOf } from '../replica/reserves.ts'
+import type { KvBroadcast } from '../types/delegate.ts'
 
 /** Maximum memory for the latest writes. Older writes are known only by their keys. */
 export const MAX_LOGGED_BYTES = 1024 * 1024

@@ -1,10 +1,10 @@
 /** A history of recently sent and received messages, for debugging a cluster. */
 
-import type { KvBroadcast } from '../contract/delegate.ts'
-import type { UnixMs } from '../contract/system.ts'
 import { decodePair, type KvPair } from '../replica/codec.ts'
 import type { Entry } from '../replica/entry.ts'
 import type { KvEffect, PairChannel } from '../replica/inputs-effects.ts'
+import type { KvBroadcast } from '../types/delegate.ts'
+import type { UnixMs } from '../types/system.ts'
 
 /** A key-value pair that was sent or received. */
 export interface KvMessage {

@@ -1,4 +1,4 @@
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { AnyValueType } from '../types/value-type.ts'
 import { counter, counterTraits } from './counter.ts'
 import { lastWriterMap, mapTraits } from './last-writer-map.ts'
 import { orSet, setTraits } from './or-set.ts'

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto'
 import { wellFormed } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime/internal'
-import { KvError } from '../contract/errors.ts'
-import { assertNoSurplus, callChecks, checkCallOptions } from '../contract/options.ts'
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
+import { KvError } from '../types/errors.ts'
+import { assertNoSurplus, callChecks, checkCallOptions } from '../types/options.ts'
+import { asUnixMs, type UnixMs } from '../types/system.ts'
 import type { PlainValue } from './msgpack.ts'
 
 /** Maximum accepted timestamp: the latest time that a `Date` can represent. */

@@ -1,5 +1,5 @@
 /** The per-writer counts of a counter, and the function that merges them. */
-import type { UnixMs } from '../contract/system.ts'
+import type { UnixMs } from '../types/system.ts'
 
 /** One writer's count. Only that writer increases it, so two versions merge by taking the maximum of each number. */
 export interface Count {

@@ -2,7 +2,7 @@
  * Drafts: the argument of an update function, and the results of its edits. A draft is a shallow copy of an immutable
  * state that belongs to one call of the function. A state that was read from a store is frozen, and cannot be edited.
  */
-import { KvError } from '../contract/errors.ts'
+import { KvError } from '../types/errors.ts'
 import { OwnCopies } from './own-copies.ts'
 import { isReadOf } from './shared-value.ts'
 

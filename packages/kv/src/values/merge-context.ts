@@ -1,7 +1,7 @@
 /** The order of writes: a hybrid logical clock (Kulkarni et al., 2014) for each part of a value. */
 
-import type { UnixMs } from '../contract/system.ts'
-import type { MergeContext } from '../contract/value-type.ts'
+import type { UnixMs } from '../types/system.ts'
+import type { MergeContext } from '../types/value-type.ts'
 import { timeAfter } from './common.ts'
 
 /**

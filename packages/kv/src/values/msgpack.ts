@@ -11,7 +11,7 @@ import {
   type PlainValue,
   type SizeLimit,
 } from '@hearsay/encoding/plain-data'
-import { KvError } from '../contract/errors.ts'
+import { KvError } from '../types/errors.ts'
 
 export { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS } from '@hearsay/encoding/internal'
 export type { PlainArgument, PlainData, PlainValue } from '@hearsay/encoding/plain-data'

@@ -1,5 +1,5 @@
 /** What a built-in value type supplies to the store beyond the `ValueType` contract. */
-import type { FindRemoval, ValueType } from '../contract/value-type.ts'
+import type { FindRemoval, ValueType } from '../types/value-type.ts'
 
 /** The rules that follow from a type's merge function. */
 export interface MergeTraits<State> {

@@ -2,9 +2,9 @@
  * Benchmarks receiving a ring update for one instance, from its bytes to the store, the gossip queue and the watchers.
  */
 
-import type { KvSystem } from '../../../../packages/kv/src/contract/system.ts'
 import { decodePair, encodePair } from '../../../../packages/kv/src/replica/codec.ts'
 import { KvStore } from '../../../../packages/kv/src/store/kv-store.ts'
+import type { KvSystem } from '../../../../packages/kv/src/types/system.ts'
 import {
   BroadcastQueue,
   type TransmitLimits,

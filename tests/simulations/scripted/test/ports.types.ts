@@ -8,7 +8,7 @@ import type { HearsayNode } from '@hearsay/node'
 import type { MemberRingsOptions, RingStore } from '@hearsay/ring'
 import type { MultiRingStore } from '@hearsay/ring-stores'
 import type { AdminNode, AdminNodeMetrics, MessagingCounters } from '../../../../packages/admin/src/admin-node.ts'
-import type { KvDelegate, KvHost, KvPeers } from '../../../../packages/kv/src/contract/delegate.ts'
+import type { KvDelegate, KvHost, KvPeers } from '../../../../packages/kv/src/types/delegate.ts'
 import type { MessagingHost } from '../../../../packages/messaging/src/sessions/host.ts'
 
 /** Compiles if `Provider` is assignable to `Port`, and also declares each of its optional members. */

@@ -8,18 +8,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import { EventStream, type System } from '@hearsay/runtime'
 import { droppable, pause, shown, watchClockJumps } from '@hearsay/runtime/internal'
-import { KvError } from '../contract/errors.ts'
 import { PUBLISHED_PREFIX } from '../replica/reserves.ts'
 import { storedKey } from '../store/edits.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { KvChange } from '../store/subscribers.ts'
 import { WatcherIndex } from '../store/watcher-index.ts'
+import { KvError } from '../types/errors.ts'
 import { inOrder } from '../values/common.ts'
 import { storedObjectError } from '../values/drafts.ts'
 import { type LastWriterMap, lastWriterMap } from '../values/last-writer-map.ts'
 import type { PlainValue } from '../values/msgpack.ts'
 import { isReadOf } from '../values/shared-value.ts'
-import { type KvClient, prefixed } from './clients.ts'
+import { type KvClient, prefixed } from '../wrappers.ts'
 
 /** The local member, which publishes the state. */
 interface Publisher {

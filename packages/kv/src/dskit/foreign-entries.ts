@@ -4,14 +4,21 @@
  * joins through this one. After any other reconnection, a server's state replaces them.
  */
 
-import type { UnixMs } from '../contract/system.ts'
+import {
+  type EncodedPair,
+  encodePair,
+  FullStateReader,
+  type KvPair,
+  MAX_STATE_PAIRS,
+  valueBytes,
+} from '../replica/codec.ts'
+import type { EntryTable } from '../replica/entries.ts'
+import { Entry, pairOf } from '../replica/entry.ts'
+import type { KvEffect, RemotePair, Result } from '../replica/inputs-effects.ts'
 import { isEmpty } from '../rules/states.ts'
 import type { TypeRules } from '../rules/type-rules.ts'
-import { type EncodedPair, encodePair, FullStateReader, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
-import type { EntryTable } from './entries.ts'
-import { Entry, pairOf } from './entry.ts'
+import type { UnixMs } from '../types/system.ts'
 import { EntryOrigins, type PartitionClaim } from './entry-origins.ts'
-import type { KvEffect, RemotePair, Result } from './inputs-effects.ts'
 import { encodeRemembered } from './remembered-pair.ts'
 
 /** The part of `Replica` that holds the entries, and can discard them without replicating that. */

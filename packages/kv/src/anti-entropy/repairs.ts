@@ -1,8 +1,9 @@
 /** Sends members the whole values that comparisons have found to differ, with one message in flight per member. */
+
+import { encodeBatch, MAX_PAIR_BYTES } from '../connections/messages.ts'
 import { encodeFullState } from '../replica/codec.ts'
 import type { Entry } from '../replica/entry.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import { encodeBatch, MAX_PAIR_BYTES } from './messages.ts'
 
 /** Maximum bytes of values in one anti-entropy message, unless a single value is larger. */
 const MAX_MESSAGE_BYTES = 64 * 1024

@@ -5,14 +5,15 @@
  */
 import type { Disarm } from '@hearsay/runtime'
 import { Driver, droppable } from '@hearsay/runtime/internal'
-import type { KvBroadcast, KvHost, KvPeers } from '../contract/delegate.ts'
-import type { KvSystem } from '../contract/system.ts'
-import type { WriteLog } from '../sync/write-log.ts'
-import type { Counters } from '../telemetry/metrics.ts'
-import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
-import type { Packable } from './batches.ts'
-import { Dissemination } from './dissemination.ts'
-import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
+import {
+  AntiEntropy,
+  type ComparedStore,
+  type ComparisonEffect,
+  type ComparisonInput,
+} from '../anti-entropy/anti-entropy.ts'
+import { answerLogBuckets, answerLogTotal, LOG_CODEC } from '../anti-entropy/log-sync.ts'
+import { Repairs } from '../anti-entropy/repairs.ts'
+import type { Packable } from '../connections/batches.ts'
 import {
   decodeStoreMessage,
   encodeStoreMessage,
@@ -25,9 +26,13 @@ import {
   type StoreMessage,
   type SyncRequestOrReply,
   type TotalsMessage,
-} from './messages.ts'
-import { PeerLinks } from './peer-links.ts'
-import { Repairs } from './repairs.ts'
+} from '../connections/messages.ts'
+import { PeerLinks } from '../connections/peer-links.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import { Dissemination } from '../tree/dissemination.ts'
+import type { KvBroadcast, KvHost, KvPeers } from '../types/delegate.ts'
+import type { KvSystem } from '../types/system.ts'
+import type { WriteLog } from './write-log.ts'
 
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250

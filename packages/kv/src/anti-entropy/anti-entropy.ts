@@ -5,13 +5,6 @@
  * responder is stateless, and leads only to a message of the next kind.
  */
 
-import { asUnixMs, randomBelow, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
-import type { DeletionLog } from '../replica/deletion-log.ts'
-import { type BucketDigests, type BucketSums, bucketOf, digestOf, selectEntries, totalOf } from '../replica/digests.ts'
-import type { Entry } from '../replica/entry.ts'
-import { addDigests } from '../values/common.ts'
-import { LOG_CODEC } from './log-sync.ts'
 import {
   type BucketKeys,
   type BucketsMessage,
@@ -20,7 +13,14 @@ import {
   type KeysMessage,
   MAX_COMPARED_TYPES,
   type TotalsMessage,
-} from './messages.ts'
+} from '../connections/messages.ts'
+import type { DeletionLog } from '../replica/deletion-log.ts'
+import { type BucketDigests, type BucketSums, bucketOf, digestOf, selectEntries, totalOf } from '../replica/digests.ts'
+import type { Entry } from '../replica/entry.ts'
+import { asUnixMs, randomBelow, type UnixMs } from '../types/system.ts'
+import type { AnyValueType } from '../types/value-type.ts'
+import { addDigests } from '../values/common.ts'
+import { LOG_CODEC } from './log-sync.ts'
 import type { UnappliedPairs } from './unapplied-pairs.ts'
 
 /** Interval between comparisons with a random member, unless a loss or a repair triggers one earlier. */

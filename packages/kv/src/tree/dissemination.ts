@@ -6,14 +6,14 @@
 
 import type { Disarm } from '@hearsay/runtime'
 import { whenAborted } from '@hearsay/runtime/internal'
-import type { ChangedPart, KvBroadcast, KvHost } from '../contract/delegate.ts'
-import type { KvSystem } from '../contract/system.ts'
+import { type Packable, packBatches } from '../connections/batches.ts'
+import { EMPTY_BATCH, MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from '../connections/messages.ts'
+import type { PeerLinks } from '../connections/peer-links.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replica/codec.ts'
 import type { ChangeSource } from '../replica/inputs-effects.ts'
-import { type Packable, packBatches } from './batches.ts'
+import type { ChangedPart, KvBroadcast, KvHost } from '../types/delegate.ts'
+import type { KvSystem } from '../types/system.ts'
 import { type Batch, BroadcastTree, MAX_LEAVES } from './broadcast-tree.ts'
-import { EMPTY_BATCH, MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from './messages.ts'
-import type { PeerLinks } from './peer-links.ts'
 import { RecentChanges } from './recent-changes.ts'
 
 /** Delay between batches, per receiving peer. Under load, many small messages cost more than a short wait. */

@@ -1,7 +1,7 @@
 /** Changes that were sent or received over connections in the last seconds and have not been gossiped. */
 import { Fifo } from '@hearsay/runtime/internal'
-import type { KvBroadcast } from '../contract/delegate.ts'
 import { digestOf } from '../replica/digests.ts'
+import type { KvBroadcast } from '../types/delegate.ts'
 
 /**
  * How long a change is kept. It exceeds both the broadcast timeouts and the time that gossip needs to reach a member.

@@ -2,9 +2,10 @@
  * Synchronizes the deletion logs of two members. Every anti-entropy comparison starts with `totals`, which carries the
  * log's digest under an id that no value type has.
  */
+
+import { type LogBucketsMessage, type LogRecordsMessage, MAX_QUESTION_BYTES } from '../connections/messages.ts'
 import type { DeletionLog } from '../replica/deletion-log.ts'
 import { digestOf, totalOf } from '../replica/digests.ts'
-import { type LogBucketsMessage, type LogRecordsMessage, MAX_QUESTION_BYTES } from './messages.ts'
 
 /** The id of the deletion log in `totals`. It cannot collide with a value type, because a codec id is never empty. */
 export const LOG_CODEC: number = digestOf('')

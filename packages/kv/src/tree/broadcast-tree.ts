@@ -4,9 +4,9 @@
  * and every name has a responsible relay even if membership views differ. A relay reports when it has covered its
  * range; otherwise the sender reassigns the range.
  */
-import { encodeBatch, FIRST_SYNC_ID, type ReceiptMessage } from './messages.ts'
-import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
-import type { PeerLinks } from './peer-links.ts'
+import { encodeBatch, FIRST_SYNC_ID, type ReceiptMessage } from '../connections/messages.ts'
+import { hopsFor, type NameRange, type Overlay, type Span } from '../connections/overlay.ts'
+import type { PeerLinks } from '../connections/peer-links.ts'
 
 /** Maximum number of members sent a batch individually in a range without a relay. Gossip covers the rest. */
 export const MAX_LEAVES = 64

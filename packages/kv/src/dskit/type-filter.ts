@@ -6,12 +6,12 @@
 import { concatBytes } from '@hearsay/encoding/internal'
 import type { Disarm } from '@hearsay/runtime'
 import { runsHearsay } from '@hearsay/runtime/internal'
-import type { KvHost, StatePeer } from '../contract/delegate.ts'
-import type { KvSystem } from '../contract/system.ts'
+import { PAUSE_MS_PER_BYTE } from '../gossip/full-state-fallback.ts'
+import { stateReceivers } from '../gossip/queue.ts'
 import { decodePair, encodeFullState, encodePair } from '../replica/codec.ts'
 import { NEVER } from '../rules/type-rules.ts'
-import { PAUSE_MS_PER_BYTE } from './full-state-fallback.ts'
-import { stateReceivers } from './queue.ts'
+import type { KvHost, StatePeer } from '../types/delegate.ts'
+import type { KvSystem } from '../types/system.ts'
 
 const ROUND_MS = 250
 /** Maximum number of changes that are sent one by one in a round. Push/pulls carry the rest of a burst. */

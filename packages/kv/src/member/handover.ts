@@ -4,10 +4,10 @@
  */
 import type { Memberlist } from '@hearsay/membership'
 import { pause, runsHearsay, type TimeLimit } from '@hearsay/runtime/internal'
-import type { DirectReplicator } from '../direct/direct-replicator.ts'
 import { LOG_PAIR } from '../replica/stale-data.ts'
 import type { KvStore } from '../store/kv-store.ts'
-import { type Shown, shownIn, syncByPushPull } from './by-push-pull.ts'
+import { type Shown, shownIn, syncByPushPull } from '../sync/by-push-pull.ts'
+import type { DirectReplicator } from '../sync/direct-replicator.ts'
 
 /** Time without progress after which the handover is abandoned. */
 const STALL_MS = 10_000

@@ -2,7 +2,7 @@
  * Tells hearsay's entries in dskit's values from those of other programs. Partition rings have no field for hearsay's
  * mark, and the `mimir` profile omits it, so members also exchange and save the names of the entries that they wrote.
  */
-import type { Entry } from './entry.ts'
+import type { Entry } from '../replica/entry.ts'
 
 /** The ingester and partition rings of Mimir, Loki and Tempo, and the default prefix of their other rings. */
 const SERVER_KEY = /^collectors\/|(^|\/)ring$|(ingester|live-?store|usage-tracker|dataobj-consumer)-partitions/

@@ -3,10 +3,10 @@
  * of them.
  */
 
-import type { ChangedPart } from '../contract/delegate.ts'
-import type { UnixMs } from '../contract/system.ts'
 import { encodeFullState, encodePair } from '../replica/codec.ts'
 import { NEVER } from '../rules/type-rules.ts'
+import type { ChangedPart } from '../types/delegate.ts'
+import type { UnixMs } from '../types/system.ts'
 
 /** Maximum bytes of changes in one batch, unless a single change is larger. */
 export const MAX_BATCH_BYTES = 64 * 1024

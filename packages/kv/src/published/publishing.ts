@@ -2,11 +2,11 @@
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { argumentChecks, isIteration } from '@hearsay/runtime/internal'
-import { PublishedState } from '../clients/published-state.ts'
-import { KvError } from '../contract/errors.ts'
 import { PUBLISHED_PREFIX } from '../replica/reserves.ts'
 import type { KvStore } from '../store/kv-store.ts'
+import { KvError } from '../types/errors.ts'
 import type { PlainArgument, PlainValue } from '../values/msgpack.ts'
+import { PublishedState } from './published-state.ts'
 
 /** Values that describe a member, and that others can read while it is in the cluster. */
 export interface Publishing {

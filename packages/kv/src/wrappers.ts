@@ -10,11 +10,8 @@ import {
   shown,
   throwIfAny,
 } from '@hearsay/runtime/internal'
-import { KvError } from '../contract/errors.ts'
-import { assertKnownOptions, invalidCall, invalidOptions } from '../contract/options.ts'
-import type { ValueType } from '../contract/value-type.ts'
-import { rulesOf } from '../rules/resolve.ts'
-import { assertPrefix, assertWatchArguments } from '../store/arguments.ts'
+import { rulesOf } from './rules/resolve.ts'
+import { assertPrefix, assertWatchArguments } from './store/arguments.ts'
 import {
   type CasOptions,
   type Decide,
@@ -22,9 +19,12 @@ import {
   type UpdatedValue,
   type UpdateResult,
   withValue,
-} from '../store/edits.ts'
-import type { KvStore } from '../store/kv-store.ts'
-import { assertValidName, type KvChange, type WatchOptions } from '../store/subscribers.ts'
+} from './store/edits.ts'
+import type { KvStore } from './store/kv-store.ts'
+import { assertValidName, type KvChange, type WatchOptions } from './store/subscribers.ts'
+import { KvError } from './types/errors.ts'
+import { assertKnownOptions, invalidCall, invalidOptions } from './types/options.ts'
+import type { ValueType } from './types/value-type.ts'
 
 /**
  * The read, write and watch methods of {@link KvStore}, also implemented by {@link prefixed} and {@link MultiClient}.

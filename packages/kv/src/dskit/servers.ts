@@ -1,8 +1,8 @@
 /** Follows the dskit members in the member list, and fetches a server's state when they return. */
 import { pause, runsHearsay, stableName } from '@hearsay/runtime/internal'
-import type { KvHost } from '../contract/delegate.ts'
-import type { KvSystem } from '../contract/system.ts'
 import type { KvMachine } from '../replica/machine.ts'
+import type { KvHost } from '../types/delegate.ts'
+import type { KvSystem } from '../types/system.ts'
 
 /** Interval for retrying a fetch, and for reading the members of a host that reports no changes. */
 const CHECK_EVERY_MS = 1000

@@ -2,7 +2,7 @@
  * The pair that passes remembered entries to a joining hearsay member. A dskit member would read it as the deletion of
  * an unknown key at time 0, which has no effect.
  */
-import { NEVER } from '../rules/type-rules.ts'
+
 import {
   decodeFullState,
   type EncodedPair,
@@ -10,7 +10,8 @@ import {
   encodePair,
   type KvPair,
   MAX_STATE_PAIRS,
-} from './codec.ts'
+} from '../replica/codec.ts'
+import { NEVER } from '../rules/type-rules.ts'
 
 /** Wraps pairs in a full state of one pair. `codecId` should be one that the recipient knows. */
 export function encodeRemembered(codecId: string, pairs: readonly EncodedPair[]): Uint8Array {

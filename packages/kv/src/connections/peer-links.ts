@@ -4,9 +4,9 @@
  */
 
 import type { Disarm } from '@hearsay/runtime'
-import type { KvHost, KvPeers } from '../contract/delegate.ts'
-import { type KvSystem, randomBelow } from '../contract/system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
+import type { KvHost, KvPeers } from '../types/delegate.ts'
+import { type KvSystem, randomBelow } from '../types/system.ts'
 import { AckTimeout, MAX_ACK_TIMEOUT_MS } from './ack-timeout.ts'
 import { GREETING, type ReceiptMessage } from './messages.ts'
 import { Overlay } from './overlay.ts'
