@@ -21,6 +21,8 @@ const RETRY_MS = 250
 const MAX_FAILURES = { connection: 3, 'push-pull': 2 } as const
 /** Limit on the bytes that count as progress, as a multiple of the store's size. */
 const MAX_STATE_COPIES = 4
+/** Size from which it is better to wait for a joiner's own request than to risk sending it the store twice. */
+const LARGE_STORE_BYTES = 64 * 1024
 const POLL_MS = 10
 
 type Members = Pick<Memberlist, 'mayBeJoined' | 'stateTransfers' | 'exchangeWith' | 'exchangeAfterLeave' | 'member'>
@@ -127,10 +129,14 @@ export class Handover {
     return this.#isHeldBy(this.staying().filter((name) => this.#hasAnswered(name)))
   }
 
-  /** Whether the others have taken the store and then stopped too, which a member that has left is not always told. */
-  get isFullStop(): boolean {
+  /**
+   * Whether a push/pull has handed over the store, and could not be repeated after the announcement: for lack of time,
+   * or because the others have stopped too, which a member that has left is not always told.
+   */
+  get wasHeld(): boolean {
     const staying = this.staying()
-    return this.#wasPushed && staying.length > 0 && staying.every((name) => this.#hasFailed(name))
+    const isOver = this.#limit.atMost(POLL_MS) === 0 || staying.every((name) => this.#hasFailed(name))
+    return this.#wasPushed && staying.length > 0 && isOver
   }
 
   hasRejected(member: string, key: string): boolean {
@@ -162,7 +168,7 @@ export class Handover {
 
     const staying = this.staying()
     const connected = isHeld ? [] : this.#unanswered('connection', this.#peers.links.overlay.peerNames(), now)
-    this.#askConnected(connected, transferSinceMs, now)
+    this.#askConnected(connected, Math.min(transferSinceMs, this.#joinsSince(now)), now)
     const isPushed = staying.some((name) => this.#hasAnswered(name, 'push-pull'))
     // Go members cannot keep hearsay's own types, but should get theirs even if a hearsay member holds them.
     const needsPush = !isPushed && (!isHeld || this.#codecIds.some((codecId) => !codecId.startsWith('hearsay.')))
@@ -189,6 +195,12 @@ export class Handover {
       .filter(({ isStalled, startedAtMs }) => !isStalled && startedAtMs < sinceMs + STALL_MS)
       .filter(({ progressAtMs }) => !isHeld || (!this.#isFinal && now - progressAtMs < QUIET_MS))
     return Math.min(...transfers.map(({ startedAtMs }) => startedAtMs))
+  }
+
+  /** Returns the time from which a new link may be that of a joiner that is about to fetch a large store. */
+  #joinsSince(now: number): number {
+    const isDue = now - this.#startedAtMs < (this.#members.mayBeJoined ? QUIET_MS : RETRY_MS)
+    return isDue && this.#store.stateBytes >= LARGE_STORE_BYTES ? this.#startedAtMs - RETRY_MS : Infinity
   }
 
   /** Asks one member, and doubles their number while nothing moves. The oldest link is likely to lack the least. */

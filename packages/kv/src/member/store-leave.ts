@@ -69,7 +69,7 @@ export class StoreLeave {
     const { isSaved, isAttached, link } = this.#store
     const peers = this.#peers()
     const hasUnconfirmedWrite = this.#unconfirmedKeys(peers).length > 0
-    const isHeld = this.#handover === undefined || this.#handover.isHeld || this.#handover.isFullStop
+    const isHeld = this.#handover === undefined || this.#handover.isHeld || this.#handover.wasHeld
     return {
       isSaved,
       isNameInUse: isNameInUse && isAttached,
@@ -89,7 +89,8 @@ export class StoreLeave {
       const staying = this.#handover!.staying().filter((member) => this.#lackingMembers().has(member))
       const next = staying.find((member) => !refusing.has(member))
       if (staying.length === 0 || (next !== undefined && !this.#handover!.mayHaveExited(next))) return
-      if (next === undefined) await this.#pause(limit)
+      // A member that accepts connections again, as after the restart of a proxy, can still take the store.
+      if (next === undefined) await this.#pause(limit).then(() => this.#handover!.wait())
       else {
         const dial = memberlist.refuses(memberlist.member(next)!.address)
         if (!(await limit.allows(dial)) || !(await dial)) return

@@ -413,7 +413,8 @@ describe('custom types', () => {
     expect(cluster.warnings).toContain('HEARSAY_DELETIONS_UNKNOWN')
   })
 
-  it.each([255, 256])('are confirmed at a leave only if all %i fit in one comparison', async (count) => {
+  it('are confirmed at a leave although they exceed one comparison of anti-entropy', async () => {
+    const count = 256
     const cluster = new Replicas()
     await cluster.start([1, 2], [1], false)
     for (let index = 0; index < count; index++) {
@@ -421,7 +422,7 @@ describe('custom types', () => {
       for (const { kv } of cluster.nodes) kv.declare(type)
       await cluster.finish(cluster.node(1).kv.mergeIn(type.codecId, type, ['a']))
     }
-    expect(await losesWrites(cluster.stop('leave', 1))).toBe(count > 255)
+    expect(await losesWrites(cluster.stop('leave', 1))).toBe(false)
     expect(cluster.node(2).kv.keys()).toHaveLength(count)
   })
 })

@@ -536,13 +536,14 @@ async function amongGoMembers(count: number) {
   return { ...stage, peers }
 }
 
-it('a member reports its writes if its only peer is a Go member that has just crashed', async () => {
+it('a member reports its writes if its only peer has no connections, and has just crashed', async () => {
   const { cluster, old, peers, leave } = await amongGoMembers(1)
   await writeOne(cluster, old)
   await cluster.wait(2000)
   peers[0]!.process.crash()
-  expect(await leave()).toBeLessThan(5000)
-  expect(old.warnings).toContain(LOSS)
+  // The leave waits for the verdict, so that it can resolve.
+  expect(await leave()).toBeLessThan(STALL_MS)
+  expect([old.node.member('go-0')?.status, old.warnings.includes(LOSS)]).toEqual(['dead', true])
 })
 
 it.each([0, 1])('a member hands its store to the other Go member if go-%i is unreachable', async (index) => {
