@@ -1,4 +1,5 @@
 /** Generates a case from a seed: the size and kind of a deployment, and its operations. */
+import { drawEnding, type Ending } from '../harness/ending.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
 /**
@@ -21,6 +22,7 @@ export const settleMs = {
   'scale-to-zero': 20_000,
   'long-absence': 65_000,
   'expiring-keys': 5000,
+  'disk-fault': 5000,
 } as const
 
 export type Operation = keyof typeof settleMs
@@ -50,6 +52,8 @@ export interface NodesCase {
    * Whether the cluster idles at the end until all retention times have passed. That takes most of the time of a run.
    */
   readonly idlesAtEnd: boolean
+  /** The faults of the full stop, if it has any. */
+  readonly ending?: Ending | undefined
 }
 
 export const MIN_NODES = 3
@@ -77,6 +81,7 @@ export function drawNodesCase(seed: number, maxNodes = MAX_NODES): NodesCase {
   const later = Array.from({ length: STEPS }, () => step(operations[below(operations.length)]!)).flatMap(
     (each): Step[] => (each.operation === 'crash' ? [each, { ...each, operation: 'replacement' }] : [each]),
   )
+  const ending = drawEnding('nodes', seed, hasDataDir, ['none', 'exit', 'exit beside a job', 'silence'])
   return {
     seed,
     size,
@@ -84,7 +89,8 @@ export function drawNodesCase(seed: number, maxNodes = MAX_NODES): NodesCase {
     hasFixedNames,
     hasSeedProvider: seed % 2 === 0,
     maxDelayMs: 1 + below(10),
-    steps: [step('simultaneous-start'), ...later],
+    steps: [step('simultaneous-start'), ...later, ...(hasDataDir ? [step('disk-fault')] : [])],
     idlesAtEnd: seed % 4 === 3,
+    ending: ending.loss !== 'none' || ending.diskFault ? ending : undefined,
   }
 }

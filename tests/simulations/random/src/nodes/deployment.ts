@@ -2,12 +2,15 @@
 import type { Host, World } from '@hearsay/simulator'
 import { Hosts } from '../../../../kit/simulation/hosts.ts'
 import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { type Ending, runEnding } from '../harness/ending.ts'
+import type { Writer } from '../harness/write-ledger.ts'
 import type { NodesCase } from './case.ts'
 import type { Ledger } from './ledger.ts'
 import { Service } from './service.ts'
 
 const DNS_NAME = 'members.internal'
 const PORT = 7946
+const ENDING_LIMIT_MS = 600_000
 
 export class Deployment {
   /** The host of each replica, by index. */
@@ -62,9 +65,34 @@ export class Deployment {
   }
 
   crash(replica: number): void {
-    const { process, id } = this.#take(replica)
-    process.crash()
-    this.#ledger.crashed(id)
+    const service = this.#take(replica)
+    service.process.crash()
+    this.#ledger.crashed(service)
+  }
+
+  /** Stops all replicas in turn, under the faults of an ending. */
+  end(ending: Ending): Promise<void> {
+    const running = new Set(this.running)
+    for (const service of running) service.rest()
+    const ended = runEnding<Service>(
+      this.#world,
+      this.#ledger,
+      {
+        running: () => [...running],
+        startJob: () => this.#spawn(this.#newHost(), 'job', 'job'),
+        stop: (service) => {
+          running.delete(service)
+          return this.#leaveAndExit(service)
+        },
+        lose: (service, loss) => {
+          if (loss !== 'silence') service.process.crash()
+          else for (const { address } of this.#pool.all) this.#pool.network.cut(service.host.address, address, 'both')
+          this.#ledger.writes.ended(service, loss === 'silence' ? 'silent' : 'exited')
+        },
+      },
+      ending,
+    )
+    return finish(this.#world, 'the full stop', ended, ENDING_LIMIT_MS)
   }
 
   /** A fixed name is free only after its process has left. Otherwise the new process starts first, on a new host. */
@@ -92,29 +120,33 @@ export class Deployment {
   }
 
   async #start(replica: number): Promise<void> {
+    this.#services[replica] = await this.#spawn(this.hosts[replica]!, 'seed', `worker-${replica}`)
+  }
+
+  #spawn(host: Host, role: Writer['role'], fixedName: string): Promise<Service> {
     const { hasDataDir, hasFixedNames, hasSeedProvider } = this.#case
     const provider = (): string[] => (this.#world.names.get(DNS_NAME) ?? []).map((ip) => `${ip}:${PORT}`)
     const id = ++this.#processCount
     const options = {
       join: [hasSeedProvider ? provider : `dns+${DNS_NAME}:${PORT}`],
       // A default name would contain the name of the real machine.
-      name: hasFixedNames ? `worker-${replica}` : `worker-${id.toString(16).padStart(8, '0')}`,
+      name: hasFixedNames ? fixedName : `worker-${id.toString(16).padStart(8, '0')}`,
       dataDir: hasDataDir ? '/var/lib/service' : undefined,
     }
-    const process = this.hosts[replica]!.spawn()
-    this.#services[replica] = await Service.start(id, process, options, this.#ledger)
+    return Service.start({ id, host, role, options }, this.#ledger)
   }
 
   async #leave(services: readonly Service[]): Promise<void> {
-    const leave = async (service: Service): Promise<void> => {
-      service.rest()
-      await service.node.leave()
-      const held = Object.entries(service.process.resources()).filter(([, count]) => count > 0)
-      if (held.length > 0)
-        this.#onLeak(`${service.node.name} has left, and holds ${JSON.stringify(Object.fromEntries(held))}`)
-      service.process.crash()
-    }
-    await finish(this.#world, 'leaving', Promise.all(services.map(leave)))
+    await finish(this.#world, 'leaving', Promise.all(services.map((service) => this.#leaveAndExit(service))))
+  }
+
+  async #leaveAndExit(service: Service): Promise<void> {
+    service.rest()
+    await this.#ledger.writes.leave(service)
+    const held = Object.entries(service.process.resources()).filter(([, count]) => count > 0)
+    if (held.length > 0)
+      this.#onLeak(`${service.node.name} has left, and holds ${JSON.stringify(Object.fromEntries(held))}`)
+    service.process.crash()
   }
 
   #take(replica: number): Service {

@@ -2,6 +2,7 @@
  * The invariants of whole nodes. Each check compares the nodes' view with the running processes, and returns the first
  * difference.
  */
+import { SAFETY_INVARIANTS } from '../harness/write-ledger.ts'
 import type { Operation } from './case.ts'
 import type { Ledger } from './ledger.ts'
 import { PUBLISHED_KEYS, type Service } from './service.ts'
@@ -16,6 +17,7 @@ export const laws = [
   'reachable',
   'released',
   'bounded',
+  ...SAFETY_INVARIANTS,
   'no-exception',
   'determinism',
 ] as const

@@ -1,5 +1,7 @@
 /** Records the writes, sends and deliveries of the applications in a run, outside the nodes. */
+import type { World } from '@hearsay/simulator'
 import { Journal } from '../harness/journal.ts'
+import { WriteLedger, type Writer } from '../harness/write-ledger.ts'
 
 /** Time within which a store change must reach all members. */
 const SPREAD_MS = 5000
@@ -8,8 +10,7 @@ const SPREAD_MS = 5000
 export type Letter = { readonly from: number; readonly number: number }
 
 export class Ledger extends Journal {
-  readonly deleted = new Set<string>()
-  readonly #writes = new Map<string, { readonly writer: number; readonly atMs: number }>()
+  readonly writes: WriteLedger
   /** Received messages, keyed by sending process, message number and receiver name. */
   readonly #received = new Set<string>()
   #acknowledged: string[] = []
@@ -17,25 +18,28 @@ export class Ledger extends Journal {
   readonly #lastNumbers = new Map<string, number>()
   #deliveryProblem: string | undefined
 
-  wrote(writer: number, key: string): void {
-    this.count('store writes')
-    this.#writes.set(key, { writer, atMs: this.now })
+  constructor(world: World) {
+    super(world)
+    this.writes = new WriteLedger(world, this)
   }
 
-  /** Records a crash, in which the last writes of the process may be lost. */
-  crashed(process: number): void {
-    for (const [key, { writer, atMs }] of this.#writes)
-      if (writer === process && atMs > this.now - SPREAD_MS) this.#writes.delete(key)
+  /** The keys that no member may have. */
+  get deleted(): string[] {
+    return [...this.writes.latest.values()].filter(({ isDeletion }) => isDeletion).map(({ key }) => key)
+  }
+
+  /** Records a crash, in which the last writes of the process may be lost. Deletions are given time to spread. */
+  crashed(process: Writer): void {
+    this.writes.ended(process, 'exited')
+    for (const { key, writer, atMs, isDeletion } of this.writes.latest.values())
+      if (writer === process && !isDeletion && atMs > this.now - SPREAD_MS) this.writes.latest.delete(key)
   }
 
   /** Keys that every member must have by now. */
   dueWrites(): string[] {
-    return [...this.#writes].filter(([, { atMs }]) => atMs <= this.now - SPREAD_MS).map(([key]) => key)
-  }
-
-  removed(key: string): void {
-    this.#writes.delete(key)
-    this.deleted.add(key)
+    return [...this.writes.latest.values()]
+      .filter(({ isDeletion, atMs }) => !isDeletion && atMs <= this.now - SPREAD_MS)
+      .map(({ key }) => key)
   }
 
   received({ from, number }: Letter, process: number, name: string): void {

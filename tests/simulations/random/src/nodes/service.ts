@@ -3,9 +3,10 @@
  */
 
 import { createNode, type HearsayNode, type NodeOptions, type Ring, register } from '@hearsay/node'
-import type { HostProcess } from '@hearsay/simulator'
-import { warningLogger } from '../../../../kit/simulation/loggers.ts'
+import type { Host, HostProcess } from '@hearsay/simulator'
+import { codeLogger } from '../../../../kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
+import type { Writer } from '../harness/write-ledger.ts'
 import type { Ledger, Letter } from './ledger.ts'
 
 /**
@@ -20,11 +21,22 @@ const TICK_MS = 500
 const TICKS_PER_WRITE = 8
 const MESSAGES_PER_TICK = 2
 const text = register<string>()
-const silent = warningLogger(() => {})
 
-export class Service extends Workload {
+/** What the deployment decides about a process. */
+interface Placement extends Pick<Writer, 'host' | 'role'> {
+  readonly id: number
+  readonly options: NodeOptions
+}
+
+export class Service extends Workload implements Writer {
   /** Process identifier, unique within a run. */
   readonly id: number
+  readonly label: string
+  readonly host: Host
+  readonly role: Writer['role']
+  readonly dataDir: string | undefined
+  readonly seesExits = true
+  readonly warnings: readonly string[]
   readonly node: HearsayNode
   readonly ring: Ring
   readonly publishedKeys: readonly string[]
@@ -32,18 +44,35 @@ export class Service extends Workload {
   #ticks = 0
   #sentCount = 0
 
-  static async start(id: number, process: HostProcess, options: NodeOptions, ledger: Ledger): Promise<Service> {
-    const node = await createNode({ ...options, ...process.options, logger: silent })
-    const service = new Service(id, process, node, ledger)
+  /** A job takes no part in the ring, and generates no traffic. */
+  static async start(placement: Placement, ledger: Ledger): Promise<Service> {
+    const { id, host, role, options } = placement
+    const process = host.spawn()
+    const warnings: string[] = []
+    const node = await createNode({ ...options, ...process.options, logger: codeLogger(warnings) })
+    const service = new Service(placement, process, node, warnings, ledger)
+    ledger.writes.started(service)
+    if (role === 'job') return service
     await service.ring.join({ tokens: 32 })
     for (const key of service.publishedKeys) await node.publish(key, id)
     service.work()
     return service
   }
 
-  private constructor(id: number, process: HostProcess, node: HearsayNode, ledger: Ledger) {
+  private constructor(
+    { id, host, role, options }: Placement,
+    process: HostProcess,
+    node: HearsayNode,
+    warnings: readonly string[],
+    ledger: Ledger,
+  ) {
     super(process)
     this.id = id
+    this.label = `process ${id}`
+    this.host = host
+    this.role = role
+    this.dataDir = options.dataDir
+    this.warnings = warnings
     this.node = node
     this.ring = node.ring('workers')
     this.publishedKeys = PUBLISHED_KEYS.slice(0, 1 + (id % 2))
@@ -72,8 +101,8 @@ export class Service extends Workload {
   }
 
   async #write(key: string): Promise<void> {
-    await this.node.kv.update(key, text, (state) => state.set(key))
-    this.#ledger.wrote(this.id, key)
+    await this.#ledger.writes.set(this, key)
+    this.#ledger.count('store writes')
   }
 
   /** Sends a message, ignoring failures. The invariants cover only successful sends and delivered messages. */

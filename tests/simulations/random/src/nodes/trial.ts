@@ -5,6 +5,7 @@
 
 import { World } from '@hearsay/simulator'
 import { advance, finish } from '../../../../kit/simulation/time.ts'
+import { failAndRepairDisk } from '../harness/failing-disk.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { type NodesCase, type Step, settleMs } from './case.ts'
 import { Deployment } from './deployment.ts'
@@ -107,6 +108,10 @@ class Trial {
       case 'long-absence':
         await this.#idle(7 * MINUTE_MS)
         return deployment.start(replica)
+      case 'disk-fault': {
+        const fault = share < 0.5 ? 'full' : 'read-only'
+        return finish(world, 'a disk fault', failAndRepairDisk(world, this.#ledger, deployment.service(replica), fault))
+      }
       case 'expiring-keys':
         for (let index = 0; index < 10; index++)
           await finish(world, 'a write', deployment.service(replica).writeExpiring(`${index}`, 2000))
@@ -151,7 +156,7 @@ class Trial {
   async #recover(): Promise<void> {
     this.#after = 'recovery'
     for (const service of this.#deployment.running) {
-      const returned = [...this.#ledger.deleted].filter((key) => service.read(key) !== undefined)
+      const returned = this.#ledger.deleted.filter((key) => service.read(key) !== undefined)
       if (returned.length > 0) await this.#delete(returned, service)
     }
     await this.#idle(RECOVERY_MS)
@@ -164,7 +169,8 @@ class Trial {
     for (const service of running) service.rest()
     await this.#check(settleMs['rolling-deploy'])
     if (this.#case.idlesAtEnd) await this.#idleUntilForgotten()
-    await this.#deployment.stop(...hosts.keys())
+    const { ending } = this.#case
+    await (ending ? this.#deployment.end(ending) : this.#deployment.stop(...hosts.keys()))
   }
 
   async #idleUntilForgotten(): Promise<void> {
@@ -196,9 +202,8 @@ class Trial {
   }
 
   async #delete(keys: readonly string[], service: Service = this.#deployment.running[0]!): Promise<void> {
-    const { kv } = service.node
-    await finish(this.#world, 'a deletion', Promise.all(keys.map((key) => kv.delete(key))))
-    for (const key of keys) this.#ledger.removed(key)
+    const { writes } = this.#ledger
+    await finish(this.#world, 'a deletion', Promise.all(keys.map((key) => writes.delete(service, key))))
     await advance(this.#world, 1000)
   }
 

@@ -1,10 +1,11 @@
 /** An ordinary application with topics, broadcasts, requests, presence, the store, a ring and sharded state. */
 
-import { createNode, type HearsayNode, type Logger, type NodeOptions, register } from '@hearsay/node'
+import { createNode, type HearsayNode, type Logger, type NodeOptions } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'
 import type { Host } from '@hearsay/simulator'
 import { warningLogger } from '../../../../kit/simulation/loggers.ts'
 import { Workload } from '../harness/workload.ts'
+import { reflects, type Writer } from '../harness/write-ledger.ts'
 import { type Allowance, ringRequestAllowance, roomOwner, shardedCallAllowance } from './allowances.ts'
 import type { MemberKind, RoutineCase } from './case.ts'
 import { type ClusterMember, composeMember } from './composed-member.ts'
@@ -12,6 +13,8 @@ import { withFixedHostName } from './host-name.ts'
 import type { Ledger } from './ledger.ts'
 
 const TICK_MS = 500
+/** One write in this many is followed by the deletion of an earlier key. */
+const DELETE_EVERY = 2
 const BULK_WRITES = 150
 const BULK_VALUE_BYTES = 500
 const ROOMS: readonly string[] = ['red', 'green', 'blue', 'black']
@@ -24,6 +27,8 @@ const ADDRESS_CHECK_MS = 1000
  * members takes 1.4 s, and under `gossip` the store's handover follows it (docs/reference/store.md).
  */
 const LEAVE_MS = { direct: 2500, gossip: 3500 }
+/** The time allowed for a leave that rejects, or that retries a save. */
+const FAILING_LEAVE_MS = 30_000
 /** The interval at which a pending call's reason to wait is checked. */
 const POLL_MS = 50
 
@@ -43,6 +48,7 @@ export interface Environment {
   serving(): readonly Application[]
   starting(): readonly Application[]
   isOnlySeed(host: Host): boolean
+  roleOf(application: Application): Writer['role']
   /** The processes that have had a name, oldest first. */
   named(name: string): readonly Application[]
   /** The time for which a process that starts now may wait for its seeds. */
@@ -51,7 +57,7 @@ export interface Environment {
   isTrue(source: Application, code: string, fields: Readonly<Record<string, unknown>>): boolean
 }
 
-export class Application extends Workload {
+export class Application extends Workload implements Writer {
   /** Identifies the process, whereas a member name may be reused. */
   readonly label: string
   readonly host: Host
@@ -61,7 +67,9 @@ export class Application extends Workload {
   node!: ClusterMember
   /** The same object as `node`, unless the member is composed. */
   wholeNode: HearsayNode | undefined
+  dataDir: string | undefined
   hasSeenPeer = false
+  readonly warnings: string[] = []
   readonly reportedSeeds = new Set<unknown>()
   readonly #kind: MemberKind
   readonly #environment: Environment
@@ -69,6 +77,7 @@ export class Application extends Workload {
   readonly #inFlight = new Set<Promise<void>>()
   #append: ((key: string, op: string) => Promise<string>) | undefined
   #lastId = 0
+  #writeCount = 0
   #firstIncarnation = 0
   /** docs/guarantees.md, "List at least two seeds": a restarted only seed misses messages until it is found. */
   #isOnlySeed = false
@@ -84,12 +93,21 @@ export class Application extends Workload {
     this.#environment = environment
   }
 
+  get role(): Writer['role'] {
+    return this.#environment.roleOf(this)
+  }
+
+  get seesExits(): boolean {
+    return this.#environment.hasMessaging
+  }
+
   /** A job only sends and writes. */
   async start(options: NodeOptions, isJob: boolean, onCreated?: (node: ClusterMember) => void): Promise<void> {
     const { label } = this
     const { ledger, isTrue, seedWaitMs } = this.#environment
     const warn = (_: string, fields: Readonly<Record<string, unknown>> = {}): void => {
       this.reportedSeeds.add(fields.seed)
+      this.warnings.push(String(fields.code))
       if (isTrue(this, String(fields.code), fields)) ledger.count(`true: ${fields.code}`)
       else ledger.violate('no-warning', `${label} logs ${JSON.stringify(fields)}`)
     }
@@ -100,6 +118,8 @@ export class Application extends Workload {
     const limitMs = CALL_MS + seedWaitMs + (hasMoved ? ADDRESS_CHECK_MS : 0)
     const node = await this.#timed('start', this.#createMember(options, logger), limitMs)
     this.node = node
+    this.dataDir = options.dataDir
+    ledger.writes.started(this)
     this.#firstIncarnation = node.member(node.name)!.incarnation
     if (node.name !== label) ledger.trace(`${label} is named ${node.name}`)
     onCreated?.(node)
@@ -211,8 +231,10 @@ export class Application extends Workload {
     await this.finishCalls()
     this.state = 'stopping'
     ledger.trace(`${this.label} begins to leave`)
-    await this.#timed('leave', this.node.leave(), LEAVE_MS[this.#environment.replication])
-    this.#end('has left')
+    const { isRejected, tookMs } = await ledger.writes.leave(this)
+    const limitMs = isRejected || this.host.diskFault ? FAILING_LEAVE_MS : LEAVE_MS[this.#environment.replication]
+    this.#checkDuration('leave', ledger.now - tookMs, limitMs)
+    this.#end(isRejected ? 'has left with unconfirmed writes' : 'has left')
   }
 
   async finishCalls(): Promise<void> {
@@ -223,6 +245,7 @@ export class Application extends Workload {
   crash(): void {
     const { ledger } = this.#environment
     ledger.crashes.set(this.label, ledger.now)
+    ledger.writes.ended(this, 'exited')
     if (this.#append) for (const key of ROOMS) if (roomOwner(this, key) === this.node.name) ledger.holders.delete(key)
     this.#end('crashes')
   }
@@ -237,7 +260,10 @@ export class Application extends Workload {
         this.node.ring('workers').request(id, 'echo', id),
         ringRequestAllowance(this, id, this.#environment),
       ),
-    write: (id) => this.#write(id, true),
+    write: async (id) => {
+      await this.#write(id, true)
+      if (++this.#writeCount % DELETE_EVERY === 0) await this.#deleteOldest()
+    },
     append: async (id) => {
       const { ledger } = this.#environment
       // A host that has not reached a seed is not ready, and its calls wait.
@@ -260,12 +286,14 @@ export class Application extends Workload {
       : this.#environment.ledger.violate('no-gap', `${this.label} gets a gap from ${member}`)
 
   async #write(key: string, value: true | Uint8Array): Promise<void> {
-    const { ledger } = this.#environment
-    await this.#timed(
-      'kv.update',
-      this.node.kv.update(key, register, (held) => held.set(value)),
-    )
-    ledger.writes.set(key, { writer: this.label, atMs: ledger.now })
+    await this.#timed('kv.update', this.#environment.ledger.writes.set(this, key, value))
+  }
+
+  /** Deletes the oldest key that this member has, whichever member wrote it. */
+  async #deleteOldest(): Promise<void> {
+    const { writes } = this.#environment.ledger
+    const oldest = [...writes.latest.values()].find((write) => !write.isDeletion && reflects(this, write))
+    if (oldest) await this.#timed('kv.delete', writes.delete(this, oldest.key))
   }
 
   #subscribe(topic: string): Promise<unknown> {

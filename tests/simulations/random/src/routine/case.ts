@@ -1,4 +1,5 @@
 /** A case: a service, the kind of its seeds, and the routine steps that it goes through. */
+import { drawEnding, type Ending } from '../harness/ending.ts'
 import { pick } from '../harness/pick.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
@@ -23,6 +24,8 @@ const SLOW_START_EVERY = 10
 export type Step =
   | (typeof stepKinds | typeof restartKinds)[number]
   | 'idle for ten minutes'
+  | 'full disk'
+  | 'read-only disk'
   | 'bulk job'
   | 'move'
   | 'crash and move'
@@ -45,10 +48,24 @@ export interface RoutineCase {
   readonly stopsTogether: boolean
   readonly maxDelayMs: number
   readonly steps: readonly Step[]
+  /** The faults of the full stop, if it has any. */
+  readonly ending?: Ending | undefined
+}
+
+export function drawRoutineCase(seed: number): RoutineCase {
+  const each = drawVariedCase(seed)
+  if (seed % BASIC_EVERY === 1) return each
+  const random = randomFrom(seedOf('routine faults', seed))
+  const ending = drawEnding('routine', seed, each.hasDataDir, ['none', 'none', 'exit', 'exit', 'exit beside a job'])
+  return {
+    ...each,
+    steps: each.hasDataDir ? [...each.steps, pick(random, ['full disk', 'read-only disk'])] : each.steps,
+    ending: ending.loss !== 'none' || ending.diskFault ? ending : undefined,
+  }
 }
 
 /** Varies the basic case with a separate random stream, so that a new dimension does not change the others. */
-export function drawRoutineCase(seed: number): RoutineCase {
+export function drawVariedCase(seed: number): RoutineCase {
   const basic = drawBasicCase(seed)
   if (seed % BASIC_EVERY === 1) return basic
   const random = randomFrom(seedOf('routine restarts', seed))

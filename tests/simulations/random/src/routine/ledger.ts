@@ -1,5 +1,7 @@
 /** Records what the applications observe, outside the nodes. */
+import type { World } from '@hearsay/simulator'
 import { Journal } from '../harness/journal.ts'
+import { type SafetyInvariant, WriteLedger } from '../harness/write-ledger.ts'
 
 type Invariant =
   | 'no-warning'
@@ -10,6 +12,7 @@ type Invariant =
   | 'converges'
   | 'fails-over'
   | 'whole-ring'
+  | SafetyInvariant
 
 export class Ledger extends Journal<Invariant> {
   /** The database of the sharded state. */
@@ -18,10 +21,14 @@ export class Ledger extends Journal<Invariant> {
   readonly appends = new Map<string, { readonly key: string; readonly holder: string }>()
   /** For each key, the process that ran its latest call, unless an owner has crashed since. */
   readonly holders = new Map<string, string>()
-  /** The acknowledged writes to the store. */
-  readonly writes = new Map<string, { readonly writer: string; readonly atMs: number }>()
+  readonly writes: WriteLedger
   /** The labels of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
+
+  constructor(world: World) {
+    super(world)
+    this.writes = new WriteLedger(world, this)
+  }
 
   /** Whether a process crashed within `windowMs` after a time, and so may have been the only one with some data. */
   crashedSoonAfter(label: string, atMs: number, windowMs: number): boolean {

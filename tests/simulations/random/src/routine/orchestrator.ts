@@ -2,6 +2,7 @@
 import type { NodeOptions } from '@hearsay/node'
 import { type Host, LoadBalancer, type World } from '@hearsay/simulator'
 import { Hosts } from '../../../../kit/simulation/hosts.ts'
+import type { Writer } from '../harness/write-ledger.ts'
 import { Application, type Environment } from './application.ts'
 import type { RoutineCase } from './case.ts'
 import type { ClusterMember } from './composed-member.ts'
@@ -59,6 +60,9 @@ export class Orchestrator implements Environment {
     { seed, reason, forgotten }: Readonly<Record<string, unknown>>,
   ): boolean => {
     if (code === 'HEARSAY_RING_INSTANCE_FORGOTTEN') return this.#crashed().some(({ node }) => node.name === forgotten)
+    if (code.endsWith('_UNSAVED')) return source.host.diskFault !== undefined
+    if (code === 'HEARSAY_STORE_NOT_TRANSFERRED')
+      return this.serving().length === 0 && this.ledger.writes.exitedPeers(source).length > 0
     if (code === 'HEARSAY_SHARDING_UNAVAILABLE') return this.serving().length === 1 && !this.serving()[0]!.node.joined
     const isBehindSeed = ({ host }: Application): boolean => seed === BALANCER || String(reason).includes(host.address)
     const others = this.serving().filter((each) => each !== source)
@@ -92,6 +96,12 @@ export class Orchestrator implements Environment {
 
   isOnlySeed(host: Host): boolean {
     return this.hasStaticSeeds && this.#seedHosts().every((each) => each === host)
+  }
+
+  roleOf(application: Application): Writer['role'] {
+    if (this.hasStaticSeeds) return this.#seedHosts().includes(application.host) ? 'seed' : 'job'
+    if (!this.#replicas.has(application)) return 'job'
+    return this.#case.seedKind === 'balancer' ? 'unknown' : 'seed'
   }
 
   get seedWaitMs(): number {

@@ -1,10 +1,12 @@
 /** One run: a service starts, goes through routine steps under traffic, and stops. */
 
-import { register } from '@hearsay/node'
 import { type Host, World } from '@hearsay/simulator'
 import { finish, sleep } from '../../../../kit/simulation/time.ts'
+import { type EndingService, runEnding } from '../harness/ending.ts'
+import { failAndRepairDisk } from '../harness/failing-disk.ts'
 import type { JournalResult } from '../harness/journal.ts'
 import { pick } from '../harness/pick.ts'
+import { described, reflects } from '../harness/write-ledger.ts'
 import type { Application } from './application.ts'
 import type { RoutineCase, Step } from './case.ts'
 import { Ledger } from './ledger.ts'
@@ -39,8 +41,8 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
   async function admit(): Promise<void> {
     const isReady = (replica: Application): boolean =>
       replica.node.joined && serving().every((peer) => replica.knows(peer))
-    for (const untilMs = world.now + READY_MS; !serving().every(isReady) && world.now < untilMs; )
-      await sleep(world, 50)
+    const sinceMs = world.now
+    while (!serving().every(isReady) && world.now < sinceMs + READY_MS) await sleep(world, 50)
     for (const replica of serving()) replica.work()
   }
 
@@ -52,13 +54,13 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
   /** Restarts a replica on its host. Without another member, only a `dataDir` keeps the store. */
   async function restart(replica: Application, start: (host: Host) => Promise<unknown> = add): Promise<void> {
     await replica.stop()
-    if (serving().length === 0 && !each.hasDataDir) ledger.writes.clear()
+    if (serving().length === 0 && !each.hasDataDir) ledger.writes.latest.clear()
     await start(replica.host)
   }
 
   function crash(replica: Application): void {
     replica.crash()
-    if (serving().length === 0) ledger.writes.clear()
+    if (serving().length === 0) ledger.writes.latest.clear()
   }
 
   /** Crashes one replica several times. A supervisor restarts it on its port, before any member has noticed. */
@@ -174,15 +176,18 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
       }
       await add(host)
     },
+    'full disk': () => failAndRepairDisk(world, ledger, anyReplica(), 'full'),
+    'read-only disk': () => failAndRepairDisk(world, ledger, anyReplica(), 'read-only'),
     'pause traffic': () => idle(20_000 * random()),
     'idle for ten minutes': () => idle(660_000),
   }
 
-  /** docs/guarantees.md: a write reaches every member, unless its writer crashes first. */
+  /** docs/guarantees.md: a write or a deletion reaches every member, unless its writer crashes first. */
   const lackingWrites = ({ node }: Pick<Application, 'node'>): string[] =>
-    [...ledger.writes].flatMap(([key, { writer, atMs }]) =>
-      node.kv.get(key, register) || ledger.crashedSoonAfter(writer, atMs, REPLICATION_MS) ? [] : [key],
-    )
+    [...ledger.writes.latest.values()]
+      .filter((write) => !reflects({ node }, write))
+      .filter(({ writer, atMs }) => !ledger.crashedSoonAfter(writer.label, atMs, REPLICATION_MS))
+      .map(described)
 
   async function afterReplication(): Promise<void> {
     await sleep(world, 2 * REPLICATION_MS)
@@ -212,15 +217,31 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
       if (names.sort().join() !== expected)
         ledger.violate('converges', `the ${view} of ${label}: ${names}, not ${expected}`)
     }
-    for (const key of lackingWrites({ node })) ledger.violate('no-loss', `${label} lacks the write ${key}`)
+    for (const write of lackingWrites({ node })) ledger.violate('no-loss', `${label} lacks ${write}`)
   }
 
-  async function run(): Promise<void> {
+  async function startAll(): Promise<void> {
     const starts = service.firstHosts.map((host) =>
       sleep(world, random() * each.startSpreadMs).then(() => service.start(host)),
     )
     await Promise.all(starts)
     await admit()
+  }
+
+  async function stopAll(): Promise<void> {
+    if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
+    for (const replica of serving()) await replica.stop()
+  }
+
+  const endingService: EndingService<Application> = {
+    running: serving,
+    startJob: () => service.start(service.newHost(), true),
+    stop: (member) => member.stop(),
+    lose: (member) => member.crash(),
+  }
+
+  async function run(): Promise<void> {
+    await startAll()
     for (const step of each.steps) {
       await sleep(world, 3000 * random())
       ledger.trace(`STEP ${step}`)
@@ -243,8 +264,8 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
       ledger.violate('no-warning', `${label} has not reported the spare seed`)
     await runStrandedJob(world, service)
     ledger.trace('FULL STOP')
-    if (each.stopsTogether) await Promise.all(serving().map((replica) => replica.stop()))
-    for (const replica of serving()) await replica.stop()
+    if (each.ending) await runEnding(world, ledger, endingService, each.ending)
+    else await stopAll()
     for (const [op, { key, holder }] of ledger.appends)
       if (!ledger.rows.get(key)?.ops.includes(op))
         ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)

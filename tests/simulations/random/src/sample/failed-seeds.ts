@@ -2,6 +2,7 @@
  * Every seed that is known to have failed a simulation. The gate runs them all: add a row when you fix the next one.
  *
  * A seed generates the same case (settings, faults and workload) until its generator changes, which `caseChange` notes.
+ * A seed of `routine` or `nodes` that predates disk faults may now have one, and faults in its full stop, at its end.
  * Message timing also depends on the protocol, so a row does not replace a regression test for the bug.
  */
 import type { ScenarioName } from '../outages/scenarios.ts'
