@@ -1,4 +1,4 @@
-/** A job whose seed may be outdated. It reports success exactly if its write has reached the service. */
+/** A job whose seed may be outdated. It reports success exactly if its write or deletion has reached the service. */
 import type * as today from '@hearsay/node'
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import type { Host, World } from '@hearsay/simulator'
@@ -43,11 +43,12 @@ export async function withJobBesideRelease(result: JournalResult, seed: number):
       void violations.push({ checker, atMs: 0, node: undefined, what: `beside the release, ${what}` }),
   }
   const service = { ledger, replication, serving: () => members, newHost: () => hosts.add() }
-  await simulation.finish(runStrandedJob(world, service), 300_000)
+  await simulation.finish(runStrandedJob(world, service, released.register), 300_000)
   return { ...result, violations, counts }
 }
 
-export async function runStrandedJob(world: World, service: Service): Promise<void> {
+/** `serviceType` is the `register` of the service's version, whose store refuses that of another. */
+export async function runStrandedJob(world: World, service: Service, serviceType = register): Promise<void> {
   const { ledger, replication } = service
   const random = world.random('stranded job')
   const kind = pick(random, ['none', 'none', 'none', 'current', 'outdated', 'unresolvable'] as const)
@@ -55,9 +56,17 @@ export async function runStrandedJob(world: World, service: Service): Promise<vo
   ledger.count(`last job's seed: ${kind}`)
   const current = pick(random, service.serving()).host.address
   const seeds = { current, outdated: service.newHost().address, unresolvable: 'dns+gone.internal:7946' }
+  const isDeletion = random() < 0.5
+  const write = isDeletion ? 'deletion' : 'write'
+  ledger.count(`last job's change: ${write}`)
+  if (isDeletion) {
+    const { kv } = service.serving()[0]!.node
+    await kv.update(KEY, serviceType, (held) => held.set(1))
+    await Promise.race([kv.whenPropagated(KEY), sleep(world, WAIT_MS)])
+  }
   const process = service.newHost().spawn()
   const job = await createNode({ name: 'job', join: [seeds[kind]], replication, logger: false, ...process.options })
-  await job.kv.update(KEY, register, (held) => held.set(1))
+  await (isDeletion ? job.kv.delete(KEY) : job.kv.update(KEY, register, (held) => held.set(1)))
   const isPropagated = await Promise.race([
     job.kv.whenPropagated(KEY).then(
       () => true,
@@ -65,11 +74,11 @@ export async function runStrandedJob(world: World, service: Service): Promise<vo
     ),
     sleep(world, WAIT_MS).then(() => false),
   ])
-  const isStored = service.serving().some(({ node }) => node.kv.get(KEY) !== undefined)
+  const isStored = service.serving().some(({ node }) => (node.kv.get(KEY) === undefined) === isDeletion)
   const isLost = await losesWrites(job.leave())
   process.crash()
   if (!isStored && (isPropagated || !isLost))
-    ledger.violate('no-loss', `a job with a ${kind} seed lost its write silently`)
+    ledger.violate('no-loss', `a job whose seed is ${kind} lost its ${write} silently`)
   if (kind === 'current' && (!isPropagated || isLost))
-    ledger.violate('no-failed-call', 'the write of a job was not confirmed')
+    ledger.violate('no-failed-call', `the ${write} of a job was not confirmed`)
 }
