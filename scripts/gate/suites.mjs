@@ -55,6 +55,7 @@ const gate = [
     withOnlyNode(simulate('sampled simulations', 'sample')),
     { name: 'installing the packages', run: 'node tests/install/main.mjs install' },
     releasedData,
+    simulate('costs beside the release', 'routine --compare --seeds 2'),
     oracles,
     withOnlyNode({ name: 'types', run: 'npm run -s typecheck' }),
     withOnlyNode({ name: 'lint', run: 'npm run -s lint' }),

@@ -91,6 +91,7 @@ export class Application extends Workload implements Writer {
     this.startedAtMs = environment.ledger.now
     this.host = host
     this.#environment = environment
+    environment.ledger.meter.wrap(this.process.options)
   }
 
   get role(): Writer['role'] {
@@ -352,6 +353,7 @@ export class Application extends Workload implements Writer {
   #checkDuration(what: string, sinceMs: number, limitMs: number): void {
     const { ledger } = this.#environment
     const tookMs = Math.round(ledger.now - sinceMs)
+    ledger.meter.waitedMs += tookMs
     if (tookMs > limitMs) ledger.violate('no-slow-call', `${what} of ${this.label} took ${tookMs} ms`)
   }
 

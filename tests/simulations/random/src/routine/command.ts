@@ -1,24 +1,32 @@
 /** `npm run simulate -- routine`: checks that routine operation loses nothing, and is quiet and quick. */
 import { parseArgs } from 'node:util'
+import { RELEASE } from '../../../../kit/releases.ts'
+import { UsageError } from '../command-line/usage-error.ts'
 import { commitUsage, importAt } from '../harness/at-commit.ts'
-import type { JournalResult } from '../harness/journal.ts'
 import { commandOptions, runSeeds } from '../harness/run-seeds.ts'
 import { lineText } from '../harness/trace.ts'
 import * as checked from './checked-run.ts'
+import { type ComparedResult, comparedRun, type Version } from './comparison.ts'
+import * as measured from './measured-runs.ts'
+import { drawStoreCase } from './store-case.ts'
 import { drawCase, type Variant } from './variant.ts'
 
 const usage = `  --seed S      instead: one run, with its case and its trace
   --composed    members composed from the individual packages, alone and mixed with nodes
   --released    checks initial values and a job with an outdated seed beside members of the release
+  --compare     runs the same steps on the release, and fails if one costs over 1.5 times its bytes or its wait
+  --baseline C  compares with this commit instead of the release
 ${commitUsage}`
 
 const options = {
   composed: { type: 'boolean' },
   released: { type: 'boolean' },
+  compare: { type: 'boolean' },
   commit: { type: 'string' },
+  baseline: { type: 'string' },
 } as const
 
-type Trial = (seed: number) => Promise<JournalResult>
+type Trial = (seed: number) => Promise<ComparedResult>
 
 async function trialOn(commit: string | undefined, variant: Variant): Promise<Trial> {
   const { checkedRun } =
@@ -26,9 +34,21 @@ async function trialOn(commit: string | undefined, variant: Variant): Promise<Tr
   return (seed) => checkedRun(seed, variant)
 }
 
+async function comparisonOf(commit: string | undefined, baseline: string, variant: Variant): Promise<Trial> {
+  if (variant.released) throw new UsageError('--released cannot be combined with a comparison')
+  const versionAt = async (name: string): Promise<Version> => ({
+    name,
+    ...(await importAt<typeof measured>(name, 'routine/measured-runs.ts')),
+  })
+  const ours = commit === undefined ? { name: 'the checkout', ...measured } : await versionAt(commit)
+  const theirs = await versionAt(baseline)
+  return (seed) => comparedRun(seed, variant, ours, theirs)
+}
+
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({ args: [...args], options: { ...commandOptions, ...options } })
-  const trial = await trialOn(values.commit, values)
+  const { commit, compare, baseline = compare ? RELEASE : undefined } = values
+  const trial = await (baseline === undefined ? trialOn(commit, values) : comparisonOf(commit, baseline, values))
   const given = Object.entries(values).flatMap(([name, value]) =>
     name in options ? [value === true ? `--${name}` : `--${name} ${value}`] : [],
   )
@@ -37,7 +57,11 @@ export async function run(args: readonly string[]): Promise<number> {
     {
       command: ['routine', ...given].join(' '),
       trial,
-      details: ({ lines }, seed) => [JSON.stringify(drawCase(seed, values)), ...lines.map(lineText)],
+      details: ({ lines }, seed) => [
+        JSON.stringify(drawCase(seed, values)),
+        ...(baseline === undefined ? [] : [JSON.stringify(drawStoreCase(seed))]),
+        ...lines.map(lineText),
+      ],
     },
   )
 }

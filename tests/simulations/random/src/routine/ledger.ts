@@ -2,6 +2,7 @@
 import type { World } from '@hearsay/simulator'
 import { Journal } from '../harness/journal.ts'
 import { type SafetyInvariant, WriteLedger } from '../harness/write-ledger.ts'
+import { CostMeter } from './costs.ts'
 
 type Invariant =
   | 'no-warning'
@@ -22,6 +23,7 @@ export class Ledger extends Journal<Invariant> {
   /** For each key, the process that ran its latest call, unless an owner has crashed since. */
   readonly holders = new Map<string, string>()
   readonly writes: WriteLedger
+  readonly meter = new CostMeter()
   /** The labels of the processes that have crashed, with the time. */
   readonly crashes = new Map<string, number>()
 

@@ -4,11 +4,11 @@ import { type Host, World } from '@hearsay/simulator'
 import { finish, sleep } from '../../../../kit/simulation/time.ts'
 import { type EndingService, runEnding } from '../harness/ending.ts'
 import { failAndRepairDisk } from '../harness/failing-disk.ts'
-import type { JournalResult } from '../harness/journal.ts'
 import { pick } from '../harness/pick.ts'
 import { described, reflects } from '../harness/write-ledger.ts'
 import type { Application } from './application.ts'
 import type { RoutineCase, Step } from './case.ts'
+import type { MeasuredResult } from './costs.ts'
 import { Ledger } from './ledger.ts'
 import { Orchestrator } from './orchestrator.ts'
 import { checkLookups, Failover } from './ring-checks.ts'
@@ -25,10 +25,12 @@ const PRESENCE_CHECK_MS = 16_000
 const PUSH_PULL_MS = 30_000
 const RUN_LIMIT_MS = 3_600_000
 
-export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
-  const world = new World({ seed: each.seed })
-  const random = world.random('steps')
+/** `timingSeed` changes the network's delays and the members' random numbers, but not the steps. */
+export async function routineTrial(each: RoutineCase, timingSeed = each.seed): Promise<MeasuredResult> {
+  const world = new World({ seed: timingSeed })
+  const random = new World({ seed: each.seed }).random('steps')
   const ledger = new Ledger(world)
+  const { meter } = ledger
   const service = new Orchestrator(world, each, ledger)
   const { serving } = service
   const anyReplica = (): Application => pick(random, serving())
@@ -43,6 +45,7 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
       replica.node.joined && serving().every((peer) => replica.knows(peer))
     const sinceMs = world.now
     while (!serving().every(isReady) && world.now < sinceMs + READY_MS) await sleep(world, 50)
+    meter.waitedMs += world.now - sinceMs
     for (const replica of serving()) replica.work()
   }
 
@@ -241,12 +244,12 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
   }
 
   async function run(): Promise<void> {
-    await startAll()
+    await meter.measure('first start', startAll)
     for (const step of each.steps) {
-      await sleep(world, 3000 * random())
+      await meter.measure('traffic', () => sleep(world, 3000 * random()))
       ledger.trace(`STEP ${step}`)
       ledger.count(`step: ${step}`)
-      await steps[step]()
+      await meter.measure(step, steps[step])
     }
     await sleep(world, 3000 * random())
     await Promise.all(serving().map((replica) => replica.finishCalls()))
@@ -265,7 +268,7 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
     await runStrandedJob(world, service)
     ledger.trace('FULL STOP')
     if (each.ending) await runEnding(world, ledger, endingService, each.ending)
-    else await stopAll()
+    else await meter.measure('full stop', stopAll)
     for (const [op, { key, holder }] of ledger.appends)
       if (!ledger.rows.get(key)?.ops.includes(op))
         ledger.violate('no-loss', `the row ${key} lacks ${op}, which ran on ${holder}`)
@@ -275,5 +278,5 @@ export async function routineTrial(each: RoutineCase): Promise<JournalResult> {
   ledger.count(`seeds: ${each.seedKind}`)
   ledger.count(`names: ${each.names}`)
   ledger.count(`replication: ${service.replication}`)
-  return ledger.record(() => finish(world, 'the run', run(), RUN_LIMIT_MS))
+  return { ...(await ledger.record(() => finish(world, 'the run', run(), RUN_LIMIT_MS))), costs: meter.costs }
 }
